@@ -225,7 +225,13 @@ class ArchitectureTest {
     owner("software.amazon..", "io.quorate.archive..");
     owner("org.h2..", "io.quorate.storage.mvstore..");
     // Two rooms have sockets of their own: clients' and peers'. Neither sees the other's.
-    owner("io.netty..", "io.quorate.jute..", "io.quorate.wire..", "io.quorate.consensus.net..");
+    // etcd's port reaches below Vert.x, which is built on Netty, to join packets.
+    owner(
+        "io.netty..",
+        "io.quorate.jute..",
+        "io.quorate.wire..",
+        "io.quorate.consensus.net..",
+        "io.quorate.etcd");
     owner("org.springframework..", "io.quorate.web..", "io.quorate.app..");
     owner(
         "tools.jackson..",
