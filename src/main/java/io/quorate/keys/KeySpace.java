@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 /**
  * All keys and leases at one point of the log, and their past; immutable.
  *
- * <p>The past is kept, not computed: each revision has the root of the map as it was then, and
- * shares with its neighbours whatever it did not touch. So an old revision is read as fast as the
- * newest, and forgetting one costs nothing but its root.
+ * <p>The past is kept as roots of the map, which share whatever was not touched between them. An
+ * old revision is the next root with a few changes undone ({@link Past}): however old it is, it is
+ * read within microseconds, and forgetting it changes no other.
  *
  * @param revision one more for each command that changed a key; the first, without keys, is 1
  * @param compacted the oldest revision that can be read; 0 as long as none was forgotten
@@ -40,8 +40,8 @@ public record KeySpace(
     long currentBytes,
     long pastBytes) {
 
-  /** What a revision counts for itself in {@link Retention#bytes}. */
-  public static final long REVISION_BYTES = 256;
+  /** What each change of a key counts for itself in {@link Retention#bytes}. */
+  public static final long CHANGE_BYTES = 256;
 
   private static final long FIRST = 1;
 
@@ -64,7 +64,7 @@ public record KeySpace(
           NO_KEYS,
           ZooVector.empty(Comparator.<Long>naturalOrder()),
           ZooVector.empty(Comparator.<Leased>naturalOrder()),
-          NO_PASTS.put(FIRST, new Past(NO_KEYS, List.of(), 0, 0)),
+          NO_PASTS.put(FIRST, Past.first(0)),
           Bytes.EMPTY,
           Retention.DEFAULT,
           0,
@@ -178,7 +178,7 @@ public record KeySpace(
         next -> {
           next.revision = begin;
           next.compacted = begin;
-          next.pasts = NO_PASTS.put(begin, new Past(keys, List.of(), digest, 0));
+          next.pasts = NO_PASTS.put(begin, Past.first(digest));
           next.pastBytes = 0;
         });
   }
@@ -250,15 +250,22 @@ public record KeySpace(
 
   /** A revision that has no {@link #faultOf}. */
   BytesMap<KeyValue> keysAt(long at) {
-    return at <= 0 ? keys : past(at).keys();
-  }
-
-  private Past past(long at) {
-    Past past = pasts.get(at);
-    if (past == null) {
+    if (at <= 0 || at == revision) {
+      return keys;
+    }
+    if (pasts.get(at) == null) {
       throw new IllegalStateException("revision " + at + " is not kept");
     }
-    return past;
+    var later = new ArrayList<KeyEvent>();
+    ZooVector.Cursor<Long, Past> cursor = pasts.after(at);
+    while (cursor.next()) {
+      BytesMap<KeyValue> root = cursor.value().before();
+      if (root != null) {
+        return Past.undone(later, root);
+      }
+      later.addAll(cursor.value().events());
+    }
+    return Past.undone(later, keys);
   }
 
   /**
@@ -276,7 +283,7 @@ public record KeySpace(
     if (revision > earlier) {
       ZooVector.Cursor<Long, Past> cursor = pasts.after(earlier);
       while (cursor.next()) {
-        bytes += cursor.value().bytes() - REVISION_BYTES;
+        bytes += cursor.value().replacedBytes();
       }
     }
     return bytes;

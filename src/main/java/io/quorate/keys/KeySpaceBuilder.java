@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /**
  * Puts a {@link KeySpace} together again from the newest keys and what each revision did: undone
- * one after the other, they give back the root of every revision. For one thread, used once.
+ * one after the other, they give back the roots that revisions keep. For one thread, used once.
  */
 public final class KeySpaceBuilder {
   private final BytesMap.Builder<KeyValue> keys = new BytesMap.Builder<>();
@@ -56,7 +56,7 @@ public final class KeySpaceBuilder {
     while (cursor.next()) {
       KeyValue key = cursor.value();
       sums.add(key);
-      currentBytes += TxnWork.sizeOf(key);
+      currentBytes += key.size();
       if (key.lease() != 0) {
         leased = leased.put(new KeySpace.Leased(key.lease(), key.key()), key.key());
       }
@@ -71,10 +71,13 @@ public final class KeySpaceBuilder {
         throw new IllegalArgumentException("revision " + undo.revision + " is not " + expected);
       }
       expected--;
-      Past past = past(undo, at, sums.digest());
+      long digestThen = sums.digest();
+      List<KeyEvent> events = events(undo, at);
+      events.forEach(sums::undo);
+      at = Past.undone(events, at);
+      Past past = Past.of(undo.revision, at, events, digestThen);
       pasts.add(past);
       pastBytes += past.bytes();
-      at = undone(undo, at, sums);
     }
     if (expected + 1 != Math.max(1, compacted)) {
       throw new IllegalArgumentException("revisions before " + (expected + 1) + " are missing");
@@ -98,32 +101,15 @@ public final class KeySpaceBuilder {
         pastBytes);
   }
 
-  private static Past past(Undo undo, BytesMap<KeyValue> keys, long digest) {
+  private static List<KeyEvent> events(Undo undo, BytesMap<KeyValue> keys) {
     var events = new ArrayList<KeyEvent>(undo.befores.size());
-    long bytes = undo.befores.isEmpty() ? 0 : KeySpace.REVISION_BYTES;
     for (Before before : undo.befores) {
       KeyValue now = keys.get(before.key);
-      if (now != null) {
-        events.add(new KeyEvent.Put(now, before.value));
-      } else {
-        events.add(new KeyEvent.Deleted(undo.revision, before.value.orElseThrow()));
-      }
-      bytes += before.value.map(TxnWork::sizeOf).orElse(0L);
+      events.add(
+          now != null
+              ? new KeyEvent.Put(now, before.value)
+              : new KeyEvent.Deleted(undo.revision, before.value.orElseThrow()));
     }
-    return new Past(keys, List.copyOf(events), digest, bytes);
-  }
-
-  private static BytesMap<KeyValue> undone(Undo undo, BytesMap<KeyValue> keys, Sums sums) {
-    BytesMap<KeyValue> at = keys;
-    for (Before before : undo.befores) {
-      KeyValue now = at.get(before.key);
-      if (now != null) {
-        sums.remove(now);
-      }
-      before.value.ifPresent(sums::add);
-      at =
-          before.value.isPresent() ? at.put(before.key, before.value.get()) : at.remove(before.key);
-    }
-    return at;
+    return events;
   }
 }

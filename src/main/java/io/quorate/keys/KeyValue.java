@@ -12,6 +12,11 @@ import io.quorate.tree.Bytes;
  */
 public record KeyValue(
     Bytes key, Bytes value, long created, long modified, long version, long lease) {
+  /** Bytes of key and value. */
+  long size() {
+    return key.size() + value.size();
+  }
+
   KeyValue withoutValue() {
     return new KeyValue(key, Bytes.EMPTY, created, modified, version, lease);
   }

@@ -4,8 +4,8 @@ package io.quorate.keys;
  * How much of the past is kept although no client compacts it. The oldest goes first.
  *
  * @param revisions before the newest one
- * @param bytes of what is not in the newest one any more; each revision counts {@value
- *     KeySpace#REVISION_BYTES} bytes for itself
+ * @param bytes of what is not in the newest one any more; each change of a key counts {@value
+ *     KeySpace#CHANGE_BYTES} bytes for itself
  */
 public record Retention(long revisions, long bytes) {
   public static final Retention DEFAULT = new Retention(100_000, 64L << 20);

@@ -20,6 +20,13 @@ final class Sums {
     digest -= hashOf(key);
   }
 
+  void undo(KeyEvent event) {
+    if (event instanceof KeyEvent.Put put) {
+      remove(put.now());
+    }
+    event.previous().ifPresent(this::add);
+  }
+
   long digest() {
     return digest;
   }

@@ -30,11 +30,15 @@ public record Txn(List<Compare> compares, List<Op> success, List<Op> failure) {
     return success.stream().allMatch(Op::isReadOnly) && failure.stream().allMatch(Op::isReadOnly);
   }
 
-  /** Whether it looks at single keys only. */
+  /** Whether it looks at single keys of the newest revision only. */
   public boolean isShort() {
     return compares.stream().allMatch(compare -> compare.range().isOneKey())
         && Stream.concat(success.stream(), failure.stream())
-            .allMatch(op -> op instanceof Range range && range.query().range().isOneKey());
+            .allMatch(
+                op ->
+                    op instanceof Range(RangeQuery query)
+                        && query.range().isOneKey()
+                        && query.revision() <= 0);
   }
 
   /** Whether one of its branches puts a key. */

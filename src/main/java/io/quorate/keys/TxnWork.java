@@ -18,6 +18,9 @@ final class TxnWork {
   /** Keys that any transaction may look at, however few there are. */
   static final long USUAL_LOOKS = 1 << 21;
 
+  /** Looks that take as long as the way back to an old revision. */
+  private static final long OLD_REVISION_LOOKS = 16L * Past.MOST_UNDONE;
+
   private final KeySpace before;
   private final long revision;
   private final List<KeyEvent> events = new ArrayList<>();
@@ -25,7 +28,6 @@ final class TxnWork {
   private BytesMap<KeyValue> keys;
   private ZooVector<KeySpace.Leased, Bytes> leased;
   private long currentBytes;
-  private long pastBytes = KeySpace.REVISION_BYTES;
   private long looks = 1;
 
   /** More would keep all writes waiting; a single operation on every key stays possible. */
@@ -69,6 +71,7 @@ final class TxnWork {
     if (events.isEmpty()) {
       return leases == before.leases() ? before : before.with(next -> next.leases = leases);
     }
+    Past past = Past.of(revision, before.keys(), events, sums.digest());
     return before
         .with(
             next -> {
@@ -76,12 +79,10 @@ final class TxnWork {
               next.keys = keys;
               next.leases = leases;
               next.leased = leased;
-              next.pasts =
-                  next.pasts.put(
-                      revision, new Past(keys, List.copyOf(events), sums.digest(), pastBytes));
+              next.pasts = next.pasts.put(revision, past);
               next.digest = sums.digest();
               next.currentBytes = currentBytes;
-              next.pastBytes += pastBytes;
+              next.pastBytes += past.bytes();
             })
         .trimmed();
   }
@@ -167,6 +168,9 @@ final class TxnWork {
     if (fault.isPresent()) {
       return fault;
     }
+    if (query.revision() > 0 && lookingAt(OLD_REVISION_LOOKS).isPresent()) {
+      return Optional.of(KeyError.TOO_LARGE);
+    }
     BytesMap<KeyValue> then = before.keysAt(query.revision());
     maxLooks = Math.max(maxLooks, 2L * then.size());
     return lookingAt(new Reading(then).looks(query));
@@ -231,7 +235,7 @@ final class TxnWork {
     }
     keys = keys.put(now.key(), now);
     sums.add(now);
-    currentBytes += sizeOf(now);
+    currentBytes += now.size();
     looks++;
     events.add(new KeyEvent.Put(now, Optional.ofNullable(old)));
     return new TxnResult.Stored(
@@ -268,11 +272,6 @@ final class TxnWork {
 
   private void forget(KeyValue old) {
     sums.remove(old);
-    currentBytes -= sizeOf(old);
-    pastBytes += sizeOf(old);
-  }
-
-  static long sizeOf(KeyValue key) {
-    return key.key().size() + key.value().size();
+    currentBytes -= old.size();
   }
 }

@@ -194,7 +194,50 @@ class KeySpaceTest {
     keys = after(keys, put("small", ""));
 
     assertThat(keys.compacted()).isEqualTo(4);
-    assertThat(keys.pastBytes()).isEqualTo(KeySpace.REVISION_BYTES);
+    assertThat(keys.pastBytes()).isEqualTo(KeySpace.CHANGE_BYTES);
+  }
+
+  /** Else transactions of many tiny keys fill the heap with a past that counts for nothing. */
+  @Test
+  void eachChangeOfATransactionCountsForTheRetention() {
+    var retention = new Retention(1_000, 1_000 * KeySpace.CHANGE_BYTES);
+    KeySpace keys = after(KeySpace.EMPTY, new KeyCommand.Retain(retention));
+    var puts = new ArrayList<Op>();
+    for (int i = 0; i < 100; i++) {
+      puts.add(Put.of(utf8(Integer.toString(i)), Bytes.EMPTY));
+    }
+
+    for (int i = 0; i < 50; i++) {
+      keys = after(keys, new KeyCommand.Transact(new Txn(List.of(), puts, List.of())));
+    }
+
+    assertThat(keys.pasts().size()).isEqualTo(9);
+  }
+
+  @Test
+  void oneRevisionInSixteenKeepsARoot() {
+    KeySpace keys = KeySpace.EMPTY;
+    for (int i = 0; i < 160; i++) {
+      keys = after(keys, put("a", "value " + i));
+    }
+
+    int roots = 0;
+    for (var pasts = keys.pasts().cursor(); pasts.next(); ) {
+      roots += pasts.value().before() == null ? 0 : 1;
+    }
+
+    assertThat(roots).isEqualTo(10);
+  }
+
+  @Test
+  void aTransactionThatGoesBackTooOftenIsRefused() {
+    KeySpace keys = after(after(KeySpace.EMPTY, put("a", "old")), put("a", "new"));
+    Op old = new Range(RangeQuery.of(KeyRange.of(utf8("a"))).at(2));
+    var many = new Txn(List.of(), Collections.nCopies(1_024, old), List.of());
+    var tooMany = new Txn(List.of(), Collections.nCopies(8, new Nested(many)), List.of());
+
+    assertThat(keys.read(many).outcome()).isInstanceOf(Transacted.class);
+    assertThat(keys.read(tooMany).outcome()).isEqualTo(new Refused(KeyError.TOO_LARGE));
   }
 
   @Test

@@ -60,7 +60,7 @@ public final class HeapRoom {
   /** Heap of a key, and of a revision and a lease, beside what the key space counts. */
   private static final long KEY_BYTES = 200;
 
-  private static final long REVISION_BYTES = 800;
+  private static final long REVISION_BYTES = 400;
   private static final long LEASE_BYTES = 200;
 
   private final long maxHeapBytes;
