@@ -36,6 +36,7 @@ import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.http.Http2Settings;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
@@ -256,7 +257,7 @@ public final class EtcdServer implements AutoCloseable {
                   HttpServer server =
                       vertx
                           .createHttpServer(http)
-                          .connectionHandler(clients::entered)
+                          .connectionHandler(this::entered)
                           .requestHandler(this::handle);
                   servers.add(server);
                   return server.listen();
@@ -298,6 +299,11 @@ public final class EtcdServer implements AutoCloseable {
                           case NEED -> ClientAuth.REQUIRED;
                         }));
     return http;
+  }
+
+  private void entered(HttpConnection connection) {
+    FewerPackets.on(connection);
+    clients.entered(connection);
   }
 
   private void handle(HttpServerRequest request) {

@@ -1,5 +1,7 @@
 package io.quorate.etcd;
 
+import static io.quorate.etcd.Http2Frames.frame;
+import static io.quorate.etcd.Http2Frames.headers;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -130,13 +132,11 @@ class HeldForClientsTest {
     awaitNothingHeld();
   }
 
-  /** Frames by hand, as RFC 9113 has them. */
   @Test
   void halvesOfGrpcRequestsAreCountedWhileTheyArrive() throws Exception {
     for (int i = 0; i < 20; i++) {
       var out = new DataOutputStream(connect().getOutputStream());
-      out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
-      frame(out, 4, 0, 0, new byte[0]);
+      Http2Frames.greet(out);
       frame(out, 1, 4, 1, headers("/etcdserverpb.KV/Put"));
       frame(out, 0, 0, 1, new byte[] {0, 0, 22, 0, 0}); // announces 1.4 MB
       for (int sent = 0; sent < VALUE_BYTES; sent += 16 << 10) {
@@ -154,53 +154,12 @@ class HeldForClientsTest {
     awaitNothingHeld();
   }
 
-  private static void frame(DataOutputStream out, int type, int flags, int stream, byte[] content)
-      throws IOException {
-    out.writeByte(content.length >> 16);
-    out.writeShort(content.length);
-    out.writeByte(type);
-    out.writeByte(flags);
-    out.writeInt(stream);
-    out.write(content);
-    out.flush();
-  }
-
-  /** As literals without an index, RFC 7541. */
-  private static byte[] headers(String path) throws IOException {
-    var all = new ByteArrayOutputStream();
-    String[] fields = {
-      ":method",
-      "POST",
-      ":scheme",
-      "http",
-      ":path",
-      path,
-      ":authority",
-      "a",
-      "content-type",
-      "application/grpc",
-      "te",
-      "trailers"
-    };
-    for (int i = 0; i < fields.length; i += 2) {
-      all.write(0);
-      all.write(fields[i].length());
-      all.writeBytes(fields[i].getBytes(ISO_8859_1));
-      all.write(fields[i + 1].length());
-      all.writeBytes(fields[i + 1].getBytes(ISO_8859_1));
-    }
-    return all.toByteArray();
-  }
-
   /** The first header block that comes, as far as it is text. */
   private static String headersFrame(DataInputStream in) throws IOException {
     while (true) {
-      int size = in.readUnsignedByte() << 16 | in.readUnsignedShort();
-      int type = in.readUnsignedByte();
-      in.readNBytes(1 + Integer.BYTES);
-      byte[] content = in.readNBytes(size);
-      if (type == 1) {
-        return new String(content, ISO_8859_1);
+      Http2Frames.Frame frame = Http2Frames.read(in);
+      if (frame.type() == Http2Frames.HEADERS) {
+        return frame.content();
       }
     }
   }
