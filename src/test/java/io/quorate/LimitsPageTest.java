@@ -77,7 +77,7 @@ class LimitsPageTest {
       events that the client does not | wire/Requests MAX_EVENT_BYTES
       events that the client does not | wire/Outbox SMALL_BYTES
       identities of a connection | wire/Caller MAX_IDENTITIES MAX_CHARS
-      log lines about refused clients | wire/Refusals MOST_LINES
+      log lines about refused clients | server/monitoring/Refusals MOST_LINES
       four-letter words that wait | wire/WireServer MAX_WAITING_WORDS
       four-letter words that wait | wire/FourLetterWords MAX_LINES
       writes that wait on one member; | server/WaitingWrites MAX_COUNT MAX_BYTES SMALL_BYTES

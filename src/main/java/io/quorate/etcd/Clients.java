@@ -1,6 +1,7 @@
 package io.quorate.etcd;
 
 import com.google.protobuf.Message;
+import io.netty.handler.ssl.NotSslRecordException;
 import io.quorate.auth.Authenticator;
 import io.quorate.auth.ClientName;
 import io.quorate.etcd.call.Client;
@@ -11,6 +12,7 @@ import io.quorate.server.Localhost;
 import io.quorate.server.limit.ClientConnections;
 import io.quorate.server.limit.ClientRates;
 import io.quorate.server.limit.HeldBytes;
+import io.quorate.server.monitoring.Refusals;
 import io.quorate.tree.Identity;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpConnection;
@@ -24,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.security.auth.x500.X500Principal;
@@ -39,6 +42,7 @@ public final class Clients {
   private final int maxConnections;
   private final String listen;
   private final Map<HttpConnection, Client.Peer> peers = new ConcurrentHashMap<>();
+  private final Refusals refusals = new Refusals();
 
   /**
    * @param operatorsNamed whether the configuration names operators; without them, clients on this
@@ -64,7 +68,18 @@ public final class Clients {
   /** To be called for each new connection, whose certificate is read only once. */
   void entered(HttpConnection connection) {
     Client.Peer peer = peer(connection);
-    if (peers.size() >= maxConnections || !counted.hasRoom(peer.name())) {
+    if (peers.size() >= maxConnections) {
+      refusals.log(
+          "Refused etcd client {}: the port has {} connections, as many as it and ulimit -n allow",
+          peer.name(),
+          maxConnections);
+      connection.close();
+      return;
+    }
+    if (!counted.hasRoom(peer.name())) {
+      refusals.log(
+          "Refused etcd client {}: it has too many connections (see quorate.limits.connections)",
+          peer.name());
       connection.close();
       return;
     }
@@ -76,6 +91,15 @@ public final class Clients {
           peers.remove(connection);
           peer.room().close();
         });
+  }
+
+  /** A connection failed before it was entered. A probe that only connects is not logged. */
+  void failed(Throwable failure) {
+    if (failure instanceof NotSslRecordException) { // whose message has what the client sent
+      refusals.log("Refused an etcd client: no TLS with it: it speaks plain text");
+    } else if (failure instanceof SSLException) {
+      refusals.log("Refused an etcd client: no TLS with it: {}", failure);
+    }
   }
 
   /**

@@ -258,6 +258,7 @@ public final class EtcdServer implements AutoCloseable {
                       vertx
                           .createHttpServer(http)
                           .connectionHandler(this::entered)
+                          .exceptionHandler(clients::failed)
                           .requestHandler(this::handle);
                   servers.add(server);
                   return server.listen();

@@ -14,7 +14,8 @@ interface ConnectionControl {
   /**
    * Ends it at once, as {@link #cut}, and logs why.
    *
-   * @param reason see {@link Refusals#log}; its only detail is the client's address
+   * @param reason see {@link io.quorate.server.monitoring.Refusals#log}; its only detail is the
+   *     client's address
    */
   void cut(String reason);
 

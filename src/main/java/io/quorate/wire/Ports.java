@@ -163,11 +163,6 @@ final class Ports {
     }
   }
 
-  /** Runs {@code task} regularly on the acceptor's thread. */
-  void every(long periodMs, Runnable task) {
-    acceptor.scheduleAtFixedRate(task, periodMs, periodMs, TimeUnit.MILLISECONDS);
-  }
-
   /** Runs {@code task} later on the acceptor's thread, unless the ports are closed by then. */
   void after(long delayMs, Runnable task) {
     try {

@@ -15,6 +15,7 @@ import io.quorate.server.limit.ClientConnections;
 import io.quorate.server.limit.ClientRates;
 import io.quorate.server.monitoring.AdminCommands;
 import io.quorate.server.monitoring.Audit;
+import io.quorate.server.monitoring.Refusals;
 import io.quorate.server.session.Sessions;
 import io.quorate.state.Session;
 import io.quorate.state.State;
@@ -227,7 +228,6 @@ public final class WireServer implements AdminCommands, AutoCloseable {
       close();
       throw e;
     }
-    opened.every(Refusals.PERIOD_MS, refusals::next);
   }
 
   /** The port that it listens on, or -1. */

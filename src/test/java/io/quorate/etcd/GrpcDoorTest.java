@@ -16,6 +16,7 @@ import io.quorate.etcd.api.WatchCreateRequest;
 import io.quorate.etcd.api.WatchRequest;
 import io.quorate.etcd.api.WatchResponse;
 import io.quorate.keys.Txn;
+import io.quorate.server.monitoring.RefusalLog;
 import io.quorate.testing.TestAuthority;
 import io.quorate.tls.Credentials;
 import io.quorate.tree.Bytes;
@@ -217,6 +218,24 @@ class GrpcDoorTest {
 
     assertThat(answer.message().orElseThrow().getMembers(0).getClientURLsList())
         .containsExactly("http://127.0.0.1:" + door.port());
+  }
+
+  @Test
+  void theLogSaysThatAClientCameWithoutTls(@TempDir Path directory) throws Exception {
+    var authority = new TestAuthority("authority");
+    TlsFiles files = authority.files(directory, authority.issue("CN=member1", Duration.ofDays(30)));
+    try (Credentials credentials = Credentials.open(files);
+        var secure =
+            new Door(0, Optional.of(new EtcdServer.Tls(credentials, ClientCertificates.WANT)));
+        var log = new RefusalLog();
+        var plain = new Socket("127.0.0.1", secure.port())) {
+
+      Http2Frames.greet(new DataOutputStream(plain.getOutputStream()));
+
+      Awaitility.await()
+          .until(
+              () -> log.lines().stream().anyMatch(line -> line.endsWith("it speaks plain text")));
+    }
   }
 
   @Test

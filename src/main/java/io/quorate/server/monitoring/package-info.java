@@ -1,6 +1,6 @@
 /**
  * What operators and monitors see of the requests: the audit trail, the busiest paths and clients,
- * measurements.
+ * refused clients, measurements.
  */
 @NullMarked
 package io.quorate.server.monitoring;

@@ -4,6 +4,7 @@ import io.quorate.auth.ClientName;
 import io.quorate.files.Descriptors;
 import io.quorate.server.limit.ClientConnections;
 import io.quorate.server.limit.ClientRates;
+import io.quorate.server.monitoring.Refusals;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -161,6 +162,7 @@ public final class BoundedHttp extends Http11NioProtocol {
   private static final class Endpoint extends NioEndpoint {
     private ClientConnections clients = ClientRates.NONE.connections();
     private final ConcurrentHashMap<String, Integer> counts = new ConcurrentHashMap<>();
+    private final Refusals refusals = new Refusals();
 
     Endpoint() {
       connections = new Connections();
@@ -174,7 +176,7 @@ public final class BoundedHttp extends Http11NioProtocol {
     @Override
     protected boolean setSocketOptions(SocketChannel socket) {
       String network = network(socket);
-      if (network.isEmpty() || isFull(network)) {
+      if (network.isEmpty() || refuses(network)) {
         destroySocket(socket);
         return false;
       }
@@ -187,11 +189,27 @@ public final class BoundedHttp extends Http11NioProtocol {
       return address == null ? "" : ClientName.network(address.getHostAddress());
     }
 
-    private boolean isFull(String network) {
+    /** Logs the reason, too. */
+    private boolean refuses(String network) {
       // Source: Choudhury and Hahne, "Dynamic queue length thresholds", 1998.
       int left = getMaxConnections() - connections.size() - 1;
       int own = counts.getOrDefault(network, 0);
-      return own > 0 && own >= 2 * left || !clients.hasRoom(network);
+      if (own > 0 && own >= 2 * left) {
+        refusals.log(
+            "Refused HTTP client {}: it has {} connections, its share of the {} that the heap,"
+                + " ulimit -n and server.tomcat.max-connections allow",
+            network,
+            own,
+            getMaxConnections());
+        return true;
+      }
+      if (!clients.hasRoom(network)) {
+        refusals.log(
+            "Refused HTTP client {}: it has too many connections (see quorate.limits.connections)",
+            network);
+        return true;
+      }
+      return false;
     }
 
     private static String id(SocketWrapperBase<NioChannel> wrapper) {

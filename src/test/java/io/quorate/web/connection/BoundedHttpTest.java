@@ -3,6 +3,7 @@ package io.quorate.web.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.server.monitoring.RefusalLog;
 import io.quorate.web.Raw;
 import io.quorate.web.WebServer;
 import java.io.IOException;
@@ -47,6 +48,24 @@ class BoundedHttpTest {
       await()
           .ignoreExceptions()
           .untilAsserted(() -> assertThat(server.http().get("/znodes").status()).isEqualTo(200));
+    }
+  }
+
+  @Test
+  void theLogSaysWhyAConnectionWasClosed() throws IOException {
+    var idle = new ArrayList<Socket>();
+    try (var server = WebServer.start(WebServer.SETTINGS, "--server.tomcat.max-connections=6");
+        var log = new RefusalLog()) {
+      do {
+        idle.add(connect(server, 7));
+      } while (isOpen(idle.getLast()));
+
+      assertThat(log.lines())
+          .anySatisfy(
+              line -> assertThat(line).contains("HTTP client 127.0.0.7", "its share of the 6"));
+      for (Socket socket : idle) {
+        socket.close();
+      }
     }
   }
 

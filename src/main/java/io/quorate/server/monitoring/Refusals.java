@@ -1,8 +1,11 @@
-package io.quorate.wire;
+package io.quorate.server.monitoring;
 
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,11 +16,12 @@ import org.slf4j.LoggerFactory;
  * <p>A client that tries again and again must not fill the disk. So of each reason only some lines
  * are logged in a minute, then how many were left out. Any thread.
  */
-final class Refusals {
-  static final long PERIOD_MS = 60_000;
+public final class Refusals {
+  private static final Executor IN_A_MINUTE =
+      CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES);
 
   /** Lines for each reason and period. */
-  static final int MOST_LINES = 10;
+  public static final int MOST_LINES = 10;
 
   /** Of each detail. */
   private static final int MOST_CHARS = 200;
@@ -35,10 +39,13 @@ final class Refusals {
    * @param reason a constant sentence with {@code {}} in the place of each detail
    * @param details the client's address first
    */
-  void log(String reason, Object... details) {
+  public void log(String reason, Object... details) {
     count.increment();
     int soFar;
     synchronized (byReason) {
+      if (byReason.isEmpty()) {
+        IN_A_MINUTE.execute(this::next);
+      }
       soFar = byReason.merge(reason, 1, Integer::sum);
     }
     if (soFar <= MOST_LINES) {
@@ -52,8 +59,8 @@ final class Refusals {
     return text.length() <= MOST_CHARS ? text : text.substring(0, MOST_CHARS) + "…";
   }
 
-  /** A new period begins. */
-  void next() {
+  /** Ends the period, which began with its first refusal. */
+  public void next() {
     Map<String, Integer> past;
     synchronized (byReason) {
       past = Map.copyOf(byReason);
@@ -71,7 +78,7 @@ final class Refusals {
   }
 
   /** Number of all refusals. */
-  long count() {
+  public long count() {
     return count.sum();
   }
 }
