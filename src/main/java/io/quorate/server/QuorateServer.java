@@ -321,7 +321,7 @@ public final class QuorateServer implements AutoCloseable {
   /** Whether nobody uses this member: no write waits, and there are no sessions or leases. */
   public boolean isIdle() {
     State state = coordinator.state();
-    return batcher.isIdle() && state.sessions().isEmpty() && state.keys().isUnused();
+    return batcher.isIdle() && state.sessions().isEmpty() && state.keys().leases().isEmpty();
   }
 
   private void tick(long periodMs) {

@@ -71,7 +71,6 @@ final class RaftMember extends Participant {
   private static final long KEPT_FOR_FOLLOWERS_BYTES = 32L << 20;
 
   private static final int SPARE_SEGMENTS = 2;
-  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long ROOM_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long CLOSE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final int CLOSE_POLLS = 200;
@@ -97,6 +96,7 @@ final class RaftMember extends Participant {
   private final Boundary boundary;
   private final DiskRaftStore store;
   private final LeaderAbsence absence;
+  private final TickPace pace;
   private @Nullable RaftNodeImpl node;
   private long lastRoomCheckNanos;
 
@@ -124,6 +124,7 @@ final class RaftMember extends Participant {
     }
     time = new FasterTime(thread, this::run, this::byMajority, config.electionTimeout());
     absence = new LeaderAbsence(config.electionTimeout(), thread.nanoTime());
+    pace = new TickPace(config.electionTimeout(), thread.nanoTime());
     files = SnapshotFiles.on(disk, thread, background, (peer, frame) -> send(peer, frame), failed);
     peers = new Peers(this, () -> newcomers());
     feeds = new Feeds(this, files, new CommittedLog());
@@ -261,7 +262,7 @@ final class RaftMember extends Participant {
     } else {
       LOG.info("Member {} is empty and looks for {}", identity.self(), config.voters());
     }
-    thread.schedule(this::tick, TICK_NANOS);
+    thread.schedule(this::tick, TickPace.BUSY_NANOS);
   }
 
   /** Becomes part of a group, from an empty disk. */
@@ -386,7 +387,9 @@ final class RaftMember extends Participant {
       lastRoomCheckNanos = now;
       snapshots.checkRoom();
     }
-    thread.schedule(this::tick, TICK_NANOS);
+    long last = store.log().lastIndex();
+    boolean isSettled = leadership().leaderId() != 0 && applied.index() >= last && feeds.isEmpty();
+    thread.schedule(this::tick, pace.next(now, last, isSettled));
   }
 
   // ---- frames

@@ -149,6 +149,11 @@ public final class Feeds {
     }
   }
 
+  /** Whether no observer follows this member. */
+  public boolean isEmpty() {
+    return feeds.isEmpty();
+  }
+
   /**
    * Whether the log should be kept a little longer, for an observer that has just got a snapshot.
    */
