@@ -1,11 +1,8 @@
 package io.quorate.app.rest;
 
-import com.sun.management.HotSpotDiagnosticMXBean;
 import io.quorate.server.QuorateServer;
-import java.lang.management.ManagementFactory;
 import java.util.concurrent.TimeUnit;
 import javax.management.JMException;
-import javax.management.ObjectName;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
@@ -13,9 +10,12 @@ import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
 
 /**
- * Gives memory back that only the start has needed, a third of it all: the heap grows for a moment,
- * and so does what the compilers take. It needs a full collection, so it happens once, while nobody
- * uses the member and its tree is small.
+ * Gives memory back that a member does not need any more.
+ *
+ * <p>A third of what it has after its start was needed by the start alone: the heap grows for a
+ * moment, and so does what the compilers take. That needs a full collection, so it happens only
+ * while nobody uses the member and its tree is small. Under load the heap grows to several times
+ * its content; when the load has gone, it is shrunk without a pause.
  */
 @Component
 final class SpareMemory {
@@ -27,10 +27,11 @@ final class SpareMemory {
   /** With more the collection would take longer than a tenth of a second. */
   private static final long MOST_USED_BYTES = 128L << 20;
 
-  /** Manageable while the JVM runs. It has to be at least MinHeapFreeRatio, which is 40. */
-  private static final String MOST_FREE = "MaxHeapFreeRatio";
+  /** The load has gone when the heap was not collected for this time. */
+  private static final long QUIET_MS = 30_000;
 
-  private static final String FEW = "40";
+  /** Growth since the heap was shrunk last that is worth shrinking it again. */
+  private static final long LEAST_GROWTH_BYTES = 128L << 20;
 
   private final QuorateServer server;
 
@@ -47,30 +48,32 @@ final class SpareMemory {
     try {
       TimeUnit.MILLISECONDS.sleep(AFTER_START_MS);
       Runtime heap = Runtime.getRuntime();
+      var collector = new Collector();
       if (server.isIdle() && heap.totalMemory() - heap.freeMemory() < MOST_USED_BYTES) {
-        giveBack();
+        collector.shrinkAtOnce();
+      }
+      if (collector.canShrinkAside()) {
+        shrinkAfterLoads(collector);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (JMException | RuntimeException e) {
-      LOG.debug("The memory of the start is kept: {}", e.toString()); // another JVM than HotSpot
+      LOG.debug("Spare memory is kept: {}", e.toString()); // another JVM than HotSpot
     }
   }
 
-  static void giveBack() throws JMException {
-    var vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-    String usual = vm.getVMOption(MOST_FREE).getValue();
-    vm.setVMOption(MOST_FREE, FEW);
-    try {
-      System.gc();
-    } finally {
-      vm.setVMOption(MOST_FREE, usual);
+  private static void shrinkAfterLoads(Collector collector)
+      throws JMException, InterruptedException {
+    Runtime heap = Runtime.getRuntime();
+    long shrunkBytes = 0;
+    while (true) {
+      long before = collector.collections();
+      TimeUnit.MILLISECONDS.sleep(QUIET_MS);
+      if (collector.collections() == before
+          && heap.totalMemory() - shrunkBytes >= LEAST_GROWTH_BYTES) {
+        collector.shrinkAside();
+        shrunkBytes = heap.totalMemory();
+      }
     }
-    ManagementFactory.getPlatformMBeanServer()
-        .invoke(
-            new ObjectName("com.sun.management:type=DiagnosticCommand"),
-            "systemTrimNativeHeap",
-            new Object[0],
-            new String[0]);
   }
 }
