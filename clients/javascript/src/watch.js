@@ -1,4 +1,4 @@
-import { QuorateError } from './error.js';
+import { errorOf, QuorateError } from './error.js';
 import { after, sleep } from './time.js';
 import { bytesOf } from './znodes.js';
 
@@ -75,11 +75,14 @@ export class Watch {
   async #begin(path) {
     const answer = await this.#members.ask('GET', '/znodes', {
       query: { path, view: 'stat' },
-      accept: [404],
+      accept: [401, 403, 404], // The client may read what is below the znode all the same.
       signal: this.#closed.signal,
       withinMs: Infinity,
     });
     this.#position = answer.headers.get('Quorate-Zxid');
+    if (!this.#position) {
+      throw errorOf(answer);
+    }
   }
 
   /** That of the last event; as `since` it lets a later watch go on from there. */

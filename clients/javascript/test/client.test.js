@@ -181,6 +181,21 @@ test('a watch goes on after its last event when its member dies', async () => {
   assert.notEqual(requests.at(-1).member, requests.at(-2).member);
 });
 
+test('a watch begins below a znode that it may not read', async () => {
+  const { q } = await client(() => json(403, { code: 'NOAUTH' }, { 'Quorate-Zxid': '0x5' }));
+  const watch = q.watch('/tenants');
+
+  await watch.ready;
+
+  assert.equal(watch.position, '0x5');
+});
+
+test('a watch with a wrong password is refused', async () => {
+  const { q } = await client(() => json(401, { code: 'AUTHFAILED' }));
+
+  await assert.rejects(q.watch('/a').ready, { code: 'AUTHFAILED' });
+});
+
 test('who waits for a lock waits through an outage', async () => {
   let refusals = 0;
   const { q } = await client(

@@ -11,10 +11,17 @@ import java.util.Optional;
  * @param position unique for each event; a later watch can begin after it
  * @param version of the data
  * @param initial whether it belongs to the snapshot that the watch began with
- * @param data of the znode; empty when it was deleted
+ * @param data of the znode; empty when it was deleted, or the watch is without data
+ * @param json the event with all of its fields, as the member sent it
  */
 public record Event(
-    Kind kind, String path, String position, int version, boolean initial, Optional<byte[]> data) {
+    Kind kind,
+    String path,
+    String position,
+    int version,
+    boolean initial,
+    Optional<byte[]> data,
+    String json) {
 
   /** What happened to the znode. */
   public enum Kind {
@@ -25,14 +32,16 @@ public record Event(
     CHILDREN
   }
 
-  static Event of(Map<String, Object> message) {
+  static Event of(String json) {
+    Map<String, Object> message = Json.object(Json.read(json));
     return new Event(
         Kind.valueOf(message.get("event").toString().toUpperCase(Locale.ROOT)),
         message.get("path").toString(),
         message.get("pos").toString(),
         ((Number) message.get("version")).intValue(),
         message.containsKey("initial"),
-        Json.data(message));
+        Json.data(message),
+        json);
   }
 
   /** The data as UTF-8; empty when the znode was deleted. */

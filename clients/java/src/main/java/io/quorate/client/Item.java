@@ -25,11 +25,13 @@ public final class Item {
     return queue;
   }
 
-  String name() {
+  /** Its name in the queue. */
+  public String name() {
     return name;
   }
 
-  String fence() {
+  /** Names this lease of the item in requests, such as {@code 0x2a}. */
+  public String fence() {
     return fence;
   }
 

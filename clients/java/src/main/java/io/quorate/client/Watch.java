@@ -27,6 +27,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   private volatile Optional<String> position;
   private volatile Optional<EventStream> stream = Optional.empty();
   private volatile boolean closed;
+  private boolean hasData = true;
 
   /** The znodes whose changes are told. */
   public enum Scope {
@@ -72,10 +73,20 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     this.position = begin.snapshot || begin.after.isPresent() ? begin.after : Optional.of(now());
   }
 
+  /** A refusal of the znode names the zxid, too: the client may read what is below it. */
   private String now() {
-    return members
-        .ask(Request.of("GET", "/znodes").with("path", path).with("view", "stat").accept(404))
-        .header("Quorate-Zxid");
+    var stat = Request.of("GET", "/znodes").with("path", path).with("view", "stat");
+    Answer answer = members.ask(stat.accept(401, 403, 404));
+    return answer
+        .headers()
+        .firstValue("Quorate-Zxid")
+        .orElseThrow(() -> QuorateException.of(answer));
+  }
+
+  /** Leaves the data out of the events, for a client that needs none; before the first is read. */
+  public Watch withoutData() {
+    hasData = false;
+    return this;
   }
 
   /** Waits for the next event. */
@@ -97,7 +108,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
       if (message.isPresent()) {
         position = message.get().id().or(() -> position);
         if (message.get().isChange()) {
-          return Optional.of(Event.of(Json.object(Json.read(message.get().data()))));
+          return Optional.of(Event.of(message.get().data()));
         }
       } else if (open.isOver() || open.silentMs() >= SILENCE_MS) {
         leave(open);
@@ -109,11 +120,10 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   }
 
   private EventStream open() {
-    var request =
-        Request.of("GET", "/watch")
-            .with("path", path)
-            .with("depth", scope.depth)
-            .with("include", "data");
+    var request = Request.of("GET", "/watch").with("path", path).with("depth", scope.depth);
+    if (hasData) {
+      request.with("include", "data");
+    }
     if (snapshot) {
       request.with("initial", "snapshot");
     }

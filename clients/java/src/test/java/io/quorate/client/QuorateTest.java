@@ -239,6 +239,25 @@ class QuorateTest {
   }
 
   @Test
+  void aWatchBeginsBelowAZnodeThatItMayNotRead() throws IOException {
+    try (var member =
+            new FakeMember(asked -> asked.answer(403, Map.of("Quorate-Zxid", "0x5"), "{}"));
+        var q = to(member).connect();
+        var watch = q.watch("/tenants")) {
+      assertEquals("0x5", watch.position().orElseThrow());
+    }
+  }
+
+  @Test
+  void aWatchWithAWrongPasswordIsRefused() throws IOException {
+    try (var member =
+            new FakeMember(asked -> asked.answer(401, Map.of(), "{\"code\":\"AUTHFAILED\"}"));
+        var q = to(member).connect()) {
+      assertEquals("AUTHFAILED", assertThrows(QuorateException.class, () -> q.watch("/a")).code());
+    }
+  }
+
+  @Test
   void jsonIsReadAsItWasWritten() {
     Map<String, Object> document =
         Map.of("text", "a \"b\"\n\\ \u0001 ü 😀", "list", List.of(1L, true, Map.of()), "n", -1.5e3);
