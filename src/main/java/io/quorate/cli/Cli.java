@@ -6,6 +6,7 @@ import io.quorate.cli.client.Given;
 import io.quorate.cli.client.Printer;
 import io.quorate.cli.client.Printer.Form;
 import io.quorate.cli.client.Settings;
+import io.quorate.client.QuorateException;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;
@@ -164,7 +165,8 @@ public final class Cli {
             })
         .setExecutionExceptionHandler(
             (thrown, command, parsed) -> {
-              if (thrown instanceof Failure failure) {
+              Exception cause = thrown instanceof QuorateException of ? Failure.of(of) : thrown;
+              if (cause instanceof Failure failure) {
                 command.getErr().println("quorate: " + failure.getMessage());
                 return failure.exitStatus();
               }
@@ -224,7 +226,7 @@ public final class Cli {
             Reading.Tree.class,
             Reading.Stat.class,
             Query.class,
-            Reading.Watch.class,
+            Watching.class,
             Reading.History.class,
             Reading.Diff.class));
     groups.put(

@@ -50,13 +50,11 @@ final class Holding {
       throw Failure.refused(
           "without a locale the program would get other arguments: set LC_ALL=C.UTF-8");
     }
-    // Without a member that answers it fails at once, and in the words of all commands.
-    command.client().sendAny(Request.of("GET", "/znodes?view=stat"));
-    Duration timeout = Duration.ofMillis(millis(ttl));
+    Duration timeout = Duration.ofMillis(TimeOption.millis(ttl));
     Quorate members =
         command
             .client()
-            .connection()
+            .connection(Request.of("GET", "/znodes?view=stat"))
             .session(timeout)
             .timeToStop(timeout) // a third of it is the most
             .connectLater();
@@ -95,10 +93,6 @@ final class Holding {
   }
 
   /** A time that {@link TimeOption} has read. */
-  private static long millis(String time) {
-    return Long.parseLong(time.replace("ms", ""));
-  }
-
   private static String owner() {
     return host() + ":" + ProcessHandle.current().pid();
   }
@@ -176,7 +170,7 @@ final class Holding {
         asked.put("every", every);
       }
       Duration wait = FIRST_POLL;
-      long untilMs = longest == null ? Long.MAX_VALUE : Family.now() + millis(longest);
+      long untilMs = longest == null ? Long.MAX_VALUE : Family.now() + TimeOption.millis(longest);
       while (true) {
         long leftMs = untilMs - Family.now();
         if (leftMs <= 0) {

@@ -6,11 +6,12 @@ import io.quorate.cli.client.Client.Request;
 import io.quorate.cli.client.Failure;
 import io.quorate.cli.client.Node;
 import io.quorate.cli.client.Printer;
+import io.quorate.client.Item;
+import io.quorate.client.Quorate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -113,37 +114,30 @@ final class Queues {
         description = "Time after which another client may take it (default 30s).")
     String lease;
 
-    @Option(
-        names = "--wait",
-        paramLabel = "SECONDS",
-        description = "Waits for an item, 60 at most.")
+    @Option(names = "--wait", paramLabel = "SECONDS", description = "Waits for an item.")
     int waitSeconds;
 
     @Override
     public Integer call() {
-      Request request =
-          Request.of("POST", Client.target("/queues", path, "take", "1", "lease", lease));
-      long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
-      Answer taken = client().send(request);
-      for (long left = end - System.nanoTime();
-          taken.status() == 204 && left > 0;
-          left = end - System.nanoTime()) {
-        // A busy member answers before the time is up.
-        taken = client().send(request.waiting(Duration.ofSeconds(1 + left / 1_000_000_000)));
+      String queue = Node.path(path);
+      Item item;
+      try (Quorate members =
+          client().connection(Request.of("GET", "/znodes?view=stat")).connectLater()) {
+        item =
+            members
+                .queue(queue)
+                .lending(Duration.ofMillis(TimeOption.millis(lease)))
+                .take(Duration.ofSeconds(waitSeconds))
+                .orElseThrow(() -> Failure.refused(path + " has no item to take"));
       }
-      if (taken.status() == 204) {
-        throw Failure.refused(path + " has no item to take");
-      }
-      String item = taken.header("Quorate-Item");
-      String fence = taken.header("Quorate-Fence");
       if (cli.isJson()) {
         var document = new LinkedHashMap<String, Object>();
-        document.put("item", item);
-        document.put("fence", fence);
-        printer().json(Node.withData(document, taken.body()));
+        document.put("item", item.name());
+        document.put("fence", item.fence());
+        printer().json(Node.withData(document, item.data()));
       } else {
-        printer().line(item + " " + fence);
-        printer().bytes(taken.body());
+        printer().line(item.name() + " " + item.fence());
+        printer().bytes(item.data());
       }
       return Cli.DONE;
     }

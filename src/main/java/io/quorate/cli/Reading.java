@@ -4,23 +4,17 @@ import io.quorate.cli.client.Client;
 import io.quorate.cli.client.Client.Answer;
 import io.quorate.cli.client.Client.Request;
 import io.quorate.cli.client.Failure;
-import io.quorate.cli.client.Json;
 import io.quorate.cli.client.Node;
 import io.quorate.cli.client.Printer;
 import io.quorate.cli.client.Printer.Colour;
 import io.quorate.cli.client.Printer.Form;
 import io.quorate.cli.subtree.Walk;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -293,118 +287,6 @@ final class Reading {
         }
       }
       return Cli.DONE;
-    }
-  }
-
-  @Command(
-      name = "watch",
-      description = "Prints the changes of a znode as they happen, until it is stopped.")
-  static final class Watch extends CliCommand {
-    private static final long PAUSE_MS = 1000;
-
-    @Parameters(paramLabel = "PATH", defaultValue = "/")
-    String path;
-
-    @Option(
-        names = "--depth",
-        defaultValue = "*",
-        description = "0: the znode; 1: its children, too; *: everything below it (default).")
-    String depth;
-
-    @Option(
-        names = "--since",
-        paramLabel = "POSITION",
-        description = "Begin after this zxid or position of an earlier event.")
-    @Nullable String since;
-
-    @Option(names = "--data", description = "With the data of each event.")
-    boolean hasData;
-
-    @Option(names = "--count", paramLabel = "N", description = "Ends after this number of changes.")
-    long count = Long.MAX_VALUE;
-
-    @Override
-    public Integer call() {
-      boolean hasBegun = false;
-      while (!isOver()) {
-        Request request = Request.of("GET", target()).header("Accept", "text/event-stream");
-        try (var lines =
-            new BufferedReader(
-                new InputStreamReader(client().stream(request).body(), StandardCharsets.UTF_8))) {
-          hasBegun = true;
-          follow(lines);
-        } catch (IOException e) {
-          // Goes on after the last event, at this member or the next.
-        } catch (Failure e) {
-          if (!hasBegun || !e.isUnanswered()) {
-            throw e;
-          }
-        }
-        if (isOver()) {
-          break;
-        }
-        try {
-          TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
-        } catch (InterruptedException e) {
-          Thread.currentThread().interrupt();
-        }
-      }
-      return Cli.DONE;
-    }
-
-    private boolean isOver() {
-      return count <= 0 || printer().isClosed() || Thread.currentThread().isInterrupted();
-    }
-
-    private String target() {
-      return "/watch?path="
-          + Client.encoded(path)
-          + "&depth="
-          + Client.encoded(depth)
-          + (since == null ? "" : "&since=" + Client.encoded(since))
-          + (hasData ? "&include=data" : "");
-    }
-
-    private void follow(BufferedReader lines) throws IOException {
-      String event = "";
-      for (String line = lines.readLine(); line != null && !isOver(); line = lines.readLine()) {
-        if (line.startsWith("event:")) {
-          event = line.substring(6).trim();
-        } else if (line.startsWith("id:")) {
-          since = line.substring(3).trim();
-        } else if (since == null && line.startsWith(": 0x")) {
-          since = line.substring(2); // the zxid at which the stream begins
-        } else if (line.startsWith("data:") && !List.of("bookmark", "lagging").contains(event)) {
-          show(event, Json.MAPPER.readTree(line.substring(5)));
-          count--;
-        }
-      }
-    }
-
-    /** On one line, without characters that a terminal obeys. */
-    private String shown(byte[] data) {
-      String text = new String(data, StandardCharsets.UTF_8);
-      if (cli.output == Form.RAW) {
-        return text;
-      }
-      boolean isText = Arrays.equals(text.getBytes(StandardCharsets.UTF_8), data);
-      return isText ? text.replaceAll("\\p{Cntrl}", " ") : "(" + data.length + " bytes)";
-    }
-
-    private void show(String event, JsonNode document) {
-      if (cli.output == Form.JSON) {
-        printer().json(document);
-        return;
-      }
-      String data = hasData ? " " + shown(Node.data(document)) : "";
-      printer()
-          .line(
-              "%s %-8s %s%s"
-                  .formatted(
-                      document.path("zxid").asString(""),
-                      event,
-                      document.path("path").asString(""),
-                      data));
     }
   }
 

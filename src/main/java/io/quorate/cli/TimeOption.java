@@ -24,4 +24,9 @@ final class TimeOption implements ITypeConverter<String> {
           "\"" + value + "\" is no time with its unit, as 30s, 12h or 1d");
     }
   }
+
+  /** Milliseconds of a time that was converted. */
+  static long millis(String converted) {
+    return Long.parseLong(converted.replace("ms", ""));
+  }
 }

@@ -111,12 +111,20 @@ public class CliTest extends WithMember {
     var asked = new ArrayList<String>();
     HttpServer restarted = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
     restarted.createContext(
+        "/znodes",
+        exchange -> {
+          exchange.getResponseHeaders().set("Quorate-Zxid", "0x5");
+          exchange.sendResponseHeaders(200, -1);
+          exchange.close();
+        });
+    restarted.createContext(
         "/watch",
         exchange -> {
           asked.add(exchange.getRequestURI().getQuery());
           boolean isAway = asked.size() > 1 && asked.size() < 6;
           String event =
-              "id: 0x6.0\nevent: created\ndata: {\"zxid\":\"0x6\",\"path\":\"/shop\"}\n\n";
+              "id: 0x6.0\nevent: created\ndata: {\"event\":\"created\",\"zxid\":\"0x6\","
+                  + "\"pos\":\"0x6.0\",\"path\":\"/shop\",\"version\":0}\n\n";
           exchange.sendResponseHeaders(isAway ? 503 : 200, 0);
           try (OutputStream out = exchange.getResponseBody()) {
             out.write((asked.size() == 1 ? ": 0x5\n\n" : event).getBytes(StandardCharsets.UTF_8));
@@ -131,6 +139,31 @@ public class CliTest extends WithMember {
 
     assertThat(seen).isEqualTo(new Result(0, "0x6 created  /shop\n", ""));
     assertThat(asked).hasSize(6).last().asString().endsWith("&since=0x5");
+  }
+
+  @Test
+  @Timeout(20)
+  void aWatchThatCannotBeginSaysWhy() {
+    Result depth = run("watch", "/shop", "--depth=2");
+    Result future = run("watch", "/shop", "--since=0x7fffffff");
+
+    assertThat(depth).isEqualTo(new Result(1, "", "quorate: --depth is 0, 1 or *, not \"2\"\n"));
+    assertThat(future.status()).isOne();
+    assertThat(future.err()).startsWith("quorate: ").endsWith("(GONE)\n");
+  }
+
+  @Test
+  @Timeout(20)
+  void anItemIsPutTakenAndDone() {
+    String name = done("put", "/mail", "hello").strip();
+
+    List<String> taken = done("take", "/mail", "--lease=1m", "--wait=5").lines().toList();
+    Result none = run("take", "/mail");
+
+    assertThat(taken).hasSize(2).last().isEqualTo("hello");
+    assertThat(taken.getFirst()).matches(name + " 0x[0-9a-f]+");
+    assertThat(none).isEqualTo(new Result(1, "", "quorate: /mail has no item to take\n"));
+    done("done", "/mail", name, taken.getFirst().split(" ")[1]);
   }
 
   @Test

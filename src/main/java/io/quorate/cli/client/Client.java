@@ -319,7 +319,7 @@ public final class Client {
       throw new Failure(
           Failure.UNKNOWN, why + "; the change was sent, and whether it was applied is not known");
     }
-    throw Failure.unanswered(why + "; nothing was changed. --server names other members");
+    throw Failure.refused(why + "; nothing was changed. --server names other members");
   }
 
   private static void requireNoRedirect(URI server, HttpURLConnection connection)
@@ -400,8 +400,16 @@ public final class Client {
     return new Client(context, List.of(server), credentials);
   }
 
-  /** The client for programs, which keeps sessions and what they hold, for the same servers. */
-  public Quorate.Connection connection() {
+  /**
+   * The client for programs, for the same servers: it waits through outages, keeps sessions and
+   * resumes watches.
+   *
+   * @param probe is sent first, so that a command without a member fails soon, and in the words of
+   *     all commands
+   * @throws Failure when no member answers it
+   */
+  public Quorate.Connection connection(Request probe) {
+    sendAny(probe);
     Quorate.Connection connection =
         Quorate.to(servers.stream().map(URI::toString).toArray(String[]::new)).shortLived();
     context.ifPresent(connection::tls);

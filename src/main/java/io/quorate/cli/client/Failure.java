@@ -20,32 +20,25 @@ public final class Failure extends RuntimeException {
 
   private final int exitStatus;
   private final int httpStatus;
-  private final boolean isUnanswered;
 
   public Failure(int exitStatus, String message) {
-    this(exitStatus, message, 0, false);
+    this(exitStatus, message, 0);
   }
 
-  private Failure(int exitStatus, String message, int httpStatus, boolean isUnanswered) {
+  private Failure(int exitStatus, String message, int httpStatus) {
     super(message, null, false, false);
     this.exitStatus = exitStatus;
     this.httpStatus = httpStatus;
-    this.isUnanswered = isUnanswered;
   }
 
   /** A server refused the request. */
   static Failure answered(int httpStatus, int exitStatus, String message) {
-    return new Failure(exitStatus, message, httpStatus, false);
+    return new Failure(exitStatus, message, httpStatus);
   }
 
   /** The request was refused, or nothing was sent. */
   public static Failure refused(String message) {
     return new Failure(REFUSED, message);
-  }
-
-  /** No server has decided the request, and it changed nothing. */
-  static Failure unanswered(String message) {
-    return new Failure(REFUSED, message, 0, true);
   }
 
   /** A request of the client for programs failed. */
@@ -83,10 +76,5 @@ public final class Failure extends RuntimeException {
   /** Of the answer that was a refusal; 0 for any other failure. */
   public int httpStatus() {
     return httpStatus;
-  }
-
-  /** Whether the same request may succeed later. */
-  public boolean isUnanswered() {
-    return isUnanswered;
   }
 }
