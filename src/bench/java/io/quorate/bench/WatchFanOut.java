@@ -22,18 +22,23 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thousands of subscriptions to one path of one member, and single changes of it: how long until
- * the last has its event, whether each has exactly one, and what the watchers cost the member.
- * Started by {@code tools/measure watchers}.
+ * Thousands of subscriptions to one path, and single changes of it: how long until the last has its
+ * event, whether each has exactly one, and what the watchers cost the first member. Started by
+ * {@code tools/measure watchers}.
  */
 final class WatchFanOut {
   private static final int OPENING_AT_ONCE = 60;
+
+  /** Addresses that the sockets come from: one alone gets two thirds of a member's connections. */
+  private static final int ADDRESSES = 16;
+
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(120);
   private static final byte[] ANSWER = "HTTP/1.1 200".getBytes(StandardCharsets.US_ASCII);
   private static final String UPGRADE =
@@ -46,20 +51,21 @@ final class WatchFanOut {
       Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r
       \r
       """;
+  private static final Pattern WATCHES = Pattern.compile("(?m)^quorate_watches(?:\\{.*})? (\\S+)");
   private static final byte[] EVENT = "\nevent: changed\n".getBytes(StandardCharsets.US_ASCII);
 
   private final HttpClient http = HttpClient.newHttpClient();
   private final Selector selector = Selector.open();
   private final ByteBuffer in = ByteBuffer.allocateDirect(256 * 1024);
   private final List<Stream> streams = new ArrayList<>();
-  private final int port;
+  private final List<Integer> ports;
   private final Kind kind;
   private String etag = "";
   private long heard;
   private long armed;
 
-  private WatchFanOut(int port, Kind kind) throws IOException {
-    this.port = port;
+  private WatchFanOut(List<Integer> ports, Kind kind) throws IOException {
+    this.ports = ports;
     this.kind = kind;
   }
 
@@ -100,29 +106,48 @@ final class WatchFanOut {
     if (how != Kind.WEBSOCKET && each != 1) {
       throw new IllegalArgumentException("only a WebSocket carries several subscriptions");
     }
+    int members = args.length > 4 ? Integer.parseInt(args[4]) : 1;
     Path home = Files.createTempDirectory("fan-out");
-    int port = freePort();
-    var server =
-        ServerProcess.start(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx2g",
-                "-jar",
-                Path.of("target/quorate.jar").toAbsolutePath().toString(),
-                "--server.port=" + port,
-                "--quorate.zookeeper.port=-1",
-                "--quorate.data-dir=" + home.resolve("data")),
-            Map.of(),
-            home,
-            home.resolve("pids"));
+    var ports = new ArrayList<Integer>();
+    var voters = new StringJoiner(",");
+    for (int id = 1; id <= members; id++) {
+      ports.add(freePort());
+      voters.add(id + "@127.0.0.1:" + freePort());
+    }
+    var servers = new ArrayList<ServerProcess>();
     try {
-      new WatchFanOut(port, how).measure(server, sockets, each, rounds);
+      for (int id = 1; id <= members; id++) {
+        servers.add(start(home, id, voters.toString(), ports.get(id - 1)));
+      }
+      new WatchFanOut(ports, how).measure(servers, sockets, each, rounds);
     } finally {
-      server.stop();
+      for (ServerProcess server : servers) {
+        server.stop();
+      }
       try (var files = Files.walk(home)) {
         files.sorted(java.util.Comparator.reverseOrder()).forEach(file -> file.toFile().delete());
       }
     }
+  }
+
+  private static ServerProcess start(Path home, int id, String voters, int port)
+      throws IOException {
+    Path own = Files.createDirectory(home.resolve(Integer.toString(id)));
+    String jar = System.getenv().getOrDefault("QUORATE_JAR", "target/quorate.jar");
+    return ServerProcess.start(
+        List.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-Xmx2g",
+            "-jar",
+            Path.of(jar).toAbsolutePath().toString(),
+            "--server.port=" + port,
+            "--quorate.id=" + id,
+            "--quorate.members=" + voters,
+            "--quorate.zookeeper.port=-1",
+            "--quorate.data-dir=" + own.resolve("data")),
+        Map.of(),
+        own,
+        home.resolve("pids"));
   }
 
   private static int freePort() throws IOException {
@@ -131,8 +156,12 @@ final class WatchFanOut {
     }
   }
 
-  private void measure(ServerProcess server, int sockets, int each, int rounds) throws Exception {
-    awaitReady(server);
+  private void measure(List<ServerProcess> servers, int sockets, int each, int rounds)
+      throws Exception {
+    for (int i = 0; i < servers.size(); i++) {
+      awaitReady(servers.get(i), ports.get(i));
+    }
+    ServerProcess server = servers.getFirst();
     change("begin").get();
     if (kind == Kind.ACL) {
       etag =
@@ -150,7 +179,7 @@ final class WatchFanOut {
       int until = Math.min(sockets, opened + OPENING_AT_ONCE);
       for (; opened < until; opened++) {
         var stream = new Stream(each);
-        stream.open(selector);
+        stream.open(selector, opened);
         streams.add(stream);
       }
       if (!kind.isPoll()) {
@@ -195,10 +224,11 @@ final class WatchFanOut {
         ", median %d; each had exactly one event in each round%n", tookMs[rounds / 2]);
     System.out.printf("until the write itself was answered, ms: %s%n", Arrays.toString(writtenMs));
     Cost after = Cost.of(server);
+    double watchersOfOne = watchers / (double) ports.size();
     System.out.printf(
         "per subscription: %.1f KiB resident, %.1f KiB live heap; platform threads %d, before %d%n",
-        (after.rssKb - before.rssKb) / (double) watchers,
-        (after.heapKb - before.heapKb) / (double) watchers,
+        (after.rssKb - before.rssKb) / watchersOfOne,
+        (after.heapKb - before.heapKb) / watchersOfOne,
         after.threads,
         before.threads);
     double cpu = server.usage().cpuSeconds();
@@ -215,7 +245,7 @@ final class WatchFanOut {
     return (System.nanoTime() - sinceNanos) / 1e9;
   }
 
-  private void awaitReady(ServerProcess server) throws Exception {
+  private void awaitReady(ServerProcess server, int port) throws Exception {
     var ready =
         HttpRequest.newBuilder(
                 URI.create("http://127.0.0.1:" + port + "/actuator/health/readiness"))
@@ -235,7 +265,8 @@ final class WatchFanOut {
   }
 
   private HttpRequest.Builder request(String options) {
-    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/znodes/fan" + options));
+    return HttpRequest.newBuilder(
+        URI.create("http://127.0.0.1:" + ports.getFirst() + "/znodes/fan" + options));
   }
 
   /** What all wait for. */
@@ -255,22 +286,29 @@ final class WatchFanOut {
             });
   }
 
-  /** Long polls say nothing while they wait: the member is asked how many watches it has. */
+  /** Long polls say nothing while they wait: the members are asked how many watches they have. */
   private void awaitPolls(int count) throws Exception {
-    var metrics =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/actuator/prometheus"))
-            .build();
-    var watches = Pattern.compile("(?m)^quorate_watches(?:\\{.*})? (\\S+)");
-    while (kind == Kind.POLL) {
-      var found = watches.matcher(http.send(metrics, BodyHandlers.ofString()).body());
-      if (found.find() && Double.parseDouble(found.group(1)) >= count) {
-        return;
+    long end = System.nanoTime() + LIMIT_NANOS;
+    while (kind == Kind.POLL && watches() < count) {
+      if (System.nanoTime() > end) {
+        throw new IllegalStateException(watches() + " of " + count + " polls wait");
       }
       quiet(100);
     }
     if (kind == Kind.ACL) {
       quiet(5_000);
     }
+  }
+
+  private long watches() throws Exception {
+    long sum = 0;
+    for (int port : ports) {
+      var metrics =
+          HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/actuator/prometheus"));
+      var found = WATCHES.matcher(http.send(metrics.build(), BodyHandlers.ofString()).body());
+      sum += found.find() ? (long) Double.parseDouble(found.group(1)) : 0;
+    }
+    return sum;
   }
 
   /** Reads until this number of watches was armed, or of events heard. */
@@ -317,8 +355,10 @@ final class WatchFanOut {
       this.events = new int[subscriptions];
     }
 
-    void open(Selector selector) throws IOException {
-      SocketChannel opened = SocketChannel.open(new InetSocketAddress("127.0.0.1", port));
+    void open(Selector selector, int index) throws IOException {
+      SocketChannel opened = SocketChannel.open();
+      opened.bind(new InetSocketAddress("127.0.1." + (1 + index % ADDRESSES), 0));
+      opened.connect(new InetSocketAddress("127.0.0.1", ports.get(index % ports.size())));
       channel = opened;
       if (kind == Kind.WEBSOCKET) {
         say(UPGRADE);
