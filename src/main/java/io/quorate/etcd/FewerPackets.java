@@ -11,6 +11,7 @@ import io.netty.handler.flush.FlushConsolidationHandler;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.impl.HttpServerConnection;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Sends the answer to a gRPC call in one packet instead of three, each of which would cost both
@@ -18,13 +19,19 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Vert.x flushes the headers and the message of an answer apart; Netty's {@link
  * FlushConsolidationHandler} joins them. Go's clients send a ping after each answer, to measure the
- * link. Its acknowledgement waits for the next answer, as those of TCP do.
+ * link. Its acknowledgement waits for the next answer, as those of TCP do. A ping after a silence
+ * asks whether the member lives, and is acknowledged at once.
  *
  * <p>Belongs to the thread of the connection.
  */
 final class FewerPackets extends ChannelOutboundHandlerAdapter {
-  /** Longest wait of a ping's acknowledgement. Clients allow seconds. */
+  /** Longest wait of a ping's acknowledgement. */
   static final long PING_DELAY_MS = 100;
+
+  /**
+   * Time after an answer in which a ping may wait. Clients probe after 10 s of silence at least.
+   */
+  private static final long AFTER_ANSWER_MS = 1_000;
 
   private static final int PING_BYTES =
       Http2CodecUtil.FRAME_HEADER_LENGTH + Http2CodecUtil.PING_FRAME_PAYLOAD_LENGTH;
@@ -43,8 +50,13 @@ final class FewerPackets extends ChannelOutboundHandlerAdapter {
   private Unsent unsent = Unsent.MORE;
 
   private boolean hasTimer;
+  private long answeredNanos;
 
-  private FewerPackets() {}
+  private final LongSupplier nanoTime;
+
+  FewerPackets(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+  }
 
   /** Does nothing to a connection of HTTP/1.1. */
   static void on(HttpConnection connection) {
@@ -56,7 +68,7 @@ final class FewerPackets extends ChannelOutboundHandlerAdapter {
                 FlushConsolidationHandler.DEFAULT_EXPLICIT_FLUSH_AFTER_FLUSHES, true);
         http.pipeline()
             .addBefore(http.name(), null, joining)
-            .addBefore(http.name(), null, new FewerPackets());
+            .addBefore(http.name(), null, new FewerPackets(System::nanoTime));
       }
     }
   }
@@ -76,8 +88,17 @@ final class FewerPackets extends ChannelOutboundHandlerAdapter {
   @Override
   public void flush(ChannelHandlerContext context) {
     if (unsent == Unsent.MORE) {
+      answeredNanos = nanoTime.getAsLong();
       send(context);
-    } else if (unsent == Unsent.ONE_PING && !hasTimer) {
+    } else if (unsent == Unsent.ONE_PING) {
+      sendPing(context);
+    }
+  }
+
+  private void sendPing(ChannelHandlerContext context) {
+    if (TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - answeredNanos) > AFTER_ANSWER_MS) {
+      send(context);
+    } else if (!hasTimer) {
       hasTimer = true;
       context.executor().schedule(() -> sendLate(context), PING_DELAY_MS, TimeUnit.MILLISECONDS);
     }

@@ -4,8 +4,11 @@ import static io.quorate.etcd.Http2Frames.DATA;
 import static io.quorate.etcd.Http2Frames.HEADERS;
 import static io.quorate.etcd.Http2Frames.PING;
 import static io.quorate.etcd.Http2Frames.frame;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -15,8 +18,6 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -24,60 +25,78 @@ class FewerPacketsTest {
   /** A range of the key {@code a}, behind gRPC's prefix. */
   private static final byte[] RANGE = {0, 0, 0, 0, 3, 10, 1, 'a'};
 
-  private final ByteArrayOutputStream unsent = new ByteArrayOutputStream();
-  private final DataOutputStream out = new DataOutputStream(unsent);
-  private Door door;
-  private Socket socket;
+  private long nowMs;
+  private final EmbeddedChannel channel =
+      new EmbeddedChannel(new FewerPackets(() -> MILLISECONDS.toNanos(nowMs)));
 
   @BeforeEach
-  void connect() throws IOException {
-    door = new Door();
-    socket = new Socket("127.0.0.1", door.port());
-    socket.setSoTimeout(20_000);
-    Http2Frames.greet(out);
-    send();
-    int settings = 0; // the member's own, and the acknowledgement of these
-    while (settings < 2) {
-      settings += Collections.frequency(nextPacket(), Http2Frames.SETTINGS);
+  void answerACall() throws IOException {
+    channel.freezeTime();
+    write(DATA);
+    channel.releaseOutbound();
+  }
+
+  @Test
+  void aPingAfterAnAnswerIsAcknowledgedWithTheNext() throws IOException {
+    write(PING);
+    assertThat(channel.outboundMessages()).isEmpty();
+
+    write(DATA);
+
+    assertThat(channel.outboundMessages()).hasSize(2);
+  }
+
+  @Test
+  void withoutANextAnswerItIsAcknowledgedAfterItsDelay() throws IOException {
+    write(PING);
+
+    channel.advanceTimeBy(FewerPackets.PING_DELAY_MS, MILLISECONDS);
+    channel.runScheduledPendingTasks();
+
+    assertThat(channel.outboundMessages()).hasSize(1);
+  }
+
+  /** Clients of etcd's own tests end a connection whose ping takes 100 ms. */
+  @Test
+  void aPingAfterASilenceIsAcknowledgedAtOnce() throws IOException {
+    nowMs = 10_000;
+
+    write(PING);
+
+    assertThat(channel.outboundMessages()).hasSize(1);
+  }
+
+  @Test
+  void headersMessageAndTrailersOfAnAnswerAreOnePacket() throws IOException {
+    try (var door = new Door();
+        var socket = new Socket("127.0.0.1", door.port())) {
+      socket.setSoTimeout(20_000);
+      var out = new DataOutputStream(socket.getOutputStream());
+      Http2Frames.greet(out);
+      int settings = 0; // the member's own, and the acknowledgement of these
+      while (settings < 2) {
+        settings += Collections.frequency(nextPacket(socket), Http2Frames.SETTINGS);
+      }
+
+      frame(out, HEADERS, 4, 1, Http2Frames.headers("/etcdserverpb.KV/Range"));
+      frame(out, DATA, 1, 1, RANGE);
+
+      List<Integer> packet = nextPacket(socket);
+      while (!packet.contains(HEADERS)) {
+        packet = nextPacket(socket);
+      }
+      assertThat(packet).containsSequence(HEADERS, DATA, HEADERS);
     }
   }
 
-  @AfterEach
-  void close() throws IOException {
-    socket.close();
-    door.close();
-  }
-
-  @Test
-  void anAnswerIsOnePacketWithTheAcknowledgementOfAPing() throws IOException {
-    frame(out, PING, 0, 0, new byte[8]);
-    frame(out, HEADERS, 4, 1, Http2Frames.headers("/etcdserverpb.KV/Range"));
-    frame(out, DATA, 1, 1, RANGE);
-
-    send();
-
-    assertThat(nextPacket()).containsExactly(PING, HEADERS, DATA, HEADERS);
-  }
-
-  @Test
-  void aPingWithoutACallIsAcknowledgedAfterItsDelay() throws IOException {
-    frame(out, PING, 0, 0, new byte[8]);
-    long begunNanos = System.nanoTime();
-
-    send();
-
-    assertThat(nextPacket()).containsExactly(PING);
-    assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNanos))
-        .isGreaterThanOrEqualTo(FewerPackets.PING_DELAY_MS);
-  }
-
-  private void send() throws IOException {
-    unsent.writeTo(socket.getOutputStream());
-    unsent.reset();
+  private void write(int type) throws IOException {
+    var bytes = new ByteArrayOutputStream();
+    frame(new DataOutputStream(bytes), type, 1, 0, new byte[8]);
+    channel.writeAndFlush(Unpooled.wrappedBuffer(bytes.toByteArray()));
   }
 
   /** Types of the frames that one read finds. */
-  private List<Integer> nextPacket() throws IOException {
+  private static List<Integer> nextPacket(Socket socket) throws IOException {
     var packet = new byte[4_096];
     int size = socket.getInputStream().read(packet);
     var in = new DataInputStream(new ByteArrayInputStream(packet, 0, size));
