@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One batch is under way at a time. A batch that certainly never reached the log goes back to
  * the queue. A batch that may be in the log is proposed again, under the same sequence number,
- * while a client waits; afterwards a fence keeps it from being applied late.
+ * while a client waits; afterwards a fence keeps it from being applied late. A write whose client
+ * has gone is not waited for: it would undo what that client has since written elsewhere.
  *
  * <p>All fields are guarded by {@code lock}. Clients are answered outside it.
  */
@@ -124,9 +125,13 @@ final class Batcher {
   record Pending(
       byte[] bytes,
       long session,
-      boolean apart,
+      Delivery delivery,
       long deadlineMs,
-      CompletableFuture<Reply> future) {}
+      CompletableFuture<Reply> future) {
+    boolean isAbandoned() {
+      return delivery.abandoned().getAsBoolean();
+    }
+  }
 
   long boot() {
     return boot;
@@ -146,14 +151,13 @@ final class Batcher {
   /**
    * @param submission as {@link EntryCodec#submission} made it
    * @param session whose writes keep their order; 0 when its client waits for each answer
-   * @param apart whether replies to earlier writes must come from a state without this one
    * @param deadlineMs on the monotonic clock
    * @return completes on the Applier's thread, or exceptionally with {@link NotAppliedException} or
    *     {@link IndeterminateException}
    */
   CompletableFuture<Reply> submit(
-      byte[] submission, long session, boolean apart, Hurry hurry, long deadlineMs) {
-    var pending = new Pending(submission, session, apart, deadlineMs, new CompletableFuture<>());
+      byte[] submission, long session, Delivery delivery, long deadlineMs) {
+    var pending = new Pending(submission, session, delivery, deadlineMs, new CompletableFuture<>());
     List<Pending> withoutRoom = List.of();
     synchronized (lock) {
       if (stopped) {
@@ -163,7 +167,7 @@ final class Batcher {
         return CompletableFuture.failedFuture(noQuorum());
       }
       unhurried.add(pending);
-      if (hurry == Hurry.NOW || unhurried.size() >= MAX_OPERATIONS) {
+      if (delivery.hurry() == Hurry.NOW || unhurried.size() >= MAX_OPERATIONS) {
         withoutRoom = hurryAll();
       }
     }
@@ -309,7 +313,7 @@ final class Batcher {
         boolean somebodyWaits = false;
         for (Pending pending : current.operations) {
           if (pending.deadlineMs > now) {
-            somebodyWaits = true;
+            somebodyWaits |= !pending.isAbandoned();
           } else if (!pending.future.isDone()) {
             unknown.add(pending);
           }
@@ -358,7 +362,7 @@ final class Batcher {
       Flight asked = flight;
       if (asked != null && asked.sequence == sequence) {
         for (int i = 0; i < asked.operations.size(); i++) {
-          apart.set(i, asked.operations.get(i).apart);
+          apart.set(i, asked.operations.get(i).delivery.apart());
         }
       }
     }
@@ -403,14 +407,17 @@ final class Batcher {
 
   /** A fence of this start was applied: no batch below {@code next} will be applied any more. */
   void fenced(long next) {
+    Flight current;
     synchronized (lock) {
-      Flight current = flight;
+      current = flight;
       if (current == null || current.sequence >= next) {
         return;
       }
       flight = null;
       nextSequence = next;
     }
+    // Abandoned writes are still open: the audit trail learns here what became of them.
+    current.operations.forEach(pending -> pending.future.completeExceptionally(noQuorum()));
     launch();
   }
 

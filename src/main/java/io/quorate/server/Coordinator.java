@@ -165,8 +165,7 @@ public final class Coordinator {
         batcher.submit(
             encoded,
             delivery.client() == 0 ? sessionOf(submission) : delivery.client(),
-            delivery.apart(),
-            delivery.hurry(),
+            delivery,
             clock.monotonicMs() + timeout.toMillis());
     submitted.run();
     reply.whenComplete(

@@ -2,6 +2,7 @@ package io.quorate.server;
 
 import io.quorate.server.monitoring.Audit;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,9 +13,20 @@ import org.jspecify.annotations.Nullable;
  *     answers, takes turns with others; 0 for all others
  * @param apart whether replies to earlier writes must come from a state without this one
  * @param door protocol that the command came by, for the audit trail
+ * @param abandoned whether the client has gone; asked at each tick, under a lock, so it is quick
  */
 public record Delivery(
-    @Nullable Duration timeout, long client, boolean apart, Hurry hurry, Audit.Door door) {
+    @Nullable Duration timeout,
+    long client,
+    boolean apart,
+    Hurry hurry,
+    Audit.Door door,
+    BooleanSupplier abandoned) {
+  private Delivery(
+      @Nullable Duration timeout, long client, boolean apart, Hurry hurry, Audit.Door door) {
+    this(timeout, client, apart, hurry, door, () -> false);
+  }
+
   /** When a command is to leave. */
   public enum Hurry {
     NOW,
@@ -46,6 +58,11 @@ public record Delivery(
    */
   public static final Delivery BEHIND_READS =
       new Delivery(null, 0, true, Hurry.NOW, Audit.Door.ZOOKEEPER);
+
+  /** For a client of etcd that may give its call up: the command is then applied soon, or never. */
+  public static Delivery etcdUntil(BooleanSupplier abandoned) {
+    return new Delivery(null, 0, false, Hurry.NOW, Audit.Door.ETCD, abandoned);
+  }
 
   public static Delivery within(Duration timeout) {
     return new Delivery(timeout, 0, false, Hurry.NOW, Audit.Door.HTTP);

@@ -165,9 +165,12 @@ final class WaitingWrites {
     }
   }
 
-  /** Removes the writes whose time is over, and those {@link #takeBehind behind} them. */
+  /**
+   * Removes the writes whose time is over or whose client has gone, and those {@link #takeBehind
+   * behind} them.
+   */
   List<Pending> takeLate(long nowMs) {
-    List<Pending> late = takeIf(write -> write.deadlineMs() <= nowMs);
+    List<Pending> late = takeIf(write -> write.deadlineMs() <= nowMs || write.isAbandoned());
     late.addAll(takeBehind(late));
     return late;
   }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.codec.CorruptEntryException;
 import io.quorate.codec.EntryCodec;
 import io.quorate.consensus.Replicator.Proposal;
-import io.quorate.server.Delivery.Hurry;
 import io.quorate.state.Answer;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
@@ -236,13 +235,13 @@ class BatcherTest {
 
   @Test
   void anOperationThatHasTimeSharesTheEntryOfTheNextOne() {
-    answers.add(batcher.submit(submission(0), 0, false, Hurry.WITH_OTHERS, Long.MAX_VALUE));
+    answers.add(batcher.submit(submission(0), 0, Delivery.WITH_OTHERS, Long.MAX_VALUE));
     assertThat(proposed).isEmpty();
     submit(1);
     assertThat(proposed.getLast().submissions()).hasSize(2);
     applied();
 
-    answers.add(batcher.submit(submission(0), 0, false, Hurry.WITH_OTHERS, Long.MAX_VALUE));
+    answers.add(batcher.submit(submission(0), 0, Delivery.WITH_OTHERS, Long.MAX_VALUE));
     assertThat(batcher.isIdle()).isFalse();
     assertThat(proposed).hasSize(1);
     batcher.tick();
@@ -255,7 +254,9 @@ class BatcherTest {
   void itKnowsWhichOfABatchWereSubmittedApart() {
     submit(1); // leaves alone
     for (boolean apart : List.of(false, true, false, true)) {
-      answers.add(batcher.submit(submission(0), 0, apart, Hurry.NOW, Long.MAX_VALUE));
+      answers.add(
+          batcher.submit(
+              submission(0), 0, apart ? Delivery.BEHIND_READS : Delivery.USUAL, Long.MAX_VALUE));
     }
     assertThat(batcher.apart(0)).isEqualTo(new BitSet());
     applied();
@@ -297,7 +298,7 @@ class BatcherTest {
 
   private void submit(int count, int bytes) {
     for (int i = 0; i < count; i++) {
-      answers.add(batcher.submit(submission(bytes), 0, false, Hurry.NOW, Long.MAX_VALUE));
+      answers.add(batcher.submit(submission(bytes), 0, Delivery.USUAL, Long.MAX_VALUE));
     }
   }
 
@@ -306,7 +307,7 @@ class BatcherTest {
   }
 
   private CompletableFuture<Reply> submitIn(long session, int bytes, long deadlineMs) {
-    return batcher.submit(submission(bytes), session, false, Hurry.NOW, deadlineMs);
+    return batcher.submit(submission(bytes), session, Delivery.USUAL, deadlineMs);
   }
 
   private static byte[] submission(int bytes) {

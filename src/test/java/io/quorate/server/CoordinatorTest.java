@@ -2,6 +2,7 @@ package io.quorate.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.codec.SnapshotCodec;
 import io.quorate.server.session.Sessions;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class CoordinatorTest {
@@ -243,6 +245,28 @@ class CoordinatorTest {
       assertThat(server.submit(create("b")).outcome()).isInstanceOf(Outcome.Created.class);
       State state = server.coordinator().state();
       assertThat(state.find(ZPath.of("/a"))).isNull();
+    }
+  }
+
+  /** Its client has written through another member since, and must not be undone. */
+  @Test
+  void writesWhoseClientHasGoneAreNotAppliedWhenTheLeaderIsBack() {
+    try (TestServer server = TestServer.start()) {
+      var gone = new AtomicBoolean();
+      Delivery delivery = Delivery.etcdUntil(gone::get);
+      server.replicator.setFate(Fate.LOST_UNSAID);
+      var lost = server.coordinator().submit(anyone(create("lost")), delivery);
+      await().until(() -> server.coordinator().waitingCount() == 0);
+      var waiting = server.coordinator().submit(anyone(create("waiting")), delivery);
+
+      gone.set(true);
+      await().atMost(3, TimeUnit.SECONDS).until(waiting::isDone); // before its timeout
+      server.replicator.occupy(() -> server.replicator.setFate(Fate.COMMITTED));
+
+      assertThat(server.submit(create("next")).zxid()).isEqualTo(1);
+      assertThat(List.of(lost, waiting))
+          .allSatisfy(
+              reply -> assertThat(reply.exceptionNow()).isInstanceOf(NotAppliedException.class));
     }
   }
 

@@ -14,7 +14,7 @@ public final class Held implements AutoCloseable {
   private final int copies;
   private long takenBytes;
   private long preparedBytes;
-  private boolean closed;
+  private volatile boolean closed;
   private boolean decided;
 
   /**
@@ -98,6 +98,11 @@ public final class Held implements AutoCloseable {
   /** The call has changed something: a refusal of its answer says so from now on. */
   public synchronized void decided() {
     decided = true;
+  }
+
+  /** Whether the call is over, as when its client has gone. Takes no lock. */
+  public boolean isOver() {
+    return closed;
   }
 
   @Override

@@ -90,7 +90,8 @@ public final class KeyCalls {
     RangeQuery query = KeyMessages.query(request);
     Rights rights = guard.rights(client);
     rights.read(query.range());
-    return keys.by(client.identities(rights.user()))
+    return client
+        .use(keys, rights.user())
         .range(query, request.getSerializable() ? Consistency.LOCAL : Consistency.LINEARIZABLE);
   }
 
@@ -116,7 +117,7 @@ public final class KeyCalls {
     Rights rights = guard.rights(client);
     rights.transact(txn, keys::keysOf);
     CompletableFuture<At<TxnResult>> done =
-        keys.by(client.identities(rights.user())).transact(txn, maxOperations);
+        client.use(keys, rights.user()).transact(txn, maxOperations);
     return txn.isReadOnly()
         ? done
         : done.thenApply(
@@ -180,7 +181,8 @@ public final class KeyCalls {
   public CompletableFuture<CompactionResponse> compact(CompactionRequest request, Client client) {
     Rights rights = guard.rights(client);
     rights.ownAllKeys();
-    return keys.by(client.identities(rights.user()))
+    return client
+        .use(keys, rights.user())
         .compact(request.getRevision())
         .thenApply(
             newest -> CompactionResponse.newBuilder().setHeader(standing.header(newest)).build());

@@ -44,7 +44,8 @@ public final class LeaseCalls {
   }
 
   public CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request, Client client) {
-    return keys.by(client.identities(guard.rights(client).user()))
+    return client
+        .use(keys, guard.rights(client).user())
         .grant(request.getID(), request.getTTL())
         .thenApply(
             granted ->
@@ -58,7 +59,8 @@ public final class LeaseCalls {
   public CompletableFuture<LeaseRevokeResponse> revoke(LeaseRevokeRequest request, Client client) {
     Rights rights = guard.rights(client);
     rights.writeKeysOf(request.getID(), keys::keysOf);
-    return keys.by(client.identities(rights.user()))
+    return client
+        .use(keys, rights.user())
         .revoke(request.getID())
         .thenApply(
             revision ->

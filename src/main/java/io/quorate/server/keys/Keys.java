@@ -11,6 +11,7 @@ import io.quorate.tree.Bytes;
 import io.quorate.tree.Identity;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /**
  * The keys of the cluster, as one member serves them to clients of etcd.
@@ -29,6 +30,14 @@ public interface Keys {
 
   /** The same keys for one client: operators see what it does under its name. */
   Keys by(List<Identity> client);
+
+  /**
+   * The same keys for one call: its changes are given up when they still wait for a majority and
+   * the client has gone.
+   *
+   * @param abandoned is asked from any thread, and must be quick
+   */
+  Keys until(BooleanSupplier abandoned);
 
   /**
    * Applies a transaction; a put or a deletion is one of a single operation. One that can change

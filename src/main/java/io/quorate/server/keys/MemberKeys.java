@@ -41,6 +41,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /** The keys, by way of this member's {@link Coordinator}. */
@@ -55,6 +56,7 @@ public final class MemberKeys implements Keys, AutoCloseable {
   private final LeaseQuestions questions;
   private volatile boolean retaining;
   private final Author author;
+  private final Delivery delivery;
 
   /** For ranges, which may be long: the Applier's thread must not read them. */
   private final ExecutorService readers;
@@ -70,9 +72,10 @@ public final class MemberKeys implements Keys, AutoCloseable {
     questions = new LeaseQuestions(coordinator.replicator(), kind);
     readers = Executors.newVirtualThreadPerTaskExecutor();
     author = Author.ANYONE;
+    delivery = Delivery.ETCD;
   }
 
-  private MemberKeys(MemberKeys all, Author author) {
+  private MemberKeys(MemberKeys all, Author author, Delivery delivery) {
     coordinator = all.coordinator;
     clock = all.clock;
     watches = all.watches;
@@ -80,11 +83,17 @@ public final class MemberKeys implements Keys, AutoCloseable {
     questions = all.questions;
     readers = all.readers;
     this.author = author;
+    this.delivery = delivery;
   }
 
   @Override
   public Keys by(List<Identity> client) {
-    return new MemberKeys(this, new Author(0, Author.ANY_GENERATION, client));
+    return new MemberKeys(this, new Author(0, Author.ANY_GENERATION, client), delivery);
+  }
+
+  @Override
+  public Keys until(BooleanSupplier abandoned) {
+    return new MemberKeys(this, author, Delivery.etcdUntil(abandoned));
   }
 
   private KeySpace newest() {
@@ -180,7 +189,7 @@ public final class MemberKeys implements Keys, AutoCloseable {
 
   private CompletableFuture<Outcome.OfKeys> change(KeyCommand change) {
     return coordinator
-        .submit(Submission.of(author, new Command.OfKeys(change)), Delivery.ETCD)
+        .submit(Submission.of(author, new Command.OfKeys(change)), delivery)
         .thenApply(MemberKeys::outcome);
   }
 

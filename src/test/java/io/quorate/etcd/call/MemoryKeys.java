@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 
 /** Keys in memory, with every revision kept whole: as simple as it can be. */
 public final class MemoryKeys implements Keys {
@@ -49,6 +50,11 @@ public final class MemoryKeys implements Keys {
 
   private long newest() {
     return revisions.size() - 1;
+  }
+
+  @Override
+  public Keys until(BooleanSupplier abandoned) {
+    return this;
   }
 
   @Override
