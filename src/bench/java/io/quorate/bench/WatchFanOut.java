@@ -173,7 +173,7 @@ final class WatchFanOut {
                   .replace("\"", "")
               + "\"";
     }
-    Cost before = Cost.of(server);
+    Footprint before = Footprint.of(server);
     long begun = System.nanoTime();
     for (int opened = 0; opened < sockets; ) {
       int until = Math.min(sockets, opened + OPENING_AT_ONCE);
@@ -223,22 +223,22 @@ final class WatchFanOut {
     System.out.printf(
         ", median %d; each had exactly one event in each round%n", tookMs[rounds / 2]);
     System.out.printf("until the write itself was answered, ms: %s%n", Arrays.toString(writtenMs));
-    Cost after = Cost.of(server);
+    Footprint after = Footprint.of(server);
     double watchersOfOne = watchers / (double) ports.size();
     System.out.printf(
         "per subscription: %.1f KiB resident, %.1f KiB live heap; platform threads %d, before %d%n",
-        (after.rssKb - before.rssKb) / watchersOfOne,
-        (after.heapKb - before.heapKb) / watchersOfOne,
-        after.threads,
-        before.threads);
+        (after.rssKb() - before.rssKb()) / watchersOfOne,
+        (after.heapKb() - before.heapKb()) / watchersOfOne,
+        after.threads(),
+        before.threads());
     double cpu = server.usage().cpuSeconds();
     long idleBegun = System.nanoTime();
     quiet(20_000);
     System.out.printf(
         "idle: %.1f %% of one core, bookmarks and all; resident %d MiB, live heap %d MiB%n",
         100 * (server.usage().cpuSeconds() - cpu) / seconds(idleBegun),
-        after.rssKb / 1024,
-        after.heapKb / 1024);
+        after.rssKb() / 1024,
+        after.heapKb() / 1024);
   }
 
   private static double seconds(long sinceNanos) {
@@ -470,35 +470,5 @@ final class WatchFanOut {
       frame.put((byte) (bytes[i] ^ mask[i & 3]));
     }
     return frame.flip();
-  }
-
-  /** Heap that the member uses after a full collection. */
-  private record Cost(long rssKb, long heapKb, int threads) {
-    static Cost of(ServerProcess server) throws Exception {
-      String pid = Long.toString(server.pid());
-      jcmd(pid, "GC.run");
-      long heapKb = 0;
-      for (String line : jcmd(pid, "GC.heap_info").lines().toList()) {
-        var used = Pattern.compile("heap .*used (\\d+)K").matcher(line);
-        if (used.find()) {
-          heapKb = Long.parseLong(used.group(1));
-        }
-      }
-      return new Cost(
-          (long) (server.usage().rssMb() * 1024),
-          heapKb,
-          Path.of("/proc", pid, "task").toFile().list().length);
-    }
-
-    private static String jcmd(String pid, String command) throws Exception {
-      Process process =
-          new ProcessBuilder(
-                  Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(), pid, command)
-              .redirectErrorStream(true)
-              .start();
-      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      process.waitFor();
-      return output;
-    }
   }
 }
