@@ -24,8 +24,7 @@ compat_start() {
   fi
   COMPAT_COUNT=$1
   . "$COMPAT_REPO/tools/lib/find-jdk.sh"
-  [ -f "$COMPAT_REPO/target/quorate.jar" ] \
-    || (cd "$COMPAT_REPO" && if command -v mvn >/dev/null; then mvn -q -B -ntp -DskipTests package; else ./mvnw -q -B -ntp -DskipTests package; fi)
+  [ -f "$COMPAT_REPO/target/quorate.jar" ] || (cd "$COMPAT_REPO" && ./mvnw -q -B -ntp -DskipTests package)
   COMPAT_HOME=$(mktemp -d)
   trap compat_stop EXIT
   read -r -a COMPAT_PORTS <<<"$(python3 - "$((5 * COMPAT_COUNT))" <<'PY'

@@ -5,9 +5,7 @@
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 lib=$COMPAT_REPO/target/compat-kafka
 if ! ls "$lib"/kafka_2.13-*.jar >/dev/null 2>&1; then
-  maven=mvn
-  command -v mvn >/dev/null || maven=$COMPAT_REPO/mvnw
-  timeout 600 "$maven" -q -B -ntp -f "$here/pom.xml" \
+  timeout 600 "$COMPAT_REPO/mvnw" -q -B -ntp -f "$here/pom.xml" \
     org.apache.maven.plugins:maven-dependency-plugin:copy-dependencies "-DoutputDirectory=$lib" >&2
 fi
 read -r -a broker_port <<<"$(python3 - <<'PY'
