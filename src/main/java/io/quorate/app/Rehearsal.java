@@ -2,6 +2,7 @@ package io.quorate.app;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.etcd.GrpcRehearsal;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -86,6 +87,7 @@ final class Rehearsal {
     }
     clients.add(client(() -> repeat(this::takeLock)));
     clients.add(client(() -> repeat(this::useEtcd)));
+    clients.add(client(this::speakGrpc));
     clients.add(client(this::speakZooKeeper));
     try {
       for (Thread client : clients) {
@@ -209,10 +211,21 @@ final class Rehearsal {
     }
   }
 
+  private static Socket connect(int port) throws IOException {
+    var socket = new Socket(InetAddress.getLoopbackAddress(), port);
+    socket.setTcpNoDelay(true);
+    socket.setSoTimeout(10_000);
+    return socket;
+  }
+
+  private void speakGrpc() throws IOException {
+    try (Socket socket = connect(etcd)) {
+      repeat(new GrpcRehearsal(socket)::play);
+    }
+  }
+
   private void speakZooKeeper() throws IOException {
-    try (var socket = new Socket(InetAddress.getLoopbackAddress(), zookeeper)) {
-      socket.setTcpNoDelay(true);
-      socket.setSoTimeout(10_000);
+    try (Socket socket = connect(zookeeper)) {
       var in = new DataInputStream(socket.getInputStream());
       var out = new DataOutputStream(socket.getOutputStream());
       exchange(in, out, Rehearsal::greet);

@@ -7,16 +7,28 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 
-/** Frames by hand, as RFC 9113 has them. */
+/**
+ * A client's side of HTTP/2, frame by frame, for {@link GrpcRehearsal} and tests. A library's
+ * client would come into the class cache, which a JVM loads whole at each start.
+ *
+ * <p>Source: RFC 9113.
+ */
 final class Http2Frames {
   static final int DATA = 0;
   static final int HEADERS = 1;
   static final int SETTINGS = 4;
   static final int PING = 6;
+  static final int WINDOW_UPDATE = 8;
+
+  static final int END_STREAM = 1;
+  static final int END_HEADERS = 4;
 
   private Http2Frames() {}
 
-  record Frame(int type, String content) {}
+  /**
+   * @param content one character for each byte
+   */
+  record Frame(int type, int flags, String content) {}
 
   static void greet(DataOutputStream out) throws IOException {
     out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
@@ -26,8 +38,9 @@ final class Http2Frames {
   static Frame read(DataInputStream in) throws IOException {
     int size = in.readUnsignedByte() << 16 | in.readUnsignedShort();
     int type = in.readUnsignedByte();
-    in.readNBytes(1 + Integer.BYTES);
-    return new Frame(type, new String(in.readNBytes(size), ISO_8859_1));
+    int flags = in.readUnsignedByte();
+    in.readInt(); // its stream
+    return new Frame(type, flags, new String(in.readNBytes(size), ISO_8859_1));
   }
 
   static void frame(DataOutputStream out, int type, int flags, int stream, byte[] content)
@@ -38,7 +51,6 @@ final class Http2Frames {
     out.writeByte(flags);
     out.writeInt(stream);
     out.write(content);
-    out.flush();
   }
 
   /** As literals without an index, RFC 7541. */
