@@ -4,6 +4,7 @@ import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import javax.management.JMException;
 import javax.management.ObjectName;
 
@@ -19,8 +20,13 @@ final class Collector {
   /** Percentage of the heap that stays free. */
   private static final String FREE = "20";
 
-  /** Marking takes about a second for each gigabyte in use. */
-  private static final long LONGEST_MARKING_MS = 20_000;
+  /** G1's count of the two short pauses of each concurrent cycle. */
+  private static final String CYCLE_PAUSES = "G1 Concurrent GC";
+
+  /** Two cycles: one may be under way, and take for alive what has died since it began. */
+  private static final int PAUSES = 4;
+
+  private static final long LONGEST_CYCLES_MS = 60_000;
 
   /** G1 gives regions back in steps, behind the collection. */
   private static final long RELEASE_MS = 1_000;
@@ -32,7 +38,12 @@ final class Collector {
 
   /** Number of collections so far. */
   long collections() {
+    return count(any -> true);
+  }
+
+  private static long count(Predicate<String> named) {
     return ManagementFactory.getGarbageCollectorMXBeans().stream()
+        .filter(collector -> named.test(collector.getName()))
         .mapToLong(GarbageCollectorMXBean::getCollectionCount)
         .sum();
   }
@@ -47,9 +58,9 @@ final class Collector {
     return get("UseG1GC").equals("true") && get(PERIOD).equals("0");
   }
 
-  /** Shrinks the heap by one concurrent cycle of G1, while all threads go on. */
+  /** Shrinks the heap by concurrent cycles of G1, while all threads go on. */
   void shrinkAside() throws JMException, InterruptedException {
-    shrinkBy(this::concurrentCycle);
+    shrinkBy(this::concurrentCycles);
   }
 
   private interface Collecting {
@@ -75,24 +86,20 @@ final class Collector {
             new String[0]);
   }
 
-  private void concurrentCycle() throws InterruptedException {
-    long heapBytes = Runtime.getRuntime().totalMemory();
-    long before = collections();
+  /** A periodic collection begins a cycle only when the mixed collections of the last are done. */
+  private void concurrentCycles() throws InterruptedException {
+    long enough = count(CYCLE_PAUSES::equals) + PAUSES;
+    vm.setVMOption(PERIOD, "500");
     try {
-      vm.setVMOption(PERIOD, "1000");
-      for (long ms = 0; ms < LONGEST_MARKING_MS; ms += LOOK_MS) {
+      for (long ms = 0;
+          ms < LONGEST_CYCLES_MS && count(CYCLE_PAUSES::equals) < enough;
+          ms += LOOK_MS) {
         TimeUnit.MILLISECONDS.sleep(LOOK_MS);
-        if (collections() != before) {
-          vm.setVMOption(PERIOD, "0"); // the cycle has begun, and one is enough
-        }
-        if (Runtime.getRuntime().totalMemory() < heapBytes) {
-          TimeUnit.MILLISECONDS.sleep(RELEASE_MS);
-          return;
-        }
       }
     } finally {
       vm.setVMOption(PERIOD, "0");
     }
+    TimeUnit.MILLISECONDS.sleep(RELEASE_MS);
   }
 
   private String get(String option) {
