@@ -18,6 +18,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -38,6 +39,9 @@ public final class LongPoll implements SmartLifecycle {
   private static final int LONGEST_CROWDED_SECONDS = 2;
 
   private static final long LOOK_PERIOD_MS = 20;
+
+  /** Requests that are woken at once. */
+  private static final int WAVE = 64;
 
   /** Source: RFC 7240 §2: names of preferences have no case, and stand in any number of fields. */
   private static final Pattern WAIT =
@@ -169,10 +173,18 @@ public final class LongPoll implements SmartLifecycle {
     }
   }
 
+  /**
+   * Wakes in waves. Carriers run the threads that a virtual thread has woken before any others: the
+   * writer and new requests would wait behind thousands.
+   */
   private void tellAll() {
+    int woken = 0;
     do {
       for (Waiting next = told.poll(); next != null; next = told.poll()) {
         next.news.release();
+        if (++woken % WAVE == 0) {
+          LockSupport.parkNanos(1); // goes on with the others, when the carriers are free
+        }
       }
       telling.set(false);
     } while (!told.isEmpty() && telling.compareAndSet(false, true));
