@@ -45,7 +45,7 @@ final class WatchStream implements Conversation<WatchRequest> {
   private static final int TURNS = 16;
 
   /** Heap that an open watch takes beside its range. */
-  private static final long WATCH_BYTES = 800;
+  private static final long WATCH_BYTES = 950;
 
   private static final Bytes FIRST_KEY = Bytes.wrap(new byte[1]);
 

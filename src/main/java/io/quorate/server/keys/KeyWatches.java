@@ -6,10 +6,12 @@ import io.quorate.keys.KeySpace;
 import io.quorate.tree.Bytes;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -26,9 +28,21 @@ import org.slf4j.LoggerFactory;
  * that it concerns, notes the revision and wakes them; to all others nothing happened until there.
  * So ten thousand clients that wait for a key each cost a write no more than one.
  *
+ * <p>Hundreds of clients may watch the same range. A message for each of them and each event would
+ * take the processors from the writers. So such a crowd is woken again only after a pause, and gets
+ * what has happened meanwhile in one message. An event after a silence is told at once.
+ *
  * <p>The thread exists only while there are watches and something changes.
  */
 final class KeyWatches implements AutoCloseable {
+  /** Pause for each watch of a crowd: about ten times what a message costs member and client. */
+  private static final long PAUSE_NANOS_A_WATCH = 100_000;
+
+  /** Fewer watches of one range never wait. */
+  private static final int LEAST_CROWD = 16;
+
+  static final long LONGEST_PAUSE_MS = 50;
+
   private static final Logger LOG = LoggerFactory.getLogger(KeyWatches.class);
   private static final long IDLE_SECONDS = 10;
 
@@ -41,8 +55,8 @@ final class KeyWatches implements AutoCloseable {
 
   private final Object lock = new Object();
   // Guarded by lock.
-  private final Map<Bytes, Set<Place>> ofKeys = new HashMap<>();
-  private final Map<KeyRange, Set<Place>> ofRanges = new HashMap<>();
+  private final Map<Bytes, Crowd> ofKeys = new HashMap<>();
+  private final Map<KeyRange, Crowd> ofRanges = new HashMap<>();
 
   /** Resting watches know of every event up to here. */
   private long told;
@@ -61,23 +75,23 @@ final class KeyWatches implements AutoCloseable {
   }
 
   KeyWatch open(KeyRange range, long fromRevision, Runnable ready) {
-    var place = new Place(range, ready);
     synchronized (lock) {
       count++; // before the state is read: what comes later wakes the thread
       long revision = newest.get().revision();
       if (count == 1) {
         told = revision;
       }
+      var place = new Place(range, crowdOf(range), ready);
       place.from = fromRevision > 0 ? fromRevision : revision + 1;
-      at(place).add(place);
+      place.crowd.size++;
+      return place;
     }
-    return place;
   }
 
-  private Set<Place> at(Place place) {
-    return place.range.isOneKey()
-        ? ofKeys.computeIfAbsent(place.range.from(), key -> new HashSet<>())
-        : ofRanges.computeIfAbsent(place.range, range -> new HashSet<>());
+  private Crowd crowdOf(KeyRange range) {
+    return range.isOneKey()
+        ? ofKeys.computeIfAbsent(range.from(), key -> new Crowd())
+        : ofRanges.computeIfAbsent(range, same -> new Crowd());
   }
 
   /** The newest keys are others now. Called by the Applier's thread, which does not wait here. */
@@ -94,8 +108,8 @@ final class KeyWatches implements AutoCloseable {
       KeySpace keys = newest.get();
       if (told + 1 < keys.compacted()) {
         // Nobody knows whom the events concerned that are gone: each watch finds out by itself.
-        ofKeys.values().forEach(places -> wake(places, told + 1, woken));
-        ofRanges.values().forEach(places -> wake(places, told + 1, woken));
+        ofKeys.values().forEach(crowd -> crowd.wake(told + 1, woken));
+        ofRanges.values().forEach(crowd -> crowd.wake(told + 1, woken));
       } else {
         KeySpace.Events events = keys.eventsFrom(told + 1);
         while (events.next()) {
@@ -106,6 +120,10 @@ final class KeyWatches implements AutoCloseable {
       }
       told = Math.max(told, keys.revision());
     }
+    call(woken);
+  }
+
+  private static void call(List<Place> woken) {
     for (Place place : woken) {
       try {
         place.ready.run();
@@ -116,23 +134,16 @@ final class KeyWatches implements AutoCloseable {
   }
 
   private void wake(KeyEvent event, List<Place> woken) {
-    wake(ofKeys.getOrDefault(event.key(), Set.of()), event.revision(), woken);
+    Crowd ofKey = ofKeys.get(event.key());
+    if (ofKey != null) {
+      ofKey.wake(event.revision(), woken);
+    }
     ofRanges.forEach(
-        (range, places) -> {
-          if (range.contains(event.key())) {
-            wake(places, event.revision(), woken);
+        (range, crowd) -> {
+          if (!crowd.resting.isEmpty() && range.contains(event.key())) {
+            crowd.wake(event.revision(), woken);
           }
         });
-  }
-
-  private static void wake(Set<Place> places, long revision, List<Place> woken) {
-    for (Place place : places) {
-      if (place.isResting && revision >= place.from) {
-        place.isResting = false;
-        place.from = revision;
-        woken.add(place);
-      }
-    }
   }
 
   @Override
@@ -140,19 +151,72 @@ final class KeyWatches implements AutoCloseable {
     thread.shutdownNow();
   }
 
+  /** The watches of one range. Guarded by the lock. */
+  private final class Crowd {
+    private int size;
+
+    /** Watches that have read everything up to {@code told} that concerns them. */
+    private final Set<Place> resting = new LinkedHashSet<>(2);
+
+    /** Watches that have something to read, and hear of it when the pause is over. */
+    private final Set<Place> held = new LinkedHashSet<>(2);
+
+    private boolean isPausing;
+
+    void wake(long revision, List<Place> woken) {
+      boolean any = false;
+      for (Iterator<Place> places = resting.iterator(); places.hasNext(); ) {
+        Place place = places.next();
+        if (revision >= place.from) {
+          places.remove();
+          place.from = revision;
+          (isPausing ? held : woken).add(place);
+          any = true;
+        }
+      }
+      if (any && !isPausing) {
+        pause();
+      }
+    }
+
+    private void pause() {
+      if (size >= LEAST_CROWD) {
+        isPausing = true;
+        long longest = TimeUnit.MILLISECONDS.toNanos(LONGEST_PAUSE_MS);
+        long nanos = Math.min(size * PAUSE_NANOS_A_WATCH, longest);
+        CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, thread)
+            .execute(this::endPause);
+      }
+    }
+
+    private void endPause() {
+      List<Place> woken;
+      synchronized (lock) {
+        woken = List.copyOf(held);
+        held.clear();
+        isPausing = false;
+        if (!woken.isEmpty()) {
+          pause();
+        }
+      }
+      call(woken);
+    }
+  }
+
   private final class Place implements KeyWatch {
     private final KeyRange range;
+    private final Crowd crowd;
     private final Runnable ready;
 
     // Guarded by lock.
     /** The next revision to read. */
     private long from;
 
-    /** Whether everything up to {@code told} was read that concerns it. */
-    private boolean isResting;
+    private boolean isClosed;
 
-    Place(KeyRange range, Runnable ready) {
+    Place(KeyRange range, Crowd crowd, Runnable ready) {
       this.range = range;
+      this.crowd = crowd;
       this.ready = ready;
     }
 
@@ -178,8 +242,7 @@ final class KeyWatches implements AutoCloseable {
 
     private long begin() {
       synchronized (lock) {
-        if (isResting) {
-          isResting = false;
+        if (crowd.resting.remove(this)) {
           from = Math.max(from, told + 1);
         }
         return from;
@@ -196,8 +259,13 @@ final class KeyWatches implements AutoCloseable {
     private boolean rest(long next, long read) {
       synchronized (lock) {
         from = next;
-        isResting = told <= read;
-        return isResting;
+        if (told > read) {
+          return false;
+        }
+        if (!isClosed) {
+          crowd.resting.add(this);
+        }
+        return true;
       }
     }
 
@@ -232,15 +300,17 @@ final class KeyWatches implements AutoCloseable {
     @Override
     public void close() {
       synchronized (lock) {
-        Set<Place> places = at(this);
-        if (places.remove(this)) {
-          count--;
+        if (isClosed) {
+          return;
         }
-        if (places.isEmpty()) {
-          ofKeys.remove(range.from(), places);
-          ofRanges.remove(range, places);
+        isClosed = true;
+        count--;
+        crowd.resting.remove(this);
+        crowd.held.remove(this);
+        if (--crowd.size == 0) {
+          ofKeys.remove(range.from(), crowd);
+          ofRanges.remove(range, crowd);
         }
-        isResting = false;
       }
     }
   }
