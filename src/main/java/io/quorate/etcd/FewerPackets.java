@@ -1,62 +1,55 @@
 package io.quorate.etcd;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
-import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.impl.HttpServerConnection;
+import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
 /**
- * Sends the answer to a gRPC call in one packet instead of three, each of which would cost both
- * sides a system call.
+ * Makes a gRPC call one packet each way instead of five in all, each of which costs both sides a
+ * system call.
  *
  * <p>Vert.x flushes the headers and the message of an answer apart; Netty's {@link
- * FlushConsolidationHandler} joins them. Go's clients send a ping after each answer, to measure the
- * link. Its acknowledgement waits for the next answer, as those of TCP do. A ping after a silence
- * asks whether the member lives, and is acknowledged at once.
+ * FlushConsolidationHandler} joins them. Go's clients send a ping after an answer, to find the
+ * window that fills the link, and the next one when that is acknowledged. The acknowledgement waits
+ * while too little is sent for any window to matter. Other pings ask whether the member lives, and
+ * never wait.
  *
  * <p>Belongs to the thread of the connection.
  */
 final class FewerPackets extends ChannelOutboundHandlerAdapter {
-  /** Longest wait of a ping's acknowledgement. */
-  static final long PING_DELAY_MS = 100;
+  /** Longest wait of an acknowledgement. */
+  static final long PING_DELAY_MS = 200;
+
+  /** Bytes sent since the last acknowledgement that end the wait: half of the smallest window. */
+  static final int MUCH_BYTES = 32 << 10;
+
+  /** Content of the ping with which Go measures, in hexadecimal. */
+  static final String MEASURING_PING = "02041010090e0707";
+
+  /** The frame that acknowledges it: 8 bytes, type 6, flag 1, stream 0. */
+  private static final byte[] MEASURED =
+      HexFormat.of().parseHex("000008060100000000" + MEASURING_PING);
+
+  private static final ByteBuf MEASURED_FRAME = Unpooled.wrappedBuffer(MEASURED);
 
   /**
-   * Time after an answer in which a ping may wait. Clients probe after 10 s of silence at least.
+   * Whether something was written since the last flush; at first the settings of the connection.
+   * Otherwise the next write begins a frame.
    */
-  private static final long AFTER_ANSWER_MS = 1_000;
+  private boolean isUnflushed = true;
 
-  private static final int PING_BYTES =
-      Http2CodecUtil.FRAME_HEADER_LENGTH + Http2CodecUtil.PING_FRAME_PAYLOAD_LENGTH;
-
-  /** Place of the type in a frame, behind its length. */
-  private static final int TYPE_INDEX = 3;
-
-  /** What was written since the last flush. */
-  private enum Unsent {
-    NOTHING,
-    ONE_PING,
-    MORE
-  }
-
-  /** At first the settings of the connection, which were written before this handler came. */
-  private Unsent unsent = Unsent.MORE;
-
+  private boolean owesAcknowledgement;
   private boolean hasTimer;
-  private long answeredNanos;
-
-  private final LongSupplier nanoTime;
-
-  FewerPackets(LongSupplier nanoTime) {
-    this.nanoTime = nanoTime;
-  }
+  private long sentBytes;
 
   /** Does nothing to a connection of HTTP/1.1. */
   static void on(HttpConnection connection) {
@@ -68,51 +61,63 @@ final class FewerPackets extends ChannelOutboundHandlerAdapter {
                 FlushConsolidationHandler.DEFAULT_EXPLICIT_FLUSH_AFTER_FLUSHES, true);
         http.pipeline()
             .addBefore(http.name(), null, joining)
-            .addBefore(http.name(), null, new FewerPackets(System::nanoTime));
+            .addBefore(http.name(), null, new FewerPackets());
       }
     }
   }
 
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-    unsent = unsent == Unsent.NOTHING && isPing(message) ? Unsent.ONE_PING : Unsent.MORE;
+    if (message instanceof ByteBuf bytes) {
+      if (mayWait(bytes)) {
+        bytes.release();
+        owe(context);
+        promise.trySuccess();
+        return;
+      }
+      sentBytes += bytes.readableBytes();
+    }
+    isUnflushed = true;
     context.write(message, promise);
   }
 
-  private static boolean isPing(Object message) {
-    return message instanceof ByteBuf frame
-        && frame.readableBytes() == PING_BYTES
-        && frame.getByte(frame.readerIndex() + TYPE_INDEX) == Http2FrameTypes.PING;
+  private boolean mayWait(ByteBuf bytes) {
+    return !isUnflushed && !owesAcknowledgement && ByteBufUtil.equals(bytes, MEASURED_FRAME);
+  }
+
+  private void owe(ChannelHandlerContext context) {
+    owesAcknowledgement = true;
+    if (!hasTimer) {
+      hasTimer = true;
+      context
+          .executor()
+          .schedule(() -> acknowledgeLate(context), PING_DELAY_MS, TimeUnit.MILLISECONDS);
+    }
   }
 
   @Override
   public void flush(ChannelHandlerContext context) {
-    if (unsent == Unsent.MORE) {
-      answeredNanos = nanoTime.getAsLong();
-      send(context);
-    } else if (unsent == Unsent.ONE_PING) {
-      sendPing(context);
+    if (owesAcknowledgement && sentBytes >= MUCH_BYTES) {
+      acknowledge(context);
+    }
+    if (isUnflushed) {
+      isUnflushed = false;
+      context.flush();
     }
   }
 
-  private void sendPing(ChannelHandlerContext context) {
-    if (TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - answeredNanos) > AFTER_ANSWER_MS) {
-      send(context);
-    } else if (!hasTimer) {
-      hasTimer = true;
-      context.executor().schedule(() -> sendLate(context), PING_DELAY_MS, TimeUnit.MILLISECONDS);
-    }
-  }
-
-  private void sendLate(ChannelHandlerContext context) {
+  private void acknowledgeLate(ChannelHandlerContext context) {
     hasTimer = false;
-    if (unsent == Unsent.ONE_PING) {
-      send(context);
+    if (owesAcknowledgement) {
+      acknowledge(context);
+      flush(context);
     }
   }
 
-  private void send(ChannelHandlerContext context) {
-    unsent = Unsent.NOTHING;
-    context.flush();
+  private void acknowledge(ChannelHandlerContext context) {
+    owesAcknowledgement = false;
+    sentBytes = 0;
+    isUnflushed = true;
+    context.write(Unpooled.wrappedBuffer(MEASURED));
   }
 }

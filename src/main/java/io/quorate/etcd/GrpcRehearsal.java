@@ -21,6 +21,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.HexFormat;
 
 /** A gRPC client that calls as Go's do, for the recording of a class cache. For one thread. */
 public final class GrpcRehearsal {
@@ -67,6 +68,6 @@ public final class GrpcRehearsal {
       throw new IOException(method + " was refused");
     }
     frame(out, WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(Integer.BYTES).putInt(answerBytes).array());
-    frame(out, PING, 0, 0, new byte[Long.BYTES]);
+    frame(out, PING, 0, 0, HexFormat.of().parseHex(FewerPackets.MEASURING_PING));
   }
 }

@@ -7,6 +7,8 @@ import static io.quorate.etcd.Http2Frames.frame;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.ByteArrayInputStream;
@@ -17,6 +19,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,45 +28,58 @@ class FewerPacketsTest {
   /** A range of the key {@code a}, behind gRPC's prefix. */
   private static final byte[] RANGE = {0, 0, 0, 0, 3, 10, 1, 'a'};
 
-  private long nowMs;
-  private final EmbeddedChannel channel =
-      new EmbeddedChannel(new FewerPackets(() -> MILLISECONDS.toNanos(nowMs)));
+  private static final byte[] MEASURING = HexFormat.of().parseHex(FewerPackets.MEASURING_PING);
+
+  private final EmbeddedChannel channel = new EmbeddedChannel(new FewerPackets());
 
   @BeforeEach
   void answerACall() throws IOException {
     channel.freezeTime();
-    write(DATA);
+    channel.writeAndFlush(frameOf(DATA, new byte[8]));
     channel.releaseOutbound();
   }
 
   @Test
-  void aPingAfterAnAnswerIsAcknowledgedWithTheNext() throws IOException {
-    write(PING);
-    assertThat(channel.outboundMessages()).isEmpty();
-
-    write(DATA);
-
-    assertThat(channel.outboundMessages()).hasSize(2);
-  }
-
-  @Test
-  void withoutANextAnswerItIsAcknowledgedAfterItsDelay() throws IOException {
-    write(PING);
+  void aPingThatMeasuresIsAcknowledgedAfterItsDelayHoweverManySmallAnswersPass()
+      throws IOException {
+    channel.writeAndFlush(frameOf(PING, MEASURING));
+    channel.writeAndFlush(frameOf(DATA, new byte[100]));
+    assertThat(channel.outboundMessages()).containsExactly(frameOf(DATA, new byte[100]));
+    channel.releaseOutbound();
 
     channel.advanceTimeBy(FewerPackets.PING_DELAY_MS, MILLISECONDS);
     channel.runScheduledPendingTasks();
 
-    assertThat(channel.outboundMessages()).hasSize(1);
+    assertThat(channel.outboundMessages()).containsExactly(frameOf(PING, MEASURING));
+  }
+
+  @Test
+  void whereMuchIsSentItIsAcknowledgedAtOnceSoThatTheWindowGrows() throws IOException {
+    channel.writeAndFlush(frameOf(DATA, new byte[FewerPackets.MUCH_BYTES]));
+    channel.releaseOutbound();
+
+    channel.writeAndFlush(frameOf(PING, MEASURING));
+
+    assertThat(channel.outboundMessages()).containsExactly(frameOf(PING, MEASURING));
   }
 
   /** Clients of etcd's own tests end a connection whose ping takes 100 ms. */
   @Test
-  void aPingAfterASilenceIsAcknowledgedAtOnce() throws IOException {
-    nowMs = 10_000;
+  void aPingForASignOfLifeNeverWaits() throws IOException {
+    channel.writeAndFlush(frameOf(PING, new byte[8]));
 
-    write(PING);
+    assertThat(channel.outboundMessages()).containsExactly(frameOf(PING, new byte[8]));
+  }
 
-    assertThat(channel.outboundMessages()).hasSize(1);
+  @Test
+  void contentThatLooksLikeAnAcknowledgementKeepsItsPlace() throws IOException {
+    ByteBuf content = frameOf(PING, MEASURING);
+    ByteBuf header = frameOf(DATA, ByteBufUtil.getBytes(content)).writerIndex(9);
+
+    channel.write(header);
+    channel.writeAndFlush(content);
+
+    assertThat(channel.outboundMessages()).containsExactly(header, content);
   }
 
   @Test
@@ -89,10 +105,10 @@ class FewerPacketsTest {
     }
   }
 
-  private void write(int type) throws IOException {
+  private static ByteBuf frameOf(int type, byte[] content) throws IOException {
     var bytes = new ByteArrayOutputStream();
-    frame(new DataOutputStream(bytes), type, 1, 0, new byte[8]);
-    channel.writeAndFlush(Unpooled.wrappedBuffer(bytes.toByteArray()));
+    frame(new DataOutputStream(bytes), type, 1, 0, content);
+    return Unpooled.wrappedBuffer(bytes.toByteArray());
   }
 
   /** Types of the frames that one read finds. */
