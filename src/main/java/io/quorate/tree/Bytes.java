@@ -50,8 +50,8 @@ public final class Bytes implements Comparable<Bytes> {
     return new Bytes(Arrays.copyOf(content, content.length + 1));
   }
 
-  /** The array itself, for this package, which does not write to it. */
-  byte[] shared() {
+  /** The array itself, for holders of millions and for senders. Nobody writes to it. */
+  public byte[] shared() {
     return content;
   }
 

@@ -164,7 +164,7 @@ public final class KeyMessages {
 
   /** Shares the bytes, which never change. */
   public static ByteString bytes(Bytes from) {
-    return from.size() == 0 ? ByteString.EMPTY : UnsafeByteOperations.unsafeWrap(from.buffer());
+    return from.size() == 0 ? ByteString.EMPTY : UnsafeByteOperations.unsafeWrap(from.shared());
   }
 
   public static KeyValue key(io.quorate.keys.KeyValue from) {
