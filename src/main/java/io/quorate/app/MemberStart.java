@@ -2,6 +2,7 @@ package io.quorate.app;
 
 import io.quorate.config.GivenKeys;
 import io.quorate.config.MemberConfiguration;
+import java.nio.file.Files;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -25,6 +26,9 @@ final class MemberStart implements ApplicationListener<SpringApplicationEvent> {
 
   private @Nullable GivenKeys given;
   private @Nullable FutureTask<StartedMember> starting;
+
+  /** Otherwise no client waits for this member. */
+  private volatile boolean hasRunBefore;
 
   @Override
   public void onApplicationEvent(SpringApplicationEvent event) {
@@ -64,8 +68,10 @@ final class MemberStart implements ApplicationListener<SpringApplicationEvent> {
     letGoAhead(task);
   }
 
-  private static StartedMember start(GivenKeys keys) {
-    var started = new StartedMember(MemberConfiguration.from(keys));
+  private StartedMember start(GivenKeys keys) {
+    MemberConfiguration configuration = MemberConfiguration.from(keys);
+    hasRunBefore = Files.exists(configuration.dataDir().resolve("log"));
+    var started = new StartedMember(configuration);
     started.member().server().sessions().awaitHttp(); // StartBanner says when it is open
     return started;
   }
@@ -74,10 +80,12 @@ final class MemberStart implements ApplicationListener<SpringApplicationEvent> {
    * Waits a little before Spring goes on. Both would use the same processors, and with them to
    * itself the member serves ZooKeeper's clients half a second earlier.
    */
-  private static void letGoAhead(FutureTask<StartedMember> task) {
+  private void letGoAhead(FutureTask<StartedMember> task) {
     try {
       task.get(LONGEST_LEAD_MS, TimeUnit.MILLISECONDS);
-      TimeUnit.MILLISECONDS.sleep(FIRST_ANSWERS_MS);
+      if (hasRunBefore) {
+        TimeUnit.MILLISECONDS.sleep(FIRST_ANSWERS_MS);
+      }
     } catch (TimeoutException | ExecutionException goesOn) {
       // A long log is read beside the web server's start; what failed is told by await().
     } catch (InterruptedException e) {
