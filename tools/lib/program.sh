@@ -37,7 +37,7 @@ train() {
   local home training url
   home=$(mktemp -d)
   "$JAVA_HOME/bin/java" "${options[@]}" -XX:AOTCacheOutput="$home/quorate.aot" -jar "$app/quorate.jar" \
-    rehearse "$home/data" 2 >"$home/output" 2>&1 &
+    rehearse "$home/data" 15 >"$home/output" 2>&1 &
   training=$!
   await() { until grep -qs "$1" "$home/output" || ! kill -0 "$training" 2>/dev/null; do sleep 0.1; done; }
   await "is open"

@@ -39,9 +39,7 @@ public final class Main {
     Security.setProperty("networkaddress.cache.ttl", "1");
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
     if (rehearses) {
-      var rehearsal = new Rehearsal();
-      Quorate.main(rehearsal.arguments(args[1]));
-      rehearsal.play(args[2]);
+      Quorate.rehearse(args[1], Long.parseLong(args[2]));
     } else {
       Quorate.main(args);
     }

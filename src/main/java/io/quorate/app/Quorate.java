@@ -1,5 +1,7 @@
 package io.quorate.app;
 
+import io.quorate.app.rehearsal.Rehearsal;
+import io.quorate.config.MemberConfiguration;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -20,6 +22,7 @@ public class Quorate {
       application().run(args); // the build prepares the beans, and starts no member
       return;
     }
+    StartCode.keepFromOptimizer();
     HeldLog.begin();
     Watchdog.start();
     // The Raft library guards its invariants with assertions; in it they stay on.
@@ -41,6 +44,12 @@ public class Quorate {
       Watchdog.endIfOutOfMemory(failure); // Spring would report another failure, and exit status 1
       throw failure;
     }
+  }
+
+  static void rehearse(String directory, long seconds) {
+    var rehearsal = new Rehearsal(Path.of(directory));
+    main(rehearsal.arguments());
+    rehearsal.play(seconds, keys -> new StartedMember(MemberConfiguration.from(keys)));
   }
 
   private static SpringApplication application() {

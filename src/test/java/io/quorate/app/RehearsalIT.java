@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class RehearsalIT {
   @Test
-  void clientsOfAllProtocolsAreServed(@TempDir Path directory) throws IOException {
+  void clientsOfAllProtocolsAndOfAGroupAreServed(@TempDir Path directory) throws IOException {
     Process member =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -43,6 +43,7 @@ class RehearsalIT {
     }
 
     assertThat(lines).noneMatch(line -> line.contains("A client of the rehearsal ended"));
+    assertThat(lines).anyMatch(line -> line.contains("forming a group of"));
     assertThat(lines).last().asString().endsWith("The rehearsal is over");
   }
 }
