@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -225,8 +224,8 @@ final class IdleSessions {
     Used[] used = new Used[cluster.size() + 1];
     for (int id = 1; id <= cluster.size(); id++) {
       String pid = Long.toString(cluster.member(id).pid());
-      jcmd(pid, "GC.run");
-      var heap = Pattern.compile("heap .*used (\\d+)K").matcher(jcmd(pid, "GC.heap_info"));
+      Jcmd.ask(pid, "GC.run");
+      var heap = Pattern.compile("heap .*used (\\d+)K").matcher(Jcmd.ask(pid, "GC.heap_info"));
       if (!heap.find()) {
         throw new IllegalStateException("the heap of member " + id + " is not told");
       }
@@ -234,16 +233,5 @@ final class IdleSessions {
           new Used(Long.parseLong(heap.group(1)), proc(id).resolve("task").toFile().list().length);
     }
     return used;
-  }
-
-  private static String jcmd(String pid, String command) throws Exception {
-    Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(), pid, command)
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    process.waitFor();
-    return output;
   }
 }
