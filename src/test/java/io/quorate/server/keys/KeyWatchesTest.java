@@ -14,7 +14,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -26,8 +25,8 @@ class KeyWatchesTest {
   /** Enough for the longest pause. */
   private static final int CROWD = 500;
 
-  private final AtomicReference<KeySpace> keys = new AtomicReference<>(KeySpace.EMPTY);
-  private final KeyWatches watches = new KeyWatches(keys::get);
+  private volatile KeySpace keys = KeySpace.EMPTY;
+  private final KeyWatches watches = new KeyWatches(() -> keys);
   private final BlockingQueue<Watcher> woken = new LinkedBlockingQueue<>();
 
   @AfterEach
@@ -93,7 +92,8 @@ class KeyWatchesTest {
 
   private void put(String key) {
     var put = new KeyCommand.Transact(Txn.of(Txn.Put.of(Bytes.utf8(key), Bytes.EMPTY)));
-    keys.set(keys.get().apply(put).after());
+    KeySpace before = keys;
+    keys = before.apply(put).after();
     watches.changed();
   }
 
