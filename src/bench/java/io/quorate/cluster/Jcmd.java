@@ -7,6 +7,7 @@ import java.nio.file.Path;
 public final class Jcmd {
   private Jcmd() {}
 
+  /** Waits for the command, and returns its output with its error messages. Any thread. */
   public static String ask(String pid, String command) throws Exception {
     Process process =
         new ProcessBuilder(

@@ -27,7 +27,7 @@ final class MemberStart implements ApplicationListener<SpringApplicationEvent> {
   private @Nullable GivenKeys given;
   private @Nullable FutureTask<StartedMember> starting;
 
-  /** Otherwise no client waits for this member. */
+  /** Whether the data directory had a log; no client waits for a member without one. */
   private volatile boolean hasRunBefore;
 
   @Override

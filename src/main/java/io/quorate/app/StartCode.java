@@ -57,7 +57,7 @@ final class StartCode {
     }
   }
 
-  /** Returns what the JVM says of it. */
+  /** Returns the JVM's message, which names the patterns that it refuses. */
   static Object addDirective(MBeanServer jvm) throws IOException, JMException {
     String patterns =
         CLASSES.stream().map(name -> '"' + name + "*.*\"").collect(Collectors.joining(","));

@@ -50,7 +50,7 @@ public final class Bytes implements Comparable<Bytes> {
     return new Bytes(Arrays.copyOf(content, content.length + 1));
   }
 
-  /** The array itself, for holders of millions and for senders. Nobody writes to it. */
+  /** The backing array, which saves a copy or a wrapper. Callers must not write to it. */
   public byte[] shared() {
     return content;
   }

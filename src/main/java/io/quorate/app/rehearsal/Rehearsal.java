@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>java -XX:AOTCacheOutput=FILE -jar quorate.jar rehearse DIRECTORY SECONDS</pre>
  *
- * <p>It says when the clients have done their work, and stays until it is ended.
+ * <p>It says when the clients have done their work, and stays until it is ended. For one thread.
  */
 public final class Rehearsal {
   private static final int WRITERS = 4;
@@ -62,7 +62,7 @@ public final class Rehearsal {
     void run() throws IOException;
   }
 
-  /** What the whole member is started with. */
+  /** Command-line arguments of the member that has a web server. */
   public String[] arguments() {
     return new String[] {
       "--server.address=127.0.0.1",

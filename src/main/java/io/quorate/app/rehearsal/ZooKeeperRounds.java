@@ -2,6 +2,7 @@ package io.quorate.app.rehearsal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.jute.OpCode;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
@@ -12,10 +13,6 @@ import java.net.Socket;
 
 /** A client of ZooKeeper's protocol in a rehearsal. For one thread. */
 final class ZooKeeperRounds {
-  private static final int CREATE = 1;
-  private static final int GET_DATA = 4;
-  private static final int SET_DATA = 5;
-  private static final int SYNC = 9;
   private static final int ALL_PERMISSIONS = 31;
   private static final int ANY_VERSION = -1;
 
@@ -84,7 +81,7 @@ final class ZooKeeperRounds {
 
   private static void create(DataOutputStream frame, byte[] path) throws IOException {
     frame.writeInt(0);
-    frame.writeInt(CREATE);
+    frame.writeInt(OpCode.CREATE);
     buffer(frame, path);
     buffer(frame, path);
     frame.writeInt(1); // entries of the access list
@@ -96,7 +93,7 @@ final class ZooKeeperRounds {
 
   private static void setData(DataOutputStream frame, int round, byte[] path) throws IOException {
     frame.writeInt(round);
-    frame.writeInt(SET_DATA);
+    frame.writeInt(OpCode.SET_DATA);
     buffer(frame, path);
     buffer(frame, path);
     frame.writeInt(ANY_VERSION);
@@ -104,14 +101,14 @@ final class ZooKeeperRounds {
 
   private static void getData(DataOutputStream frame, int round, byte[] path) throws IOException {
     frame.writeInt(round);
-    frame.writeInt(GET_DATA);
+    frame.writeInt(OpCode.GET_DATA);
     buffer(frame, path);
     frame.writeBoolean(false); // no watch
   }
 
   private static void sync(DataOutputStream frame, int round, byte[] path) throws IOException {
     frame.writeInt(round);
-    frame.writeInt(SYNC);
+    frame.writeInt(OpCode.SYNC);
     buffer(frame, path);
   }
 
