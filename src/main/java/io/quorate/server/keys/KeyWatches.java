@@ -16,6 +16,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -108,8 +109,8 @@ final class KeyWatches implements AutoCloseable {
       KeySpace keys = newest.get();
       if (told + 1 < keys.compacted()) {
         // Nobody knows whom the events concerned that are gone: each watch finds out by itself.
-        ofKeys.values().forEach(crowd -> crowd.wake(told + 1, woken));
-        ofRanges.values().forEach(crowd -> crowd.wake(told + 1, woken));
+        ofKeys.values().forEach(crowd -> crowd.wakeAll(woken));
+        ofRanges.values().forEach(crowd -> crowd.wakeAll(woken));
       } else {
         KeySpace.Events events = keys.eventsFrom(told + 1);
         while (events.next()) {
@@ -163,13 +164,23 @@ final class KeyWatches implements AutoCloseable {
 
     private boolean isPausing;
 
+    /** Wakes the watches that wait for an event of this revision; the ones before were others'. */
     void wake(long revision, List<Place> woken) {
+      wakeThose(place -> revision >= place.from, revision, woken);
+    }
+
+    /** Also those that have read further than {@code told}, or begin later: events may follow. */
+    void wakeAll(List<Place> woken) {
+      wakeThose(any -> true, told + 1, woken);
+    }
+
+    private void wakeThose(Predicate<Place> concerned, long revision, List<Place> woken) {
       boolean any = false;
       for (Iterator<Place> places = resting.iterator(); places.hasNext(); ) {
         Place place = places.next();
-        if (revision >= place.from) {
+        if (concerned.test(place)) {
           places.remove();
-          place.from = revision;
+          place.from = Math.max(place.from, revision);
           (isPausing ? held : woken).add(place);
           any = true;
         }

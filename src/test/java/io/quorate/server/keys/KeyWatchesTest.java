@@ -8,12 +8,17 @@ import io.quorate.keys.KeyRange;
 import io.quorate.keys.KeySpace;
 import io.quorate.keys.Txn;
 import io.quorate.tree.Bytes;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -80,6 +85,61 @@ class KeyWatchesTest {
     assertThat(woken.take()).isSameAs(open);
   }
 
+  /** As on a member that was paused: it applies writes and a compaction in one go. */
+  @Test
+  void aWatchThatIsAheadMissesNothingAtACompaction() throws InterruptedException {
+    var readAhead = new Watcher("a");
+    var ofTheFuture = new Watcher("a", 4);
+    apply(putOf("a"));
+    readAhead.read();
+    apply(putOf("a"));
+    apply(putOf("a"));
+    apply(new KeyCommand.Compact(3));
+
+    watches.changed();
+    while (!readAhead.told.contains(4L) || !ofTheFuture.told.contains(4L)) {
+      assertThat(woken.poll(20, TimeUnit.SECONDS)).as("is woken").isNotNull();
+    }
+
+    assertThat(readAhead.told).containsExactly(2L, 3L, 4L);
+    assertThat(ofTheFuture.told).containsExactly(4L);
+  }
+
+  @Test
+  void everyWatchTellsAllItsEventsOrThatTheyAreCompacted() throws InterruptedException {
+    long seed = Long.getLong("quorate.seed", System.nanoTime());
+    System.out.println("seed " + seed);
+    var random = new Random(seed);
+    var written = Map.of("a", new TreeSet<Long>(), "b", new TreeSet<Long>());
+    var watchers = new ArrayList<Watcher>();
+
+    for (int step = 0; step < 5_000; step++) {
+      String key = random.nextInt(4) == 0 ? "a" : "b";
+      switch (random.nextInt(12)) {
+        case 0 ->
+            watchers.add(new Watcher(key, Math.max(1, keys.revision() + random.nextInt(-5, 9))));
+        case 1 -> apply(new KeyCommand.Compact(Math.max(1, keys.revision() - random.nextInt(12))));
+        case 2 -> watches.changed();
+        case 3 -> watchers.stream().filter(any -> random.nextInt(4) == 0).forEach(Watcher::read);
+        case 4 -> LockSupport.parkNanos(100_000);
+        default -> {
+          apply(putOf(key));
+          written.get(key).add(keys.revision());
+        }
+      }
+    }
+    watches.changed();
+
+    for (Watcher each : watchers) {
+      List<Long> due = List.copyOf(written.get(each.key).tailSet(each.from));
+      while (!each.isCompacted
+          && !each.told.containsAll(due.subList(Math.max(0, due.size() - 1), due.size()))) {
+        assertThat(woken.poll(20, TimeUnit.SECONDS)).as("is woken").isNotNull();
+      }
+      assertThat(each.told).isEqualTo(each.isCompacted ? due.subList(0, each.told.size()) : due);
+    }
+  }
+
   private List<Watcher> crowdOf(String key) {
     return Stream.generate(() -> new Watcher(key)).limit(CROWD).toList();
   }
@@ -91,20 +151,37 @@ class KeyWatchesTest {
   }
 
   private void put(String key) {
-    var put = new KeyCommand.Transact(Txn.of(Txn.Put.of(Bytes.utf8(key), Bytes.EMPTY)));
-    KeySpace before = keys;
-    keys = before.apply(put).after();
+    apply(putOf(key));
     watches.changed();
+  }
+
+  private static KeyCommand.Transact putOf(String key) {
+    return new KeyCommand.Transact(Txn.of(Txn.Put.of(Bytes.utf8(key), Bytes.EMPTY)));
+  }
+
+  /** The watches hear nothing of it yet. */
+  private void apply(KeyCommand command) {
+    KeySpace before = keys;
+    keys = before.apply(command).after();
   }
 
   /** Reads everything as soon as it is woken. */
   private final class Watcher {
     final List<Long> told = new CopyOnWriteArrayList<>();
     final AtomicInteger wakes = new AtomicInteger();
+    final String key;
+    final long from;
     final KeyWatch watch;
+    volatile boolean isCompacted;
 
     Watcher(String key) {
-      watch = watches.open(KeyRange.of(Bytes.utf8(key)), 0, this::wake);
+      this(key, keys.revision() + 1);
+    }
+
+    Watcher(String key, long from) {
+      this.key = key;
+      this.from = from;
+      watch = watches.open(KeyRange.of(Bytes.utf8(key)), from, this::wake);
       read();
     }
 
@@ -114,9 +191,16 @@ class KeyWatchesTest {
       woken.add(this);
     }
 
-    private void read() {
-      while (watch.next(Long.MAX_VALUE) instanceof KeyWatch.Events news) {
-        told.addAll(news.events().stream().map(KeyEvent::revision).toList());
+    private synchronized void read() {
+      while (!isCompacted) {
+        switch (watch.next(Long.MAX_VALUE)) {
+          case KeyWatch.Events news ->
+              told.addAll(news.events().stream().map(KeyEvent::revision).toList());
+          case KeyWatch.Compacted over -> isCompacted = true;
+          case KeyWatch.UpToDate reached -> {
+            return;
+          }
+        }
       }
     }
   }
