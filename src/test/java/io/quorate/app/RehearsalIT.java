@@ -15,7 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class RehearsalIT {
   @Test
-  void clientsOfAllProtocolsAndOfAGroupAreServed(@TempDir Path directory) throws IOException {
+  void clientsOfAllProtocolsAreServedByAFollowerAndByALeader(@TempDir Path directory)
+      throws IOException {
     Process member =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -43,7 +44,10 @@ class RehearsalIT {
     }
 
     assertThat(lines).noneMatch(line -> line.contains("A client of the rehearsal ended"));
-    assertThat(lines).anyMatch(line -> line.contains("forming a group of"));
+    assertThat(lines)
+        .filteredOn(line -> line.contains("The rehearsal has clients"))
+        .map(line -> line.substring(line.indexOf("led by")))
+        .containsExactly("led by member 2", "led by member 1");
     assertThat(lines).last().asString().endsWith("The rehearsal is over");
   }
 }

@@ -20,6 +20,20 @@ final class HttpRounds {
     etcd = etcdPort;
   }
 
+  /** A refusal that passes: there is no leader yet, a member lags, or a lock is still held. */
+  static final class NotNowException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    NotNowException(String message) {
+      super(message);
+    }
+  }
+
+  /** Returns when this member leads. */
+  void handOver(int leader) throws IOException {
+    ask(http, "POST", "/cluster/leader", "{\"id\":" + leader + "}");
+  }
+
   void writeAndRead(String path, int round) throws IOException {
     ask(http, "PUT", path, "value " + round);
     ask(http, "GET", path, "");
@@ -72,9 +86,16 @@ final class HttpRounds {
       connection.setRequestProperty("Content-Type", "application/json");
       connection.getOutputStream().write(body.getBytes(UTF_8));
     }
-    boolean failed = connection.getResponseCode() >= 400;
-    try (InputStream answer = failed ? connection.getErrorStream() : connection.getInputStream()) {
-      return answer == null ? "" : new String(answer.readAllBytes(), UTF_8);
+    int status = connection.getResponseCode();
+    if (status >= 400) {
+      connection.disconnect();
+      String message = method + " " + path + " was answered with " + status;
+      throw status == 409 || status >= 503
+          ? new NotNowException(message)
+          : new IOException(message);
+    }
+    try (InputStream answer = connection.getInputStream()) {
+      return new String(answer.readAllBytes(), UTF_8);
     }
   }
 }

@@ -11,6 +11,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -21,17 +22,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A whole member with clients of every protocol, and a group of three with clients of its leader
- * and its followers, in one process. The JVM records it for a class cache, in which it keeps the
+ * A group of three and a member alone, in one process. The first of the three is a whole member,
+ * with clients of every protocol: it follows for half of the time, and then leads. The others have
+ * clients of ZooKeeper's protocol. The JVM records it for a class cache, in which it keeps the
  * classes, and which methods were busy:
  *
  * <pre>java -XX:AOTCacheOutput=FILE -jar quorate.jar rehearse DIRECTORY SECONDS</pre>
  *
- * <p>It says when the clients have done their work, and stays until it is ended. For one thread.
+ * <p>It says when the clients begin and when they are done, and stays until it is ended. For one
+ * thread.
  */
 public final class Rehearsal {
   private static final int WRITERS = 4;
   private static final int VOTERS = 3;
+
+  /** The number of the whole member. */
+  private static final int WHOLE = 1;
 
   /** Ports may open later than HTTP, and the group elects its leader first. */
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -40,16 +46,28 @@ public final class Rehearsal {
 
   private final Path directory;
   private final int http;
-  private final int zookeeper;
   private final int etcd;
+
+  /** The list of the voters. */
+  private final String members;
+
+  /** ZooKeeper's ports: those of the voters, and that of the member alone. */
+  private final List<Integer> clientPorts;
+
+  private final HttpRounds rounds;
   private long endNanos;
 
   public Rehearsal(Path directory) {
     this.directory = directory;
-    List<Integer> ports = freePorts(3);
-    http = ports.get(0);
-    zookeeper = ports.get(1);
-    etcd = ports.get(2);
+    List<Integer> ports = freePorts(2 * VOTERS + 3);
+    http = ports.removeLast();
+    etcd = ports.removeLast();
+    members =
+        IntStream.rangeClosed(1, VOTERS)
+            .mapToObj(id -> id + "@127.0.0.1:" + ports.get(id - 1))
+            .collect(Collectors.joining(","));
+    clientPorts = ports.subList(VOTERS, ports.size());
+    rounds = new HttpRounds(http, etcd);
   }
 
   /** What one client does again and again. */
@@ -62,36 +80,35 @@ public final class Rehearsal {
     void run() throws IOException;
   }
 
-  /** Command-line arguments of the member that has a web server. */
+  /** Command-line arguments of the whole member. */
   public String[] arguments() {
-    return new String[] {
-      "--server.address=127.0.0.1",
-      "--server.port=" + http,
-      "--quorate.zookeeper.port=" + zookeeper,
-      "--quorate.etcd.port=" + etcd,
-      "--quorate.data-dir=" + directory.resolve("alone")
-    };
+    Map<String, String> keys = voter(WHOLE);
+    keys.put("server.address", "127.0.0.1");
+    keys.put("server.port", Integer.toString(http));
+    keys.put("quorate.etcd.port", Integer.toString(etcd));
+    return keys.entrySet().stream()
+        .map(key -> "--" + key.getKey() + "=" + key.getValue())
+        .toArray(String[]::new);
   }
 
   /**
    * Returns when the clients have worked for so many seconds.
    *
-   * @param starter starts a member of the group, without a web server; it ends with the process
+   * @param starter starts a member without a web server; it ends with the process
    */
   public void play(long seconds, Consumer<GivenKeys> starter) {
-    List<Integer> ports = freePorts(2 * VOTERS);
-    List<Integer> clientPorts = ports.subList(VOTERS, ports.size());
-    String members =
-        IntStream.rangeClosed(1, VOTERS)
-            .mapToObj(id -> id + "@127.0.0.1:" + ports.get(id - 1))
-            .collect(Collectors.joining(","));
-    for (int id = 1; id <= VOTERS; id++) {
-      starter.accept(keys(id, members, clientPorts.get(id - 1)));
+    for (int id = WHOLE + 1; id <= VOTERS; id++) {
+      starter.accept(new GivenKeys(voter(id)));
     }
-    endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    starter.accept(new GivenKeys(keys("alone", clientPorts.getLast())));
     try {
-      for (Thread client : clients(clientPorts)) {
-        client.join();
+      for (int leader : List.of(WHOLE + 1, WHOLE)) {
+        endNanos = System.nanoTime();
+        client(() -> handOver(leader)).join();
+        endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds) / 2;
+        for (Thread client : clients()) {
+          client.join();
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -99,18 +116,27 @@ public final class Rehearsal {
     log().info("The rehearsal is over");
   }
 
-  private GivenKeys keys(int id, String members, int clientPort) {
-    return new GivenKeys(
-        Map.of(
-            "quorate.id", Integer.toString(id),
-            "quorate.members", members,
-            "quorate.listen", "127.0.0.1",
-            "quorate.zookeeper.port", Integer.toString(clientPort),
-            "quorate.data-dir", directory.resolve("voter-" + id).toString()));
+  private void handOver(int leader) throws IOException {
+    rounds.handOver(leader);
+    log().info("The rehearsal has clients at http://127.0.0.1:{}, led by member {}", http, leader);
   }
 
-  private List<Thread> clients(List<Integer> portsOfGroup) {
-    var rounds = new HttpRounds(http, etcd);
+  private Map<String, String> voter(int id) {
+    Map<String, String> keys = keys("voter-" + id, clientPorts.get(id - 1));
+    keys.put("quorate.id", Integer.toString(id));
+    keys.put("quorate.members", members);
+    return keys;
+  }
+
+  private Map<String, String> keys(String name, int clientPort) {
+    return new HashMap<>(
+        Map.of(
+            "quorate.listen", "127.0.0.1",
+            "quorate.zookeeper.port", Integer.toString(clientPort),
+            "quorate.data-dir", directory.resolve(name).toString()));
+  }
+
+  private List<Thread> clients() {
     var clients = new ArrayList<Thread>();
     for (int i = 0; i < WRITERS; i++) {
       String path = "/znodes/rehearsal-" + i;
@@ -119,8 +145,7 @@ public final class Rehearsal {
     clients.add(client(() -> repeat(rounds::takeLock)));
     clients.add(client(() -> repeat(rounds::useEtcd)));
     clients.add(client(this::speakGrpc));
-    clients.add(client(() -> speakZooKeeper(zookeeper)));
-    portsOfGroup.forEach(port -> clients.add(client(() -> speakZooKeeper(port))));
+    clientPorts.forEach(port -> clients.add(client(() -> speakZooKeeper(port))));
     return clients;
   }
 
@@ -158,7 +183,7 @@ public final class Rehearsal {
         try {
           client.run();
           return;
-        } catch (ConnectException | EOFException e) {
+        } catch (ConnectException | EOFException | HttpRounds.NotNowException e) {
           if (System.nanoTime() - endNanos > PATIENCE_NANOS) {
             throw e;
           }
