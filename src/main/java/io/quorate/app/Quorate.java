@@ -1,5 +1,6 @@
 package io.quorate.app;
 
+import io.quorate.app.jvm.StartCode;
 import io.quorate.app.rehearsal.Rehearsal;
 import io.quorate.config.MemberConfiguration;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.quorate.app.rest;
+package io.quorate.app.jvm;
 
 import io.quorate.server.QuorateServer;
 import java.util.concurrent.TimeUnit;

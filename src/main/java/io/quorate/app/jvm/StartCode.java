@@ -1,14 +1,11 @@
-package io.quorate.app;
+package io.quorate.app.jvm;
 
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import javax.management.JMException;
-import javax.management.MBeanServer;
-import javax.management.ObjectName;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -16,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * classes. HotSpot's optimizing compiler would spend a third of the start's processor time on it,
  * and be done when nothing calls it any more. A compiler directive leaves it to the quick compiler.
  */
-final class StartCode {
+public final class StartCode {
   /** Beginnings of the names of its classes. */
   private static final List<String> CLASSES =
       List.of(
@@ -45,31 +42,27 @@ final class StartCode {
   private StartCode() {}
 
   /** Works beside the start. Another JVM, or one without a temporary directory, starts slower. */
-  static void keepFromOptimizer() {
-    Thread.ofPlatform().name("quorate-start-code").daemon().start(StartCode::addDirective);
+  public static void keepFromOptimizer() {
+    Thread.ofPlatform().name("quorate-start-code").daemon().start(StartCode::tryDirective);
   }
 
-  private static void addDirective() {
+  private static void tryDirective() {
     try {
-      addDirective(ManagementFactory.getPlatformMBeanServer());
+      addDirective();
     } catch (IOException | JMException | RuntimeException e) {
       LoggerFactory.getLogger(StartCode.class).debug("No compiler directive: {}", e.toString());
     }
   }
 
   /** Returns the JVM's message, which names the patterns that it refuses. */
-  static Object addDirective(MBeanServer jvm) throws IOException, JMException {
+  static String addDirective() throws IOException, JMException {
     String patterns =
         CLASSES.stream().map(name -> '"' + name + "*.*\"").collect(Collectors.joining(","));
     Path file = Files.createTempFile("quorate", ".json"); // the JVM takes none but from a file
     try {
       file.toFile().deleteOnExit(); // a start may be refused meanwhile
       Files.writeString(file, "[{match:[" + patterns + "],c2:{Exclude:true}}]");
-      return jvm.invoke(
-          new ObjectName("com.sun.management:type=DiagnosticCommand"),
-          "compilerDirectivesAdd",
-          new Object[] {new String[] {file.toString()}},
-          new String[] {String[].class.getName()});
+      return DiagnosticCommand.run("compilerDirectivesAdd", file.toString());
     } finally {
       Files.delete(file);
     }

@@ -1,4 +1,4 @@
-package io.quorate.app.rest;
+package io.quorate.app.jvm;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.GarbageCollectorMXBean;
@@ -6,7 +6,6 @@ import java.lang.management.ManagementFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import javax.management.JMException;
-import javax.management.ObjectName;
 
 /**
  * HotSpot's garbage collector, made to give free memory back to the system. The options that this
@@ -78,12 +77,7 @@ final class Collector {
       vm.setVMOption(MOST_FREE, most);
       vm.setVMOption(LEAST_FREE, least);
     }
-    ManagementFactory.getPlatformMBeanServer()
-        .invoke(
-            new ObjectName("com.sun.management:type=DiagnosticCommand"),
-            "systemTrimNativeHeap",
-            new Object[0],
-            new String[0]);
+    DiagnosticCommand.run("systemTrimNativeHeap");
   }
 
   /** A periodic collection begins a cycle only when the mixed collections of the last are done. */

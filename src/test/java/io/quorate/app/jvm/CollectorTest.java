@@ -1,4 +1,4 @@
-package io.quorate.app.rest;
+package io.quorate.app.jvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
