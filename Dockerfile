@@ -13,10 +13,8 @@ ENV MALLOC_ARENA_MAX=2
 ENV QUORATE_LISTEN=0.0.0.0
 USER quorate
 # A member with clients, recorded: loaded classes and busy methods make each start and the first requests faster.
-RUN java -XX:+UseCompactObjectHeaders -XX:AOTCacheOutput=/home/quorate/quorate.aot -jar /app/quorate.jar \
-      rehearse /tmp/training 15 >/tmp/log 2>&1 & \
-    until grep -q 'rehearsal is over' /tmp/log || ! kill -0 $!; do sleep 1; done; \
-    kill $!; wait $!; test -s /home/quorate/quorate.aot && rm -rf /tmp/training /tmp/log
+COPY tools/lib/record-classes /app/
+RUN /app/record-classes "$(command -v java)" /app /home/quorate
 VOLUME /data
 EXPOSE 8080 2181 2281 2379 9641
 ENTRYPOINT ["java", "-XX:MaxRAMPercentage=60", "-XX:+UseCompactObjectHeaders", "-XX:+UseTransparentHugePages", "-XX:AOTCache=/home/quorate/quorate.aot", "-jar", "/app/quorate.jar"]

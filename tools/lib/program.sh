@@ -7,7 +7,6 @@
 jar=$here/target/quorate.jar
 [ -f "$jar" ] || (cd "$here" && ./mvnw -q -B -DskipTests package)
 app=$here/target/app
-cache=$app/quorate.aot
 commands=$app/commands
 
 options=()
@@ -22,9 +21,9 @@ quick=(${options[@]+"${options[@]}"} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC)
 
 is_unpacked() { [ "$app/unpacked" -nt "$jar" ]; }
 
-# Caches are made with the options above, and the JVM takes them only with the same ones.
+# The JVM takes a cache only with the options that record-classes has made it with: those above.
 is_trained() {
-  [ -z "$modern" ] || { [ "$app/trained" -nt "$app/unpacked" ] && [ "$app/trained" -nt "$here/tools/lib/program.sh" ]; }
+  [ -z "$modern" ] || { [ "$app/trained" -nt "$app/unpacked" ] && [ "$app/trained" -nt "$here/tools/lib/record-classes" ]; }
 }
 
 unpack() {
@@ -34,22 +33,7 @@ unpack() {
 }
 
 train() {
-  local home training url
-  home=$(mktemp -d)
-  "$JAVA_HOME/bin/java" "${options[@]}" -XX:AOTCacheOutput="$home/quorate.aot" -jar "$app/quorate.jar" \
-    rehearse "$home/data" 15 >"$home/output" 2>&1 &
-  training=$!
-  await() { until grep -qs "$1" "$home/output" || ! kill -0 "$training" 2>/dev/null; do sleep 0.1; done; }
-  await "is open"
-  url=$(sed -n 's/.* HTTP \(http:[^ ]*\).*/\1/p' "$home/output")
-  "$JAVA_HOME/bin/java" "${quick[@]}" -XX:AOTCacheOutput="$home/commands.aot" -jar "$commands/quorate.jar" \
-    rehearse "$url" >/dev/null 2>&1 || true
-  [ ! -s "$home/commands.aot" ] || mv "$home/commands.aot" "$commands/quorate.aot"
-  await "rehearsal is over"
-  kill "$training" 2>/dev/null || true
-  wait "$training" || true
-  [ ! -s "$home/quorate.aot" ] || mv "$home/quorate.aot" "$cache"
-  rm -rf "$home"
+  "$here/tools/lib/record-classes" "$JAVA_HOME/bin/java" "$app" "$app" || echo "quorate: no class cache could be made: starts are slower" >&2
   touch "$app/trained" # also when there is no cache: the next try would end like this one
 }
 
@@ -87,7 +71,7 @@ whole_jar=$app/quorate.jar command_jar=$commands/quorate.jar
 if ! is_unpacked; then
   whole_jar=$jar command_jar=$jar # a cache that an earlier build left would mix its classes with these
 elif [ -n "$modern" ]; then
-  [ ! -f "$cache" ] || options+=(-XX:AOTCache="$cache")
-  [ ! -f "$commands/quorate.aot" ] || quick+=(-XX:AOTCache="$commands/quorate.aot")
+  [ ! -f "$app/quorate.aot" ] || options+=(-XX:AOTCache="$app/quorate.aot")
+  [ ! -f "$app/commands.aot" ] || quick+=(-XX:AOTCache="$app/commands.aot")
 fi
 [ "$(uname)" != Linux ] || options+=(-XX:+UseTransparentHugePages) # fewer page faults: see docs/internals/decisions.md

@@ -23,8 +23,8 @@ class FirstCommandIT {
         target.resolve("quorate.jar"), Path.of("target/quorate.jar").toAbsolutePath());
     // The cache can not be made here: a command that waited for it would fail.
     Files.createDirectory(target.resolve("quorate.lock"));
-    Path old = Files.createDirectories(target.resolve("app/commands"));
-    Files.writeString(old.resolve("quorate.aot"), "a cache of the build before");
+    Path old = Files.createDirectories(target.resolve("app"));
+    Files.writeString(old.resolve("commands.aot"), "a cache of the build before");
     var command = new ProcessBuilder("/bin/bash", tools.resolve("quorate").toString(), "--version");
     command.environment().clear();
 
