@@ -10,7 +10,6 @@ import io.quorate.keys.Txn;
 import io.quorate.tree.Bytes;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
@@ -110,7 +109,8 @@ class KeyWatchesTest {
     long seed = Long.getLong("quorate.seed", System.nanoTime());
     System.out.println("seed " + seed);
     var random = new Random(seed);
-    var written = Map.of("a", new TreeSet<Long>(), "b", new TreeSet<Long>());
+    var ofA = new TreeSet<Long>();
+    var ofB = new TreeSet<Long>();
     var watchers = new ArrayList<Watcher>();
 
     for (int step = 0; step < 5_000; step++) {
@@ -124,14 +124,14 @@ class KeyWatchesTest {
         case 4 -> LockSupport.parkNanos(100_000);
         default -> {
           apply(putOf(key));
-          written.get(key).add(keys.revision());
+          (key.equals("a") ? ofA : ofB).add(keys.revision());
         }
       }
     }
     watches.changed();
 
     for (Watcher each : watchers) {
-      List<Long> due = List.copyOf(written.get(each.key).tailSet(each.from));
+      List<Long> due = List.copyOf((each.key.equals("a") ? ofA : ofB).tailSet(each.from));
       while (!each.isCompacted
           && !each.told.containsAll(due.subList(Math.max(0, due.size() - 1), due.size()))) {
         assertThat(woken.poll(20, TimeUnit.SECONDS)).as("is woken").isNotNull();
