@@ -8,6 +8,7 @@ import io.quorate.config.LoginConfiguration;
 import io.quorate.config.MemberConfiguration;
 import io.quorate.consensus.Replicator;
 import io.quorate.consensus.Replicator.Leadership;
+import io.quorate.etcd.BoundPort;
 import io.quorate.etcd.EtcdServer;
 import io.quorate.etcd.call.Place;
 import io.quorate.etcd.group.BackupSource;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,12 +39,15 @@ import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
 
 /**
- * Opens the port for etcd's clients once all others are open, on a thread of its own: the start of
- * a member takes no longer by it. Shuts it before the member stops.
+ * Binds the port for etcd's clients once all others are open, and starts its server when the first
+ * client connects or the group has keys. Shuts it before the member stops.
  */
 @Component
 final class EtcdLifecycle implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger("quorate");
+
+  /** Clients that use other members may come to this one, and should not wait then. */
+  private static final Duration LOOK_FOR_KEYS = Duration.ofSeconds(10);
 
   private final MemberConfiguration configuration;
   private final QuorateServer server;
@@ -54,7 +59,9 @@ final class EtcdLifecycle implements SmartLifecycle {
   private final Backups backups;
   private final ObjectProvider<PrometheusMeterRegistry> metrics;
 
-  /** Guarded by this, as the next. */
+  /** Guarded by this, as the next two. */
+  private @Nullable BoundPort bound;
+
   private @Nullable EtcdServer opened;
 
   private boolean running;
@@ -106,17 +113,35 @@ final class EtcdLifecycle implements SmartLifecycle {
     }
   }
 
-  private synchronized void open() {
+  private void open() {
+    try {
+      BoundPort port = bind();
+      if (port != null
+          && port.awaitClient(
+              () -> !server.coordinator().state().keys().isUnused(), LOOK_FOR_KEYS)) {
+        serve(port);
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.error("Clients of etcd are not served", e);
+      stop(); // they would wait in the backlog
+    }
+  }
+
+  private synchronized void serve(BoundPort port) throws IOException {
+    if (running) {
+      opened = EtcdServer.serve(port, options(), member());
+    }
+  }
+
+  private synchronized @Nullable BoundPort bind() {
     if (!running) {
-      return;
+      return null;
     }
     Optional<Integer> port = configuration.etcd().port();
     try {
-      EtcdServer open =
-          EtcdServer.open(options(port.orElse(EtcdConfiguration.USUAL_PORT)), member());
-      opened = open;
-      server.announceEtcd(open.port());
-      LOG.info("Clients of etcd are served on port {}", open.port());
+      bound = BoundPort.bind(configuration.listen(), port.orElse(EtcdConfiguration.USUAL_PORT));
+      server.announceEtcd(bound.port());
+      LOG.info("Clients of etcd are served on port {}", bound.port());
     } catch (IOException e) {
       if (port.isPresent()) {
         LOG.error("Clients of etcd are not served: {}", e.getMessage());
@@ -127,13 +152,13 @@ final class EtcdLifecycle implements SmartLifecycle {
             EtcdConfiguration.USUAL_PORT);
       }
     }
+    return bound;
   }
 
-  private EtcdServer.Options options(int port) {
+  private EtcdServer.Options options() {
     LoginConfiguration login = configuration.login();
     return new EtcdServer.Options(
         configuration.listen().getHostAddress(),
-        port,
         tls.credentials()
             .map(credentials -> new EtcdServer.Tls(credentials, configuration.tls().clients())),
         EtcdServer.Options.requestBytes(configuration.shared().maxDataBytes()),
@@ -198,6 +223,12 @@ final class EtcdLifecycle implements SmartLifecycle {
     running = false;
     if (opened != null) {
       opened.close();
+    } else if (bound != null) {
+      try {
+        bound.close();
+      } catch (IOException e) {
+        // The port ends with the process.
+      }
     }
   }
 

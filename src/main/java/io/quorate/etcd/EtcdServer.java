@@ -23,7 +23,6 @@ import io.quorate.etcd.key.LeaseCalls;
 import io.quorate.etcd.key.LockCalls;
 import io.quorate.etcd.key.WatchCalls;
 import io.quorate.files.Descriptors;
-import io.quorate.server.Localhost;
 import io.quorate.server.keys.Keys;
 import io.quorate.server.limit.ClientRates;
 import io.quorate.server.limit.HeldBytes;
@@ -44,8 +43,7 @@ import io.vertx.core.net.KeyCertOptions;
 import io.vertx.core.net.TrustOptions;
 import io.vertx.grpc.common.GrpcStatus;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.nio.channels.ServerSocketChannel;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -87,6 +85,7 @@ public final class EtcdServer implements AutoCloseable {
   private static final int THREADS = Math.max(1, Runtime.getRuntime().availableProcessors());
 
   private final Options options;
+  private final BoundPort port;
   private final Vertx vertx;
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
   private final Clients clients;
@@ -98,13 +97,11 @@ public final class EtcdServer implements AutoCloseable {
   private final GrpcDoor grpc;
   private final JsonDoor json;
   private final Pages pages;
-  private volatile int port;
 
   /**
    * Settings of the port.
    *
    * @param bindAddress where it listens
-   * @param port 0 for any free one
    * @param tls empty for a port without TLS
    * @param maxRequestBytes of keys and values in one request
    * @param maxOperations of a transaction, in each of its lists
@@ -112,7 +109,6 @@ public final class EtcdServer implements AutoCloseable {
    */
   public record Options(
       String bindAddress,
-      int port,
       Optional<Tls> tls,
       int maxRequestBytes,
       int maxOperations,
@@ -155,19 +151,14 @@ public final class EtcdServer implements AutoCloseable {
       BackupSource backups,
       Supplier<String> metrics) {}
 
-  private EtcdServer(Options options, Member member) {
+  private EtcdServer(BoundPort port, Options options, Member member) {
+    this.port = port;
     this.options = options;
     vertx =
-        Vertx.vertx(
-            new VertxOptions()
-                .setEventLoopPoolSize(THREADS)
-                .setWorkerPoolSize(1)
-                .setInternalBlockingPoolSize(2)
-                .setUseDaemonThread(true)
-                .setFileSystemOptions(
-                    new FileSystemOptions()
-                        .setFileCachingEnabled(false)
-                        .setClassPathResolvingEnabled(false)));
+        Vertx.builder()
+            .with(vertxOptions())
+            .withTransport(new BoundTransport(port.sockets()))
+            .build();
     Timers timers =
         (periodMs, task) -> {
           long id = vertx.setPeriodic(periodMs, tick -> task.run());
@@ -214,15 +205,14 @@ public final class EtcdServer implements AutoCloseable {
     timers.every(PROGRESS_MS, watches::tellProgress);
   }
 
-  /**
-   * Opens the port.
-   *
-   * @throws IOException when it is taken
-   */
-  public static EtcdServer open(Options options, Member member) throws IOException {
-    var opened = new EtcdServer(options, member);
+  /** Begins to accept clients. The port is closed with the server, and when this fails. */
+  public static EtcdServer serve(BoundPort port, Options options, Member member)
+      throws IOException {
+    var opened = new EtcdServer(port, options, member);
     try {
-      opened.listen();
+      for (ServerSocketChannel socket : port.sockets()) {
+        opened.listen(socket.socket().getInetAddress().getHostAddress());
+      }
       return opened;
     } catch (IOException e) {
       opened.close();
@@ -234,17 +224,16 @@ public final class EtcdServer implements AutoCloseable {
     return Math.min(MAX_CONNECTIONS, Descriptors.perProtocol());
   }
 
-  private void listen() throws IOException {
-    port = options.port() == 0 ? freePort() : options.port();
-    listen(options.bindAddress());
-    Optional<InetAddress> other = Localhost.besides(InetAddress.getByName(options.bindAddress()));
-    if (other.isPresent()) {
-      try {
-        listen(other.get().getHostAddress());
-      } catch (IOException e) {
-        Localhost.warn(port, e);
-      }
-    }
+  private static VertxOptions vertxOptions() {
+    return new VertxOptions()
+        .setEventLoopPoolSize(THREADS)
+        .setWorkerPoolSize(1)
+        .setInternalBlockingPoolSize(2)
+        .setUseDaemonThread(true)
+        .setFileSystemOptions(
+            new FileSystemOptions()
+                .setFileCachingEnabled(false)
+                .setClassPathResolvingEnabled(false));
   }
 
   /** A server for each thread. Servers of the same port share it and its connections. */
@@ -267,16 +256,10 @@ public final class EtcdServer implements AutoCloseable {
         START_SECONDS);
   }
 
-  private int freePort() throws IOException {
-    try (var socket = new ServerSocket(0, 1, InetAddress.getByName(options.bindAddress()))) {
-      return socket.getLocalPort();
-    }
-  }
-
   private HttpServerOptions httpOptions() {
     var http =
         new HttpServerOptions()
-            .setPort(port)
+            .setPort(port())
             .setHttp2ClearTextEnabled(true)
             .setHandle100ContinueAutomatically(true)
             .setHttp2ConnectionWindowSize(4 * WINDOW_BYTES)
@@ -328,7 +311,7 @@ public final class EtcdServer implements AutoCloseable {
   }
 
   public int port() {
-    return port;
+    return port.port();
   }
 
   List<Call<?, ?>> calls() {
@@ -338,7 +321,7 @@ public final class EtcdServer implements AutoCloseable {
   /** Ends all connections; takes 3 s at most. */
   @Override
   public void close() {
-    try {
+    try (port) {
       await(vertx.close(), STOP_SECONDS);
     } catch (IOException e) {
       // What is left ends with the process.

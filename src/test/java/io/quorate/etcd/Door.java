@@ -12,6 +12,7 @@ import io.quorate.server.limit.HeldBytes;
 import io.quorate.server.monitoring.Audit;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -30,19 +31,19 @@ final class Door implements AutoCloseable {
   private final EtcdServer server;
 
   Door() throws IOException {
-    this(0, Optional.empty());
+    this(Optional.empty());
   }
 
-  Door(int port, Optional<EtcdServer.Tls> tls) throws IOException {
-    this(port, tls, HeldBytes.ofHeap());
+  Door(Optional<EtcdServer.Tls> tls) throws IOException {
+    this(anyPort(), tls, HeldBytes.ofHeap());
   }
 
-  Door(int port, Optional<EtcdServer.Tls> tls, HeldBytes held) throws IOException {
+  Door(BoundPort port, Optional<EtcdServer.Tls> tls, HeldBytes held) throws IOException {
     server =
-        EtcdServer.open(
+        EtcdServer.serve(
+            port,
             new EtcdServer.Options(
                 "127.0.0.1",
-                port,
                 tls,
                 EtcdServer.Options.MAX_REQUEST_BYTES,
                 EtcdServer.Options.MAX_OPERATIONS,
@@ -57,6 +58,10 @@ final class Door implements AutoCloseable {
                 new Audit(AuditLevel.REFUSED, refused::add),
                 () -> new BackupSource.Opened(new ByteArrayInputStream(new byte[1000]), 1000),
                 () -> "quorate_up 1\n"));
+  }
+
+  static BoundPort anyPort() throws IOException {
+    return BoundPort.bind(InetAddress.getByName("127.0.0.1"), 0);
   }
 
   int port() {

@@ -226,7 +226,7 @@ class GrpcDoorTest {
     TlsFiles files = authority.files(directory, authority.issue("CN=member1", Duration.ofDays(30)));
     try (Credentials credentials = Credentials.open(files);
         var secure =
-            new Door(0, Optional.of(new EtcdServer.Tls(credentials, ClientCertificates.WANT)));
+            new Door(Optional.of(new EtcdServer.Tls(credentials, ClientCertificates.WANT)));
         var log = new RefusalLog();
         var plain = new Socket("127.0.0.1", secure.port())) {
 
@@ -244,7 +244,7 @@ class GrpcDoorTest {
     TlsFiles files = authority.files(directory, authority.issue("CN=member1", Duration.ofDays(30)));
     try (Credentials credentials = Credentials.open(files);
         var secure =
-            new Door(0, Optional.of(new EtcdServer.Tls(credentials, ClientCertificates.WANT)))) {
+            new Door(Optional.of(new EtcdServer.Tls(credentials, ClientCertificates.WANT)))) {
       HttpClientOptions options =
           new HttpClientOptions()
               .setSsl(true)

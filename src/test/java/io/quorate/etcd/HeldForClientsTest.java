@@ -45,7 +45,7 @@ class HeldForClientsTest {
 
   @BeforeEach
   void open() throws IOException {
-    door = new Door(0, Optional.empty(), held);
+    door = new Door(Door.anyPort(), Optional.empty(), held);
   }
 
   @AfterEach
