@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class FewerPackets extends ChannelOutboundHandlerAdapter {
   /** Longest wait of an acknowledgement. */
-  static final long PING_DELAY_MS = 200;
+  static final long PING_DELAY_MS = 2_000;
 
   /** Bytes sent since the last acknowledgement that end the wait: half of the smallest window. */
   static final int MUCH_BYTES = 32 << 10;
