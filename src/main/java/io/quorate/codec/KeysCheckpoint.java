@@ -4,6 +4,7 @@ import io.quorate.bytes.ByteReader;
 import io.quorate.bytes.ByteWriter;
 import io.quorate.bytes.MalformedException;
 import io.quorate.bytes.ValueCodec;
+import io.quorate.keys.KeyMap;
 import io.quorate.keys.KeySpace;
 import io.quorate.keys.KeySpaceBuilder;
 import io.quorate.keys.KeySpaceBuilder.Before;
@@ -11,7 +12,6 @@ import io.quorate.keys.KeyValue;
 import io.quorate.keys.Lease;
 import io.quorate.keys.Retention;
 import io.quorate.tree.Bytes;
-import io.quorate.tree.BytesMap;
 import io.quorate.tree.ZooVector;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -38,7 +38,7 @@ final class KeysCheckpoint {
    *
    * @param oldest revision whose changes it has; those up to {@code newest}, too
    */
-  record Held(BytesMap<KeyValue> keys, ZooVector<Long, Lease> leases, long oldest, long newest) {
+  record Held(KeyMap keys, ZooVector<Long, Lease> leases, long oldest, long newest) {
     static final Held NOTHING = new Held(KeySpace.EMPTY.keys(), KeySpace.EMPTY.leases(), 1, 0);
 
     static Held of(KeySpace keys) {
@@ -59,11 +59,10 @@ final class KeysCheckpoint {
   /** Puts and removes the differences in {@code sink}, in the order of the keys. */
   static void write(Held now, KeySpace keys, Held since, CheckpointCodec.Sink sink) {
     now.keys()
-        .entries()
         .diff(
-            since.keys().entries(),
-            (key, before, after) ->
-                change(sink, named(KEY, key), after == null ? null : value(after)));
+            since.keys(),
+            (key, after) ->
+                change(sink, named(KEY, key.shared()), after == null ? null : value(after)));
     now.leases()
         .diff(
             since.leases(),
@@ -111,7 +110,7 @@ final class KeysCheckpoint {
   }
 
   private static ByteWriter value(KeyValue key) {
-    var out = new ByteWriter(48 + key.value().size());
+    var out = new ByteWriter(48 + key.valueBytes());
     KeyCodec.write(out, key);
     return out;
   }

@@ -1,17 +1,17 @@
 package io.quorate.keys;
 
 import io.quorate.tree.Bytes;
-import io.quorate.tree.BytesMap;
 import io.quorate.tree.ZooVector;
 
 /** What {@link KeySpace#with} changes: a copy whose fields may be set. For one thread. */
 final class Draft {
   long revision;
   long compacted;
-  BytesMap<KeyValue> keys;
+  KeyMap keys;
   ZooVector<Long, Lease> leases;
-  ZooVector<KeySpace.Leased, Bytes> leased;
+  ZooVector<KeySpace.Leased, KeyValue> leased;
   ZooVector<Long, Past> pasts;
+  Changes changes;
   Bytes accounts;
   Retention retention;
   long digest;
@@ -25,6 +25,7 @@ final class Draft {
     leases = from.leases();
     leased = from.leased();
     pasts = from.pasts();
+    changes = from.changes();
     accounts = from.accounts();
     retention = from.retention();
     digest = from.digest();
@@ -40,6 +41,7 @@ final class Draft {
         leases,
         leased,
         pasts,
+        changes,
         accounts,
         retention,
         digest,

@@ -5,7 +5,13 @@ import java.util.Optional;
 
 /** What a revision did to one key. */
 public sealed interface KeyEvent {
-  Bytes key();
+  /** A copy. */
+  default Bytes key() {
+    return subject().key();
+  }
+
+  /** The key with what was put, or with what was deleted. */
+  KeyValue subject();
 
   /** The revision that did it. */
   long revision();
@@ -15,8 +21,8 @@ public sealed interface KeyEvent {
 
   record Put(KeyValue now, Optional<KeyValue> previous) implements KeyEvent {
     @Override
-    public Bytes key() {
-      return now.key();
+    public KeyValue subject() {
+      return now;
     }
 
     @Override
@@ -27,8 +33,8 @@ public sealed interface KeyEvent {
 
   record Deleted(long revision, KeyValue before) implements KeyEvent {
     @Override
-    public Bytes key() {
-      return before.key();
+    public KeyValue subject() {
+      return before;
     }
 
     @Override

@@ -47,11 +47,15 @@ public record KeyRange(Bytes from, Optional<Bytes> end) {
   }
 
   public boolean contains(Bytes key) {
-    return from.compareTo(key) <= 0 && isBeforeEnd(key);
+    return from.compareTo(key) <= 0 && (end.isEmpty() || key.compareTo(end.get()) < 0);
   }
 
-  boolean isBeforeEnd(Bytes key) {
-    return end.isEmpty() || key.compareTo(end.get()) < 0;
+  public boolean contains(KeyValue key) {
+    return key.compareKey(from) >= 0 && isBeforeEnd(key);
+  }
+
+  boolean isBeforeEnd(KeyValue key) {
+    return end.isEmpty() || key.compareKey(end.get()) < 0;
   }
 
   /** Whether it is one key alone, whether that exists or not. */

@@ -1,7 +1,6 @@
 package io.quorate.keys;
 
 import io.quorate.tree.Bytes;
-import io.quorate.tree.BytesMap;
 import io.quorate.tree.ZooVector;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,15 +11,15 @@ import java.util.function.Consumer;
 /**
  * All keys and leases at one point of the log, and their past; immutable.
  *
- * <p>The past is kept as roots of the map, which share whatever was not touched between them. An
- * old revision is the next root with a few changes undone ({@link Past}): however old it is, it is
- * read within microseconds, and forgetting it changes no other.
+ * <p>The past is the events of its revisions, in two orders: by revision for watches, and by key
+ * for reads ({@link Changes}).
  *
  * @param revision one more for each command that changed a key; the first, without keys, is 1
  * @param compacted the oldest revision that can be read; 0 as long as none was forgotten
  * @param keys the newest
  * @param leased every key that has a lease; follows from the keys
  * @param pasts revisions from {@code compacted} on, with the newest
+ * @param changes the events of the revisions after {@code compacted}; follows from the pasts
  * @param accounts users and roles, in a form that only the port for etcd's clients knows; the keys
  *     themselves are open
  * @param digest the sum of the hashes of all keys: equal on all members that have equal keys
@@ -30,10 +29,11 @@ import java.util.function.Consumer;
 public record KeySpace(
     long revision,
     long compacted,
-    BytesMap<KeyValue> keys,
+    KeyMap keys,
     ZooVector<Long, Lease> leases,
-    ZooVector<Leased, Bytes> leased,
+    ZooVector<Leased, KeyValue> leased,
     ZooVector<Long, Past> pasts,
+    Changes changes,
     Bytes accounts,
     Retention retention,
     long digest,
@@ -48,8 +48,6 @@ public record KeySpace(
   /** A hundredth of the revisions may be kept beyond what was asked for. */
   private static final long TRIMMED_PART = 100;
 
-  private static final BytesMap<KeyValue> NO_KEYS = BytesMap.empty();
-
   private static final ZooVector<Long, Past> NO_PASTS =
       ZooVector.empty(Comparator.<Long>naturalOrder());
 
@@ -61,10 +59,11 @@ public record KeySpace(
       new KeySpace(
           FIRST,
           0,
-          NO_KEYS,
+          KeyMap.EMPTY,
           ZooVector.empty(Comparator.<Long>naturalOrder()),
           ZooVector.empty(Comparator.<Leased>naturalOrder()),
-          NO_PASTS.put(FIRST, Past.first(0)),
+          NO_PASTS.put(FIRST, Past.of(List.of(), 0)),
+          Changes.NONE,
           Bytes.EMPTY,
           Retention.DEFAULT,
           0,
@@ -72,11 +71,15 @@ public record KeySpace(
           0);
 
   /** A key's place in the order by lease, then key. */
-  public record Leased(long lease, Bytes key) implements Comparable<Leased> {
+  public record Leased(long lease, KeyValue key) implements Comparable<Leased> {
+    static Leased of(KeyValue key) {
+      return new Leased(key.lease(), key);
+    }
+
     @Override
     public int compareTo(Leased other) {
       int byLease = Long.compare(lease, other.lease);
-      return byLease != 0 ? byLease : key.compareTo(other.key);
+      return byLease != 0 ? byLease : key.compareKeys(other.key);
     }
   }
 
@@ -150,17 +153,22 @@ public record KeySpace(
 
   private KeySpace forgetBefore(long to) {
     var gone = new ArrayList<Long>();
+    var done = new ArrayList<KeyEvent>(); // no read undoes them any more
     long bytes = 0;
     ZooVector.Cursor<Long, Past> cursor = pasts.cursor();
-    while (cursor.next() && cursor.key() < to) {
-      gone.add(cursor.key());
-      bytes += cursor.value().bytes();
+    while (cursor.next() && cursor.key() <= to) {
+      done.addAll(cursor.value().events());
+      if (cursor.key() < to) {
+        gone.add(cursor.key());
+        bytes += cursor.value().bytes();
+      }
     }
     long goneBytes = bytes;
     return with(
         next -> {
           next.compacted = to;
           next.pasts = gone.size() == 1 ? pasts.remove(gone.getFirst()) : pasts.removeAll(gone);
+          next.changes = changes.after(to, done);
           next.pastBytes -= goneBytes;
         });
   }
@@ -178,7 +186,8 @@ public record KeySpace(
         next -> {
           next.revision = begin;
           next.compacted = begin;
-          next.pasts = NO_PASTS.put(begin, Past.first(digest));
+          next.pasts = NO_PASTS.put(begin, Past.of(List.of(), digest));
+          next.changes = Changes.NONE;
           next.pastBytes = 0;
         });
   }
@@ -227,9 +236,10 @@ public record KeySpace(
   /** The keys that end with a lease, in order. */
   public List<Bytes> keysOf(long lease) {
     var owned = new ArrayList<Bytes>();
-    ZooVector.Cursor<Leased, Bytes> cursor = leased.from(new Leased(lease, Bytes.EMPTY));
+    var lowest = new KeyValue(Bytes.EMPTY, Bytes.EMPTY, 0, 0, 0, lease);
+    ZooVector.Cursor<Leased, KeyValue> cursor = leased.from(Leased.of(lowest));
     while (cursor.next() && cursor.key().lease() == lease) {
-      owned.add(cursor.value());
+      owned.add(cursor.value().key());
     }
     return owned;
   }
@@ -249,23 +259,8 @@ public record KeySpace(
   }
 
   /** A revision that has no {@link #faultOf}. */
-  BytesMap<KeyValue> keysAt(long at) {
-    if (at <= 0 || at == revision) {
-      return keys;
-    }
-    if (pasts.get(at) == null) {
-      throw new IllegalStateException("revision " + at + " is not kept");
-    }
-    var later = new ArrayList<KeyEvent>();
-    ZooVector.Cursor<Long, Past> cursor = pasts.after(at);
-    while (cursor.next()) {
-      BytesMap<KeyValue> root = cursor.value().before();
-      if (root != null) {
-        return Past.undone(later, root);
-      }
-      later.addAll(cursor.value().events());
-    }
-    return Past.undone(later, keys);
+  KeysAt keysAt(long at) {
+    return at <= 0 || at == revision ? KeysAt.newest(keys) : new KeysAt(keys, changes, pasts, at);
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.quorate.keys;
 
 import io.quorate.tree.Bytes;
-import io.quorate.tree.BytesMap;
 import io.quorate.tree.ZooVector;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -10,10 +9,10 @@ import java.util.Optional;
 
 /**
  * Puts a {@link KeySpace} together again from the newest keys and what each revision did: undone
- * one after the other, they give back the roots that revisions keep. For one thread, used once.
+ * one after the other, they give back their events. For one thread, used once.
  */
 public final class KeySpaceBuilder {
-  private final BytesMap.Builder<KeyValue> keys = new BytesMap.Builder<>();
+  private final KeyMap.Builder keys = new KeyMap.Builder();
   private final ZooVector.Builder<Long, Lease> leases =
       ZooVector.builder(Comparator.<Long>naturalOrder());
   private final List<Undo> undos = new ArrayList<>();
@@ -25,7 +24,7 @@ public final class KeySpaceBuilder {
 
   /** Takes the newest keys, in order. */
   public void add(KeyValue key) {
-    keys.append(key.key(), key);
+    keys.append(key);
   }
 
   /** Takes the leases, in the order of their numbers. */
@@ -47,23 +46,23 @@ public final class KeySpaceBuilder {
    * @throws IllegalArgumentException when the revisions are not those from {@code compacted} on
    */
   public KeySpace build(long revision, long compacted, Bytes accounts, Retention retention) {
-    BytesMap<KeyValue> newest = keys.build();
+    KeyMap newest = keys.build();
     var sums = new Sums();
-    ZooVector<KeySpace.Leased, Bytes> leased =
+    ZooVector<KeySpace.Leased, KeyValue> leased =
         ZooVector.empty(Comparator.<KeySpace.Leased>naturalOrder());
     long currentBytes = 0;
-    ZooVector.Cursor<byte[], KeyValue> cursor = newest.entries().cursor();
-    while (cursor.next()) {
-      KeyValue key = cursor.value();
+    KeyCursor cursor = newest.cursor(KeyRange.ALL);
+    for (KeyValue key = cursor.next(); key != null; key = cursor.next()) {
       sums.add(key);
       currentBytes += key.size();
       if (key.lease() != 0) {
-        leased = leased.put(new KeySpace.Leased(key.lease(), key.key()), key.key());
+        leased = leased.put(KeySpace.Leased.of(key), key);
       }
     }
     long digest = sums.digest();
     var pasts = new ArrayList<Past>(undos.size());
-    BytesMap<KeyValue> at = newest;
+    KeyMap at = newest;
+    Changes changes = Changes.NONE;
     long expected = revision;
     long pastBytes = 0;
     for (Undo undo : undos.reversed()) {
@@ -74,8 +73,11 @@ public final class KeySpaceBuilder {
       long digestThen = sums.digest();
       List<KeyEvent> events = events(undo, at);
       events.forEach(sums::undo);
-      at = Past.undone(events, at);
-      Past past = Past.of(undo.revision, at, events, digestThen);
+      at = undone(events, at);
+      if (undo.revision > compacted) {
+        changes = changes.with(events);
+      }
+      Past past = Past.of(events, digestThen);
       pasts.add(past);
       pastBytes += past.bytes();
     }
@@ -94,6 +96,7 @@ public final class KeySpaceBuilder {
         leases.build(),
         leased,
         inOrder.build(),
+        changes,
         accounts,
         retention,
         digest,
@@ -101,7 +104,16 @@ public final class KeySpaceBuilder {
         pastBytes);
   }
 
-  private static List<KeyEvent> events(Undo undo, BytesMap<KeyValue> keys) {
+  private static KeyMap undone(List<KeyEvent> events, KeyMap after) {
+    KeyMap keys = after;
+    for (KeyEvent event : events.reversed()) {
+      KeyValue previous = event.previous().orElse(null);
+      keys = previous == null ? keys.remove(event.subject()) : keys.put(previous);
+    }
+    return keys;
+  }
+
+  private static List<KeyEvent> events(Undo undo, KeyMap keys) {
     var events = new ArrayList<KeyEvent>(undo.befores.size());
     for (Before before : undo.befores) {
       KeyValue now = keys.get(before.key);

@@ -3,84 +3,131 @@ package io.quorate.keys;
 import io.quorate.tree.Bytes;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 
 /**
- * A key with its value at one revision; immutable. It holds the arrays themselves: two {@link
- * Bytes} would be a seventh of the heap that a small key takes.
+ * A key with its value at one revision; immutable. All of it stands in one array, its {@link
+ * KeyRecord record}, and {@link KeyMap} keeps nothing but that.
  */
 public final class KeyValue {
-  private final byte[] key;
-  private final byte[] value;
-  private final long created;
-  private final long modified;
-  private final long version;
-  private final long lease;
+  private final byte[] record;
+
+  /** Behind the value; where it would begin, when it is left out. */
+  private final int end;
+
+  /** Is lent a part of an array, and never writes to it. */
+  @FunctionalInterface
+  public interface Slice<T> {
+    T of(byte[] shared, int from, int length);
+  }
 
   public KeyValue(Bytes key, Bytes value, long created, long modified, long version, long lease) {
-    this.key = key.shared();
-    this.value = value.shared();
-    this.created = created;
-    this.modified = modified;
-    this.version = version;
-    this.lease = lease;
+    this(KeyRecord.of(key, value, created, modified - created, version, lease));
   }
 
+  KeyValue(byte[] record) {
+    this(record, record.length);
+  }
+
+  private KeyValue(byte[] record, int end) {
+    this.record = record;
+    this.end = end;
+  }
+
+  byte[] record() {
+    return record;
+  }
+
+  /** A copy. */
   public Bytes key() {
-    return Bytes.wrap(key);
+    return lendKey(KeyValue::copy);
   }
 
+  public <T> T lendKey(Slice<T> slice) {
+    return slice.of(record, KeyRecord.keyAt(record), KeyRecord.keyLength(record));
+  }
+
+  /** A copy. */
   public Bytes value() {
-    return Bytes.wrap(value);
+    return lendValue(KeyValue::copy);
+  }
+
+  public <T> T lendValue(Slice<T> slice) {
+    int at = KeyRecord.valueAt(record);
+    return slice.of(record, at, end - at);
+  }
+
+  private static Bytes copy(byte[] shared, int from, int length) {
+    return Bytes.wrap(Arrays.copyOfRange(shared, from, from + length));
   }
 
   /** Revision of the put that made the key, after its last deletion. */
   public long created() {
-    return created;
+    return KeyRecord.number(record, 0);
   }
 
   /** Revision of the newest put. */
   public long modified() {
-    return modified;
+    return created() + KeyRecord.number(record, 1);
   }
 
   /** Number of puts since the creation; 1 after the first. */
   public long version() {
-    return version;
+    return KeyRecord.number(record, 2);
   }
 
   /** Number of the lease that the key ends with; 0 for none. */
   public long lease() {
-    return lease;
+    return KeyRecord.number(record, 3);
+  }
+
+  public int valueBytes() {
+    return end - KeyRecord.valueAt(record);
   }
 
   /** Bytes of key and value. */
-  long size() {
-    return (long) key.length + value.length;
+  public long size() {
+    return (long) KeyRecord.keyLength(record) + valueBytes();
+  }
+
+  int compareKeys(KeyValue other) {
+    return KeyRecord.compareKeys(record, other.record);
+  }
+
+  int compareKey(Bytes key) {
+    int at = KeyRecord.keyAt(record);
+    return Arrays.compareUnsigned(
+        record, at, at + KeyRecord.keyLength(record), key.shared(), 0, key.size());
+  }
+
+  int compareValues(KeyValue other) {
+    return compareValue(other.record, KeyRecord.valueAt(other.record), other.end);
+  }
+
+  int compareValue(Bytes value) {
+    return compareValue(value.shared(), 0, value.size());
+  }
+
+  private int compareValue(byte[] other, int from, int to) {
+    return Arrays.compareUnsigned(record, KeyRecord.valueAt(record), end, other, from, to);
   }
 
   KeyValue withoutValue() {
-    return new KeyValue(key(), Bytes.EMPTY, created, modified, version, lease);
+    return new KeyValue(record, KeyRecord.valueAt(record));
   }
 
   @Override
   public boolean equals(Object other) {
     return other instanceof KeyValue that
-        && created == that.created
-        && modified == that.modified
-        && version == that.version
-        && lease == that.lease
-        && Arrays.equals(key, that.key)
-        && Arrays.equals(value, that.value);
+        && Arrays.equals(record, 0, end, that.record, 0, that.end);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(key(), modified);
+    return 31 * key().hashCode() + Long.hashCode(modified());
   }
 
   @Override
   public String toString() {
-    return "KeyValue" + List.of(key(), value(), created, modified, version, lease);
+    return "KeyValue" + List.of(key(), value(), created(), modified(), version(), lease());
   }
 }

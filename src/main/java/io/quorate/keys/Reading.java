@@ -1,13 +1,12 @@
 package io.quorate.keys;
 
-import io.quorate.tree.BytesMap;
-import io.quorate.tree.ZooVector;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
 /** Answers questions for the keys of one revision. */
-record Reading(BytesMap<KeyValue> keys) {
+record Reading(KeysAt keys) {
   /** Keys that counting passes with one look. */
   private static final int COUNTED_AT_ONCE = 16;
 
@@ -23,23 +22,17 @@ record Reading(BytesMap<KeyValue> keys) {
       List<KeyValue> all = all(query.range());
       return cut(all, all.size(), query);
     }
-    var found = new ArrayList<KeyValue>();
-    ZooVector.Cursor<byte[], KeyValue> cursor = keys.from(query.range().from());
-    while (found.size() <= query.limit() // one more, to know that there are more
-        && cursor.next()
-        && query.range().isBeforeEnd(cursor.value().key())) {
-      found.add(cursor.value());
-    }
+    List<KeyValue> found = first(query.range(), query.limit());
     return cut(found, found.size() <= query.limit() ? found.size() : count(query.range()), query);
   }
 
-  /** Keys that have to be looked at for an answer. */
+  /** Keys and changes that have to be looked at for an answer. */
   long looks(RangeQuery query) {
     if (query.range().isOneKey()) {
       return 1;
     }
-    long all = count(query.range());
-    long counting = all / COUNTED_AT_ONCE + 1;
+    long all = keys.newest().count(query.range());
+    long counting = all / COUNTED_AT_ONCE + 1 + keys.changes().count(query.range());
     if (query.content() == RangeQuery.Content.COUNT) {
       return counting;
     }
@@ -74,17 +67,17 @@ record Reading(BytesMap<KeyValue> keys) {
   private static Comparator<KeyValue> order(RangeQuery.Sorting sorting) {
     Comparator<KeyValue> up =
         switch (sorting.by()) {
-          case KEY -> Comparator.comparing(KeyValue::key);
+          case KEY -> KeyValue::compareKeys;
           case VERSION -> Comparator.comparingLong(KeyValue::version);
           case CREATED -> Comparator.comparingLong(KeyValue::created);
           case MODIFIED -> Comparator.comparingLong(KeyValue::modified);
-          case VALUE -> Comparator.comparing(KeyValue::value);
+          case VALUE -> KeyValue::compareValues;
         };
     return sorting.direction() == RangeQuery.Direction.UP ? up : up.reversed();
   }
 
   long count(KeyRange range) {
-    return keys.count(range.from(), range.end());
+    return keys.count(range);
   }
 
   /** Every key of a range. */
@@ -93,11 +86,29 @@ record Reading(BytesMap<KeyValue> keys) {
       KeyValue key = keys.get(range.from());
       return key == null ? List.of() : List.of(key);
     }
-    var found = new ArrayList<KeyValue>();
-    ZooVector.Cursor<byte[], KeyValue> cursor = keys.from(range.from());
-    while (cursor.next() && range.isBeforeEnd(cursor.value().key())) {
-      found.add(cursor.value());
+    return first(range, Long.MAX_VALUE);
+  }
+
+  /**
+   * Up to {@code limit} keys, and one more. They take a reference each until they are asked for.
+   */
+  private List<KeyValue> first(KeyRange range, long limit) {
+    var records = new ArrayList<byte[]>();
+    KeyCursor cursor = keys.cursor(range);
+    KeyValue key;
+    while (records.size() <= limit && (key = cursor.next()) != null) {
+      records.add(key.record());
     }
-    return found;
+    return new AbstractList<>() {
+      @Override
+      public KeyValue get(int index) {
+        return new KeyValue(records.get(index));
+      }
+
+      @Override
+      public int size() {
+        return records.size();
+      }
+    };
   }
 }

@@ -33,8 +33,8 @@ final class Sums {
 
   private static long hashOf(KeyValue key) {
     return Hash64.of(
-        Hash64.of(key.key()),
-        Hash64.of(key.value()),
+        key.lendKey(Hash64::of),
+        key.lendValue(Hash64::of),
         Hash64.of(key.created(), key.modified(), Hash64.of(key.version(), key.lease(), 0)));
   }
 }

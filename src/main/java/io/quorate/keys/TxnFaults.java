@@ -21,7 +21,7 @@ public final class TxnFaults {
     return first(txn, maxOperations)
         .or(
             () ->
-                changesOf(txn.success()).isTwice || changesOf(txn.failure()).isTwice
+                writesOf(txn.success()).isTwice || writesOf(txn.failure()).isTwice
                     ? Optional.of(KeyError.DUPLICATE_KEY)
                     : Optional.empty());
   }
@@ -59,7 +59,7 @@ public final class TxnFaults {
   }
 
   /** What the operations of a list may put and delete, whichever way nested ones go. */
-  private static final class Changes {
+  private static final class Writes {
     final TreeSet<Bytes> puts = new TreeSet<>();
     final List<KeyRange> deletions = new ArrayList<>();
 
@@ -71,7 +71,7 @@ public final class TxnFaults {
     }
 
     /** Adds two branches of which only one happens: what both do counts once. */
-    void add(Changes success, Changes failure) {
+    void add(Writes success, Writes failure) {
       isTwice |=
           success.isTwice
               || failure.isTwice
@@ -97,8 +97,8 @@ public final class TxnFaults {
     }
   }
 
-  private static Changes changesOf(List<Txn.Op> ops) {
-    var all = new Changes();
+  private static Writes writesOf(List<Txn.Op> ops) {
+    var all = new Writes();
     for (Txn.Op op : ops) {
       if (op instanceof Txn.Put put) {
         all.put(put.key());
@@ -109,7 +109,7 @@ public final class TxnFaults {
     all.isTwice |= all.deletesOneOf(all.puts);
     for (Txn.Op op : ops) {
       if (op instanceof Txn.Nested nested) {
-        all.add(changesOf(nested.txn().success()), changesOf(nested.txn().failure()));
+        all.add(writesOf(nested.txn().success()), writesOf(nested.txn().failure()));
       }
     }
     return all;

@@ -1,7 +1,6 @@
 package io.quorate.keys;
 
 import io.quorate.tree.Bytes;
-import io.quorate.tree.BytesMap;
 import io.quorate.tree.ZooVector;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,20 +17,17 @@ final class TxnWork {
   /** Keys that any transaction may look at, however few there are. */
   static final long USUAL_LOOKS = 1 << 21;
 
-  /** Looks that take as long as the way back to an old revision. */
-  private static final long OLD_REVISION_LOOKS = 16L * Past.MOST_UNDONE;
-
   private final KeySpace before;
   private final long revision;
   private final List<KeyEvent> events = new ArrayList<>();
   private final Sums sums;
-  private BytesMap<KeyValue> keys;
-  private ZooVector<KeySpace.Leased, Bytes> leased;
+  private KeyMap keys;
+  private ZooVector<KeySpace.Leased, KeyValue> leased;
   private long currentBytes;
   private long looks = 1;
 
   /** More would keep all writes waiting; a single operation on every key stays possible. */
-  private long maxLooks;
+  private final long maxLooks;
 
   /** A transaction whose conditions are judged. */
   private record Judged(boolean succeeded, List<Txn.Op> ops, List<Judged> nested) {}
@@ -43,7 +39,7 @@ final class TxnWork {
     leased = before.leased();
     sums = new Sums(before.digest());
     currentBytes = before.currentBytes();
-    maxLooks = Math.max(USUAL_LOOKS, 2L * keys.size());
+    maxLooks = Math.max(USUAL_LOOKS, 2L * (keys.size() + before.changes().size()));
   }
 
   KeySpace.Applied apply(Txn txn) {
@@ -71,20 +67,25 @@ final class TxnWork {
     if (events.isEmpty()) {
       return leases == before.leases() ? before : before.with(next -> next.leases = leases);
     }
-    Past past = Past.of(revision, before.keys(), events, sums.digest());
-    return before
-        .with(
-            next -> {
-              next.revision = revision;
-              next.keys = keys;
-              next.leases = leases;
-              next.leased = leased;
-              next.pasts = next.pasts.put(revision, past);
-              next.digest = sums.digest();
-              next.currentBytes = currentBytes;
-              next.pastBytes += past.bytes();
-            })
-        .trimmed();
+    Past past = Past.of(events, sums.digest());
+    KeySpace after =
+        before
+            .with(
+                next -> {
+                  next.revision = revision;
+                  next.keys = keys;
+                  next.leases = leases;
+                  next.leased = leased;
+                  next.pasts = next.pasts.put(revision, past);
+                  next.digest = sums.digest();
+                  next.currentBytes = currentBytes;
+                  next.pastBytes += past.bytes();
+                })
+            .trimmed();
+    // A revision that is larger than the retention leaves no older one to be read.
+    return after.compacted() == revision
+        ? after
+        : after.with(next -> next.changes = next.changes.with(events));
   }
 
   // Judgement
@@ -107,14 +108,12 @@ final class TxnWork {
       looks++;
       return holds(compare, before.keys().get(compare.range().from()));
     }
-    ZooVector.Cursor<byte[], KeyValue> cursor = before.keys().from(compare.range().from());
+    KeyCursor cursor = before.keys().cursor(compare.range());
     boolean any = false;
-    while (looks <= maxLooks
-        && cursor.next()
-        && compare.range().isBeforeEnd(cursor.value().key())) {
+    for (KeyValue key = cursor.next(); key != null && looks <= maxLooks; key = cursor.next()) {
       looks++;
       any = true;
-      if (!holds(compare, cursor.value())) {
+      if (!holds(compare, key)) {
         return false;
       }
     }
@@ -128,7 +127,7 @@ final class TxnWork {
         if (key == null) {
           return false;
         }
-        order = key.value().compareTo(value.value());
+        order = key.compareValue(value.value());
       }
       case Txn.Operand.Version version ->
           order = Long.compare(key == null ? 0 : key.version(), version.version());
@@ -153,7 +152,7 @@ final class TxnWork {
           switch (op) {
             case Txn.Range range -> fault(range.query());
             case Txn.Put put -> fault(put);
-            case Txn.DeleteRange delete -> lookingAt(new Reading(keys).count(delete.range()));
+            case Txn.DeleteRange delete -> lookingAt(keys.count(delete.range()));
             case Txn.Nested nested -> Optional.empty(); // below
           };
       if (fault.isPresent()) {
@@ -168,12 +167,7 @@ final class TxnWork {
     if (fault.isPresent()) {
       return fault;
     }
-    if (query.revision() > 0 && lookingAt(OLD_REVISION_LOOKS).isPresent()) {
-      return Optional.of(KeyError.TOO_LARGE);
-    }
-    BytesMap<KeyValue> then = before.keysAt(query.revision());
-    maxLooks = Math.max(maxLooks, 2L * then.size());
-    return lookingAt(new Reading(then).looks(query));
+    return lookingAt(new Reading(before.keysAt(query.revision())).looks(query));
   }
 
   /** Counts keys before they are looked at. */
@@ -210,15 +204,15 @@ final class TxnWork {
   }
 
   private TxnResult.Found found(RangeQuery query) {
-    var reading = new Reading(query.revision() <= 0 ? keys : before.keysAt(query.revision()));
-    return reading.answer(query);
+    KeysAt at = query.revision() <= 0 ? KeysAt.newest(keys) : before.keysAt(query.revision());
+    return new Reading(at).answer(query);
   }
 
   private TxnResult.Stored put(Txn.Put put) {
     KeyValue old = keys.get(put.key());
     var now =
         new KeyValue(
-            old == null ? put.key() : old.key(),
+            put.key(),
             put.value().orElseGet(() -> kept(old).value()),
             old == null ? revision : old.created(),
             revision,
@@ -227,13 +221,10 @@ final class TxnWork {
     if (old != null) {
       forget(old);
     }
-    if (old == null || old.lease() != now.lease()) {
-      unlease(old);
-      if (now.lease() != 0) {
-        leased = leased.put(new KeySpace.Leased(now.lease(), now.key()), now.key());
-      }
+    if (now.lease() != 0) {
+      leased = leased.put(KeySpace.Leased.of(now), now);
     }
-    keys = keys.put(now.key(), now);
+    keys = keys.put(now);
     sums.add(now);
     currentBytes += now.size();
     looks++;
@@ -250,7 +241,7 @@ final class TxnWork {
   }
 
   private TxnResult.Deleted delete(Txn.DeleteRange delete) {
-    List<KeyValue> gone = new Reading(keys).all(delete.range());
+    List<KeyValue> gone = new Reading(KeysAt.newest(keys)).all(delete.range());
     gone.forEach(this::delete);
     return new TxnResult.Deleted(
         gone.size(), delete.previous() == Txn.Previous.GIVE ? gone : List.of());
@@ -258,20 +249,16 @@ final class TxnWork {
 
   private void delete(KeyValue old) {
     forget(old);
-    unlease(old);
-    keys = keys.remove(old.key());
+    keys = keys.remove(old);
     looks++;
     events.add(new KeyEvent.Deleted(revision, old));
-  }
-
-  private void unlease(@Nullable KeyValue old) {
-    if (old != null && old.lease() != 0) {
-      leased = leased.remove(new KeySpace.Leased(old.lease(), old.key()));
-    }
   }
 
   private void forget(KeyValue old) {
     sums.remove(old);
     currentBytes -= old.size();
+    if (old.lease() != 0) {
+      leased = leased.remove(KeySpace.Leased.of(old));
+    }
   }
 }

@@ -3,13 +3,13 @@ package io.quorate.query;
 import static io.quorate.query.value.Type.BIGINT;
 import static io.quorate.query.value.Type.TEXT;
 
+import io.quorate.keys.KeyCursor;
 import io.quorate.keys.KeyRange;
 import io.quorate.keys.KeySpace;
 import io.quorate.keys.KeyValue;
 import io.quorate.query.value.Values;
 import io.quorate.tree.Bytes;
 import io.quorate.tree.Identity;
-import io.quorate.tree.ZooVector;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -60,13 +60,12 @@ final class KeyRows implements Relation {
     if (!isOpen) {
       return true;
     }
-    KeyRange range = range(filters);
-    ZooVector.Cursor<byte[], KeyValue> cursor = keys.keys().from(range.from());
+    KeyCursor cursor = keys.keys().cursor(range(filters));
     long mark = budget.mark();
-    while (cursor.next() && range.contains(cursor.value().key())) {
+    for (KeyValue next = cursor.next(); next != null; next = cursor.next()) {
       budget.reset(mark);
       budget.row();
-      KeyValue key = cursor.value();
+      KeyValue key = next;
       if (!sink.take(column -> value(column, key))) {
         return false;
       }

@@ -13,6 +13,10 @@ public final class Hash64 {
     return XXH3.hashBytesToLong(bytes.shared());
   }
 
+  public static long of(byte[] bytes, int from, int length) {
+    return XXH3.hashBytesToLong(bytes, from, length);
+  }
+
   public static long of(long first, long second, long third) {
     return XXH3.hashLongLongLongToLong(first, second, third);
   }

@@ -9,17 +9,29 @@ import static io.quorate.tree.VectorNodes.slot;
 import static io.quorate.tree.VectorNodes.splice;
 
 import java.util.Arrays;
+import java.util.Objects;
 
 /** One {@code put} on its way down and up again. */
 final class VectorChange<K, V> {
   private final long place;
   private final K key;
   private final V value;
+  private final EqualKey equalKey;
 
-  VectorChange(long place, K key, V value) {
+  enum EqualKey {
+    STAYS,
+    GOES
+  }
+
+  VectorChange(long place, K key, V value, EqualKey equalKey) {
     this.place = place;
     this.key = key;
-    this.value = value;
+    this.value = Objects.requireNonNull(value);
+    this.equalKey = equalKey;
+  }
+
+  boolean adds() {
+    return !isTaken(place);
   }
 
   /** The changed copy, at most one pair too long: the caller, which has the parent, splits it. */
@@ -28,6 +40,9 @@ final class VectorChange<K, V> {
       int at = leafSlot(place);
       if (!isTaken(place)) {
         return splice(node, at, 0, key, value);
+      }
+      if (equalKey == EqualKey.GOES) {
+        return splice(node, at, 2, key, value);
       }
       return node[at + 1] == value ? node : splice(node, at + 1, 1, value);
     }

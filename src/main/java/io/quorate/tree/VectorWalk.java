@@ -3,6 +3,8 @@ package io.quorate.tree;
 import static io.quorate.tree.VectorNodes.keyAt;
 import static io.quorate.tree.VectorNodes.valueAt;
 
+import java.util.Comparator;
+
 /** A walk in key order whose items are entries (level 0) or whole sub-trees not entered yet. */
 final class VectorWalk<K, V> {
   private final Object[][] path;
@@ -48,5 +50,50 @@ final class VectorWalk<K, V> {
       }
       depth--;
     }
+  }
+
+  /** Walks two maps to their ends, for {@link ZooVector#diff}. */
+  static <K, V> void diff(
+      VectorWalk<K, V> now,
+      VectorWalk<K, V> then,
+      Comparator<? super K> order,
+      ZooVector.DiffVisitor<? super K, ? super V> visitor) {
+    while (!now.done || !then.done) {
+      // The side with the smaller key goes first: what it holds below the other's key is alone.
+      int side = now.done ? 1 : then.done ? -1 : compare(now.key(), then.key(), order);
+      if (side < 0) {
+        if (now.level() == 0) {
+          visitor.changed(now.key(), null, now.value());
+          now.skip();
+        } else {
+          now.enter();
+        }
+      } else if (side > 0) {
+        if (then.level() == 0) {
+          visitor.changed(then.key(), then.value(), null);
+          then.skip();
+        } else {
+          then.enter();
+        }
+      } else if (now.level() > then.level()) {
+        now.enter();
+      } else if (now.level() < then.level()) {
+        then.enter();
+      } else if (now.item() == then.item()) { // the same value, or the same sub-tree
+        now.skip();
+        then.skip();
+      } else if (now.level() > 0) {
+        now.enter();
+        then.enter();
+      } else {
+        visitor.changed(now.key(), then.value(), now.value());
+        now.skip();
+        then.skip();
+      }
+    }
+  }
+
+  private static <K> int compare(K a, K b, Comparator<? super K> order) {
+    return a == b ? 0 : order.compare(a, b);
   }
 }

@@ -114,18 +114,26 @@ public final class ZooVector<K, V> {
     return put(locate(key), key, value);
   }
 
+  /** With this entry, also in the place of an equal key, of which nothing is kept. */
+  public ZooVector<K, V> replace(K key, V value) {
+    return put(new VectorChange<>(locate(key), key, value, VectorChange.EqualKey.GOES));
+  }
+
   /**
-   * The same without a search.
+   * {@link #put} without a search.
    *
    * @param place what {@link #locate} told of the key
    */
   ZooVector<K, V> put(long place, K key, V value) {
-    var change = new VectorChange<>(place, key, Objects.requireNonNull(value));
+    return put(new VectorChange<>(place, key, value, VectorChange.EqualKey.STAYS));
+  }
+
+  private ZooVector<K, V> put(VectorChange<K, V> change) {
     Object[] top = change.put(root, height);
     if (top == root) {
       return this;
     }
-    int newSize = isTaken(place) ? size : size + 1;
+    int newSize = change.adds() ? size + 1 : size;
     if (top.length <= FULL) {
       return new ZooVector<>(order, top, height, newSize);
     }
@@ -222,7 +230,7 @@ public final class ZooVector<K, V> {
    *
    * @param end null for none
    */
-  int count(K from, @Nullable K end) {
+  public int count(K from, @Nullable K end) {
     return count(root, height, from, end);
   }
 
@@ -292,43 +300,7 @@ public final class ZooVector<K, V> {
     }
     var now = new VectorWalk<K, V>(root, height);
     var then = new VectorWalk<K, V>(older.root, older.height);
-    while (!now.done || !then.done) {
-      // The side with the smaller key goes first: what it holds below the other's key is alone.
-      int side = now.done ? 1 : then.done ? -1 : compare(now.key(), then.key());
-      if (side < 0) {
-        if (now.level() == 0) {
-          visitor.changed(now.key(), null, now.value());
-          now.skip();
-        } else {
-          now.enter();
-        }
-      } else if (side > 0) {
-        if (then.level() == 0) {
-          visitor.changed(then.key(), then.value(), null);
-          then.skip();
-        } else {
-          then.enter();
-        }
-      } else if (now.level() > then.level()) {
-        now.enter();
-      } else if (now.level() < then.level()) {
-        then.enter();
-      } else if (now.item() == then.item()) { // the same value, or the same sub-tree
-        now.skip();
-        then.skip();
-      } else if (now.level() > 0) {
-        now.enter();
-        then.enter();
-      } else {
-        visitor.changed(now.key(), then.value(), now.value());
-        now.skip();
-        then.skip();
-      }
-    }
-  }
-
-  private int compare(K a, K b) {
-    return a == b ? 0 : order.compare(a, b);
+    VectorWalk.diff(now, then, order, visitor);
   }
 
   private static <K, V> Entry<K, V> entryAt(Object[] leaf, int at) {

@@ -59,6 +59,51 @@ class KeySpaceTest {
     assertThat(events.next()).isFalse();
   }
 
+  @Test
+  void keptRevisionsStayTheSameThroughCompactionsAndCheckpoints() {
+    var naive = new NaiveKeys();
+    KeySpace keys = after(KeySpace.EMPTY, new KeyCommand.Retain(new Retention(150, 1 << 20)));
+
+    for (int round = 0; round < 20; round++) {
+      for (int i = 0; i < 300; i++) {
+        Bytes key = random.nextBoolean() ? randomKey() : utf8("hot");
+        Op op =
+            random.nextInt(5) == 0
+                ? new DeleteRange(KeyRange.below(key), Previous.OMIT)
+                : Put.of(key, randomKey());
+        keys = after(keys, transact(op));
+        naive.apply(Txn.of(op));
+      }
+      assertHasThePastOf(naive, keys);
+      keys = after(keys, new KeyCommand.Compact(keys.revision() - random.nextInt(100)));
+      assertHasThePastOf(naive, keys);
+      assertHasThePastOf(naive, rebuilt(keys));
+    }
+  }
+
+  private void assertHasThePastOf(NaiveKeys naive, KeySpace keys) {
+    int changes = 0;
+    for (int revision = (int) keys.compacted(); revision <= keys.revision(); revision++) {
+      KeyRange range = random.nextBoolean() ? KeyRange.ALL : randomRange();
+      List<KeyValue> expected =
+          naive.revisions.get(revision).values().stream().filter(range::contains).toList();
+      var reading = new Reading(keys.keysAt(revision));
+      assertThat(reading.all(range)).as("seed %d, at %d", seed, revision).isEqualTo(expected);
+      assertThat(reading.count(range)).as("seed %d", seed).isEqualTo(expected.size());
+      changes += revision == keys.compacted() ? 0 : naive.events.get(revision).size();
+    }
+    assertThat(keys.changes().size()).as("seed %d", seed).isEqualTo(changes);
+  }
+
+  private static KeySpace rebuilt(KeySpace keys) {
+    var builder = new KeySpaceBuilder();
+    new Reading(keys.keysAt(0)).all(KeyRange.ALL).forEach(builder::add);
+    for (KeySpace.Events events = keys.eventsFrom(1); events.next(); ) {
+      builder.add(events.revision(), KeySpaceBuilder.before(events.events()));
+    }
+    return builder.build(keys.revision(), keys.compacted(), keys.accounts(), keys.retention());
+  }
+
   /** A transaction keeps all others waiting while it is applied. */
   @Test
   void aTransactionThatLooksAtTooManyKeysIsRefusedBeforeItHas() {
@@ -215,29 +260,21 @@ class KeySpaceTest {
   }
 
   @Test
-  void oneRevisionInSixteenKeepsARoot() {
+  void aTransactionThatGoesBackThroughTooManyChangesIsRefused() {
     KeySpace keys = KeySpace.EMPTY;
-    for (int i = 0; i < 160; i++) {
+    for (int i = 0; i < 3_000; i++) {
       keys = after(keys, put("a", "value " + i));
     }
+    Op range = new Range(RangeQuery.of(KeyRange.ALL).at(2));
+    Op key = new Range(RangeQuery.of(KeyRange.of(utf8("a"))).at(2));
 
-    int roots = 0;
-    for (var pasts = keys.pasts().cursor(); pasts.next(); ) {
-      roots += pasts.value().before() == null ? 0 : 1;
-    }
-
-    assertThat(roots).isEqualTo(10);
+    assertThat(keys.read(times(500, range)).outcome()).isInstanceOf(Transacted.class);
+    assertThat(keys.read(times(1_000, key)).outcome()).isInstanceOf(Transacted.class);
+    assertThat(keys.read(times(1_000, range)).outcome()).isEqualTo(new Refused(KeyError.TOO_LARGE));
   }
 
-  @Test
-  void aTransactionThatGoesBackTooOftenIsRefused() {
-    KeySpace keys = after(after(KeySpace.EMPTY, put("a", "old")), put("a", "new"));
-    Op old = new Range(RangeQuery.of(KeyRange.of(utf8("a"))).at(2));
-    var many = new Txn(List.of(), Collections.nCopies(1_024, old), List.of());
-    var tooMany = new Txn(List.of(), Collections.nCopies(8, new Nested(many)), List.of());
-
-    assertThat(keys.read(many).outcome()).isInstanceOf(Transacted.class);
-    assertThat(keys.read(tooMany).outcome()).isEqualTo(new Refused(KeyError.TOO_LARGE));
+  private static Txn times(int count, Op op) {
+    return new Txn(List.of(), Collections.nCopies(count, op), List.of());
   }
 
   @Test
@@ -272,12 +309,25 @@ class KeySpaceTest {
     KeySpace.Events events = ended.eventsFrom(ended.revision());
     assertThat(events.next()).isTrue();
     assertThat(events.events()).extracting(KeyEvent::key).containsExactly(utf8("a"), utf8("b"));
-    assertThat(new Reading(ended.keys()).all(KeyRange.ALL))
+    assertThat(new Reading(ended.keysAt(0)).all(KeyRange.ALL))
         .extracting(KeyValue::key)
         .containsExactly(utf8("moved"));
     assertThat(ended.leased().isEmpty()).isTrue();
     assertThat(errorOf(ended, new KeyCommand.Revoke(-7))).isEqualTo(KeyError.LEASE_NOT_FOUND);
     assertThat(errorOf(ended, transact(leased("a", -7)))).isEqualTo(KeyError.LEASE_NOT_FOUND);
+  }
+
+  /** The index of leases shares the array of key and value. */
+  @Test
+  void aLeaseHoldsNoValueThatWasReplaced() {
+    KeySpace keys = after(KeySpace.EMPTY, new KeyCommand.Grant(7, 60));
+    keys = after(after(keys, transact(leased("a", 7))), transact(leased("a", 7)));
+
+    var leased = keys.leased().cursor();
+
+    assertThat(leased.next()).isTrue();
+    assertThat(leased.key().key().version()).isEqualTo(2);
+    assertThat(leased.next()).isFalse();
   }
 
   @Test

@@ -27,6 +27,30 @@ class ZooVectorTest {
       Long.getLong("quorate.seed", new Random().nextLong() & 0xffff_ffffL);
 
   @Test
+  void replaceKeepsNothingOfAnEqualKeyOnAnyLevel() {
+    var compared = new ArrayList<String>();
+    ZooVector<String, Integer> vector =
+        ZooVector.empty(
+            (a, b) -> {
+              compared.addAll(List.of(a, b));
+              return a.compareToIgnoreCase(b);
+            });
+    for (String letter : List.of("a", "A")) {
+      for (int i = 0; i < 3_000; i++) {
+        vector = vector.replace(letter + i, i);
+      }
+    }
+    compared.clear();
+
+    for (int i = 0; i < 3_000; i++) {
+      assertThat(vector.get("A" + i)).isEqualTo(i);
+    }
+
+    assertThat(vector.size()).isEqualTo(3_000);
+    assertThat(compared).allMatch(key -> key.startsWith("A"));
+  }
+
+  @Test
   void anOldVersionDoesNotSeeLaterChanges() {
     var before = numbers(1_000);
 

@@ -22,6 +22,7 @@ import io.quorate.etcd.api.TxnResponse;
 import io.quorate.keys.KeyError;
 import io.quorate.keys.KeyEvent;
 import io.quorate.keys.KeyRange;
+import io.quorate.keys.KeyValue.Slice;
 import io.quorate.keys.RangeQuery;
 import io.quorate.keys.Txn;
 import io.quorate.keys.TxnResult;
@@ -33,6 +34,8 @@ import java.util.OptionalLong;
 
 /** etcd's messages as requests of {@code keys}, and the answers back as messages. */
 public final class KeyMessages {
+  private static final Slice<ByteString> SHARED = UnsafeByteOperations::unsafeWrap;
+
   private KeyMessages() {}
 
   // Requests
@@ -169,8 +172,8 @@ public final class KeyMessages {
 
   public static KeyValue key(io.quorate.keys.KeyValue from) {
     return KeyValue.newBuilder()
-        .setKey(bytes(from.key()))
-        .setValue(bytes(from.value()))
+        .setKey(from.lendKey(SHARED))
+        .setValue(from.lendValue(SHARED))
         .setCreateRevision(from.created())
         .setModRevision(from.modified())
         .setVersion(from.version())
@@ -265,7 +268,7 @@ public final class KeyMessages {
               .setType(Event.EventType.DELETE)
               .setKv(
                   KeyValue.newBuilder()
-                      .setKey(bytes(deleted.key()))
+                      .setKey(deleted.before().lendKey(SHARED))
                       .setModRevision(deleted.revision()));
     }
     if (previous == Txn.Previous.GIVE) {

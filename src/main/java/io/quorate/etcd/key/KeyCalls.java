@@ -153,7 +153,7 @@ public final class KeyCalls {
     static Size of(List<KeyValue> keys) {
       long bytes = 0;
       for (KeyValue each : keys) {
-        bytes += each.key().size() + each.value().size() + KEY_BYTES;
+        bytes += each.size() + KEY_BYTES;
       }
       return new Size(keys.size(), bytes);
     }

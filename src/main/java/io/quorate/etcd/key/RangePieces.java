@@ -46,7 +46,7 @@ final class RangePieces implements Call.Told {
       var piece = RangeResponse.newBuilder();
       for (long bytes = 0; sent < all.size() && bytes < PIECE_BYTES; sent++) {
         KeyValue each = all.get(sent);
-        bytes += each.key().size() + each.value().size();
+        bytes += each.size();
         piece.addKvs(KeyMessages.key(each));
       }
       if (sent == all.size()) {

@@ -3,6 +3,7 @@ package io.quorate.server.keys;
 import io.quorate.keys.KeyEvent;
 import io.quorate.keys.KeyRange;
 import io.quorate.keys.KeySpace;
+import io.quorate.keys.KeyValue;
 import io.quorate.tree.Bytes;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -141,7 +142,7 @@ final class KeyWatches implements AutoCloseable {
     }
     ofRanges.forEach(
         (range, crowd) -> {
-          if (!crowd.resting.isEmpty() && range.contains(event.key())) {
+          if (!crowd.resting.isEmpty() && range.contains(event.subject())) {
             crowd.wake(event.revision(), woken);
           }
         });
@@ -287,7 +288,7 @@ final class KeyWatches implements AutoCloseable {
       while (events.next()) {
         int before = found.size();
         for (KeyEvent event : events.events()) {
-          if (range.contains(event.key())) {
+          if (range.contains(event.subject())) {
             found.add(event);
             bytes += sizeOf(event);
           }
@@ -302,10 +303,8 @@ final class KeyWatches implements AutoCloseable {
     }
 
     private static long sizeOf(KeyEvent event) {
-      long value = event instanceof KeyEvent.Put put ? put.now().value().size() : 0;
-      return event.key().size()
-          + value
-          + event.previous().map(before -> (long) before.value().size()).orElse(0L);
+      long put = event instanceof KeyEvent.Put ? event.subject().size() : 0;
+      return put + event.previous().map(KeyValue::size).orElse(0L);
     }
 
     @Override

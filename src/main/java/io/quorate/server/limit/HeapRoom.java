@@ -58,9 +58,10 @@ public final class HeapRoom {
   private static final long SESSION_BYTES = 500;
 
   /** Heap of a key, and of a revision and a lease, beside what the key space counts. */
-  private static final long KEY_BYTES = 200;
+  private static final long KEY_BYTES = 100;
 
-  private static final long REVISION_BYTES = 400;
+  private static final long MORE_FOR_LEASED_KEY_BYTES = 100;
+  private static final long REVISION_BYTES = 150;
   private static final long LEASE_BYTES = 200;
 
   private final long maxHeapBytes;
@@ -124,6 +125,7 @@ public final class HeapRoom {
         : keys.currentBytes()
             + keys.pastBytes()
             + keys.keys().size() * KEY_BYTES
+            + keys.leased().size() * MORE_FOR_LEASED_KEY_BYTES
             + keys.pasts().size() * REVISION_BYTES
             + keys.leases().size() * LEASE_BYTES;
   }
@@ -153,7 +155,7 @@ public final class HeapRoom {
     int size = put.value().map(Bytes::size).orElse(0);
     return txn.failure().isEmpty()
         && key != null
-        && size <= Math.max(SMALL_DATA_BYTES, key.value().size());
+        && size <= Math.max(SMALL_DATA_BYTES, key.valueBytes());
   }
 
   private static boolean isNoMore(ZPath path, @Nullable Bytes data, State state) {

@@ -1,0 +1,150 @@
+package io.quorate.keys;
+
+import io.quorate.tree.Bytes;
+import io.quorate.tree.ZooVector;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events of the revisions that are kept, by key and then revision; immutable. At an old
+ * revision a key held what its first later event found there.
+ */
+final class Changes {
+  static final Changes NONE = new Changes(ZooVector.empty(Comparator.<Place>naturalOrder()));
+
+  /** Sorting this part of the events takes as long as walking over all. */
+  private static final int SORTED_PART = 20;
+
+  private final ZooVector<Place, KeyEvent> events;
+
+  /** Where an event stands. Of its {@link KeyRecord} only the key counts. */
+  @SuppressWarnings("ArrayRecordComponent") // compared by compareTo alone
+  private record Place(byte[] record, long revision) implements Comparable<Place> {
+    static Place of(KeyEvent event) {
+      return new Place(event.subject().record(), event.revision());
+    }
+
+    static Place before(Bytes key) {
+      return new Place(KeyRecord.probe(key), 0);
+    }
+
+    @Override
+    public int compareTo(Place other) {
+      int byKey = KeyRecord.compareKeys(record, other.record);
+      return byKey != 0 ? byKey : Long.compare(revision, other.revision);
+    }
+  }
+
+  private Changes(ZooVector<Place, KeyEvent> events) {
+    this.events = events;
+  }
+
+  int size() {
+    return events.size();
+  }
+
+  /**
+   * @param more of one revision
+   */
+  Changes with(List<KeyEvent> more) {
+    ZooVector<Place, KeyEvent> all = events;
+    for (KeyEvent event : more) {
+      all = all.put(Place.of(event), event);
+    }
+    return new Changes(all);
+  }
+
+  /**
+   * Only the events of later revisions.
+   *
+   * @param gone all events up to {@code revision}, in any order
+   */
+  Changes after(long revision, List<KeyEvent> gone) {
+    if (gone.size() < size() / SORTED_PART) {
+      return new Changes(events.removeAll(gone.stream().map(Place::of).sorted().toList()));
+    }
+    var places = new ArrayList<Place>();
+    for (ZooVector.Cursor<Place, KeyEvent> cursor = events.cursor(); cursor.next(); ) {
+      if (cursor.key().revision <= revision) {
+        places.add(cursor.key());
+      }
+    }
+    return new Changes(events.removeAll(places));
+  }
+
+  /** Number of events of the keys in a range. */
+  int count(KeyRange range) {
+    return events.count(Place.before(range.from()), range.end().map(Place::before).orElse(null));
+  }
+
+  /** Keys that were made in a range after a revision, less those that were deleted. */
+  int growth(KeyRange range, long revision) {
+    int growth = 0;
+    ZooVector.Cursor<Place, KeyEvent> cursor = events.from(Place.before(range.from()));
+    for (int left = count(range); left > 0 && cursor.next(); left--) {
+      if (cursor.key().revision > revision) {
+        growth += growth(cursor.value());
+      }
+    }
+    return growth;
+  }
+
+  static int growth(KeyEvent event) {
+    return switch (event) {
+      case KeyEvent.Put put -> put.previous().isEmpty() ? 1 : 0;
+      case KeyEvent.Deleted deleted -> -1;
+    };
+  }
+
+  /** The first event of a key after a revision. */
+  @Nullable KeyEvent first(Bytes key, long revision) {
+    ZooVector.Cursor<Place, KeyEvent> cursor =
+        events.after(new Place(KeyRecord.probe(key), revision));
+    return cursor.next() && cursor.value().subject().compareKey(key) == 0 ? cursor.value() : null;
+  }
+
+  /** Finds the first events after a revision for keys in ascending order. For one thread. */
+  final class Walk {
+    private final long revision;
+    private ZooVector.Cursor<Place, KeyEvent> cursor;
+    private boolean isOnEvent;
+
+    Walk(Bytes from, long revision) {
+      this.revision = revision;
+      cursor = events.from(Place.before(from));
+      isOnEvent = cursor.next();
+    }
+
+    /** The next key that has any event; null behind the last. */
+    @Nullable KeyValue key() {
+      return isOnEvent ? cursor.value().subject() : null;
+    }
+
+    /** Goes on to the next key, and returns the first later event of this one. */
+    @Nullable KeyEvent pass() {
+      byte[] key = cursor.key().record;
+      passUpTo(new Place(key, revision));
+      KeyEvent first =
+          isOnEvent && KeyRecord.compareKeys(cursor.key().record, key) == 0 ? cursor.value() : null;
+      passUpTo(new Place(key, Long.MAX_VALUE));
+      return first;
+    }
+
+    /** Most keys have one event, which a step passes; a search passes any number. */
+    private void passUpTo(Place last) {
+      if (isAtMost(last)) {
+        isOnEvent = cursor.next();
+      }
+      if (isAtMost(last)) {
+        cursor = events.after(last);
+        isOnEvent = cursor.next();
+      }
+    }
+
+    private boolean isAtMost(Place last) {
+      return isOnEvent && cursor.key().compareTo(last) <= 0;
+    }
+  }
+}
