@@ -260,7 +260,13 @@ public record KeySpace(
 
   /** A revision that has no {@link #faultOf}. */
   KeysAt keysAt(long at) {
-    return at <= 0 || at == revision ? KeysAt.newest(keys) : new KeysAt(keys, changes, pasts, at);
+    if (at <= 0 || at == revision) {
+      return KeysAt.newest(keys);
+    }
+    if (pasts.get(at) == null) {
+      throw new IllegalStateException("revision " + at + " is not kept");
+    }
+    return new KeysAt(keys, changes, pasts, at);
   }
 
   /**
