@@ -219,7 +219,7 @@ class JsonGatewayTest {
     assertThat(get("/metrics").body().lines())
         .containsExactly(
             "quorate_up 1",
-            "etcd_server_version{server_version=\"3.7.4\"} 1",
+            "etcd_server_version{server_version=\"3.7.5\"} 1",
             "etcd_server_has_leader 1",
             "etcd_server_is_leader 1");
     assertThat(get("/debug/vars").body()).matches("\\{\"memstats\":\\{\"HeapAlloc\":\\d+,.*}}");

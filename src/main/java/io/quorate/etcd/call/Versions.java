@@ -4,6 +4,6 @@ package io.quorate.etcd.call;
 public final class Versions {
   private Versions() {}
 
-  public static final String SERVER = "3.7.4";
+  public static final String SERVER = "3.7.5";
   public static final String CLUSTER = "3.7.0";
 }
