@@ -8,11 +8,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of the revisions that are kept, by key and then revision; immutable. At an old
- * revision a key held what its first later event found there.
+ * An index of the events of the revisions that are kept, by key and then revision; immutable.
+ *
+ * <p>It has the {@link #marks} alone, as each entry costs a put more than the key itself does. At
+ * an old revision a key held what its first later mark found there, less the few puts between.
  */
 final class Changes {
   static final Changes NONE = new Changes(ZooVector.empty(Comparator.<Place>naturalOrder()));
+
+  /** Versions of a key from one mark to the next. */
+  static final int VERSIONS_A_MARK = 8;
+
+  /** The most events of a revision that are searched one by one. */
+  static final int FEW_EVENTS = 4;
 
   /** Sorting this part of the events takes as long as walking over all. */
   private static final int SORTED_PART = 20;
@@ -46,7 +54,24 @@ final class Changes {
   }
 
   /**
-   * @param more of one revision
+   * The events of one revision that the index takes: those that make or delete a key, every eighth
+   * put of a key, and all of a revision that has many.
+   */
+  static List<KeyEvent> marks(List<KeyEvent> events) {
+    if (events.size() > FEW_EVENTS) {
+      return events;
+    }
+    var marks = new ArrayList<KeyEvent>();
+    for (KeyEvent event : events) {
+      if (event instanceof KeyEvent.Deleted || event.subject().version() % VERSIONS_A_MARK == 1) {
+        marks.add(event);
+      }
+    }
+    return marks;
+  }
+
+  /**
+   * @param more marks of one revision
    */
   Changes with(List<KeyEvent> more) {
     ZooVector<Place, KeyEvent> all = events;
@@ -57,9 +82,9 @@ final class Changes {
   }
 
   /**
-   * Only the events of later revisions.
+   * Only the marks of later revisions.
    *
-   * @param gone all events up to {@code revision}, in any order
+   * @param gone all marks up to {@code revision}, in any order
    */
   Changes after(long revision, List<KeyEvent> gone) {
     if (gone.size() < size() / SORTED_PART) {
@@ -74,7 +99,7 @@ final class Changes {
     return new Changes(events.removeAll(places));
   }
 
-  /** Number of events of the keys in a range. */
+  /** Number of marks of the keys in a range. */
   int count(KeyRange range) {
     return events.count(Place.before(range.from()), range.end().map(Place::before).orElse(null));
   }
@@ -98,14 +123,14 @@ final class Changes {
     };
   }
 
-  /** The first event of a key after a revision. */
+  /** The first mark of a key after a revision. */
   @Nullable KeyEvent first(Bytes key, long revision) {
     ZooVector.Cursor<Place, KeyEvent> cursor =
         events.after(new Place(KeyRecord.probe(key), revision));
     return cursor.next() && cursor.value().subject().compareKey(key) == 0 ? cursor.value() : null;
   }
 
-  /** Finds the first events after a revision for keys in ascending order. For one thread. */
+  /** Finds the first marks after a revision for keys in ascending order. For one thread. */
   final class Walk {
     private final long revision;
     private ZooVector.Cursor<Place, KeyEvent> cursor;
@@ -117,12 +142,12 @@ final class Changes {
       isOnEvent = cursor.next();
     }
 
-    /** The next key that has any event; null behind the last. */
+    /** The next key that has any mark; null behind the last. */
     @Nullable KeyValue key() {
       return isOnEvent ? cursor.value().subject() : null;
     }
 
-    /** Goes on to the next key, and returns the first later event of this one. */
+    /** Goes on to the next key, and returns the first later mark of this one. */
     @Nullable KeyEvent pass() {
       byte[] key = cursor.key().record;
       passUpTo(new Place(key, revision));
@@ -132,7 +157,7 @@ final class Changes {
       return first;
     }
 
-    /** Most keys have one event, which a step passes; a search passes any number. */
+    /** Most keys have one mark, which a step passes; a search passes any number. */
     private void passUpTo(Place last) {
       if (isAtMost(last)) {
         isOnEvent = cursor.next();

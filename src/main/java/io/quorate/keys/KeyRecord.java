@@ -1,5 +1,6 @@
 package io.quorate.keys;
 
+import io.quorate.bytes.ByteWriter;
 import io.quorate.tree.Bytes;
 import java.util.Arrays;
 
@@ -20,9 +21,9 @@ final class KeyRecord {
    * @param numbers {@value #NUMBERS} of them
    */
   static byte[] of(Bytes key, Bytes value, long... numbers) {
-    int size = sizeOf(key.size()) + key.size() + value.size();
+    int size = ByteWriter.sizeOf(key.size()) + key.size() + value.size();
     for (long number : numbers) {
-      size += sizeOf(number);
+      size += ByteWriter.sizeOf(number);
     }
     var record = new byte[size];
     int at = write(record, write(record, 0, key.size()), key);
@@ -84,10 +85,6 @@ final class KeyRecord {
         return number;
       }
     }
-  }
-
-  private static int sizeOf(long number) {
-    return Math.ceilDiv(Long.SIZE - Long.numberOfLeadingZeros(number | 1), BITS);
   }
 
   private static int write(byte[] record, int from, long number) {

@@ -11,15 +11,15 @@ import java.util.function.Consumer;
 /**
  * All keys and leases at one point of the log, and their past; immutable.
  *
- * <p>The past is the events of its revisions, in two orders: by revision for watches, and by key
- * for reads ({@link Changes}).
+ * <p>The past is the events of its revisions, in their order. Reads find them by an index of the
+ * keys ({@link Changes}).
  *
  * @param revision one more for each command that changed a key; the first, without keys, is 1
  * @param compacted the oldest revision that can be read; 0 as long as none was forgotten
  * @param keys the newest
  * @param leased every key that has a lease; follows from the keys
  * @param pasts revisions from {@code compacted} on, with the newest
- * @param changes the events of the revisions after {@code compacted}; follows from the pasts
+ * @param changes the marks of the revisions after {@code compacted}; follows from the pasts
  * @param accounts users and roles, in a form that only the port for etcd's clients knows; the keys
  *     themselves are open
  * @param digest the sum of the hashes of all keys: equal on all members that have equal keys
@@ -157,7 +157,7 @@ public record KeySpace(
     long bytes = 0;
     ZooVector.Cursor<Long, Past> cursor = pasts.cursor();
     while (cursor.next() && cursor.key() <= to) {
-      done.addAll(cursor.value().events());
+      done.addAll(Changes.marks(cursor.value().events()));
       if (cursor.key() < to) {
         gone.add(cursor.key());
         bytes += cursor.value().bytes();

@@ -75,7 +75,7 @@ public final class KeySpaceBuilder {
       events.forEach(sums::undo);
       at = undone(events, at);
       if (undo.revision > compacted) {
-        changes = changes.with(events);
+        changes = changes.with(Changes.marks(events));
       }
       Past past = Past.of(events, digestThen);
       pasts.add(past);

@@ -3,9 +3,14 @@ package io.quorate.keys;
 import io.quorate.tree.Bytes;
 import io.quorate.tree.ZooVector;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The keys as they were at a revision: the newest ones, with the changes after it undone. */
+/**
+ * The keys as they were at a revision: the newest ones, with the changes after it undone.
+ *
+ * @param revision 0 for the newest
+ */
 record KeysAt(KeyMap newest, Changes changes, ZooVector<Long, Past> pasts, long revision) {
   /** Steps through {@link Changes} that take as long as a look at an event of a revision. */
   private static final int STEPS_AN_EVENT = 4;
@@ -15,8 +20,29 @@ record KeysAt(KeyMap newest, Changes changes, ZooVector<Long, Past> pasts, long 
   }
 
   @Nullable KeyValue get(Bytes key) {
-    KeyEvent later = isNewest() ? null : changes.first(key, revision);
-    return later == null ? newest.get(key) : later.previous().orElse(null);
+    if (isNewest()) {
+      return newest.get(key);
+    }
+    KeyEvent later = changes.first(key, revision);
+    return rewound(later == null ? newest.get(key) : later.previous().orElse(null));
+  }
+
+  /** Without the puts after the revision, of which none is a mark. */
+  private @Nullable KeyValue rewound(@Nullable KeyValue key) {
+    KeyValue then = key;
+    while (then != null && then.modified() > revision) {
+      then = Objects.requireNonNull(pasts.get(then.modified())).replacedBy(then);
+    }
+    return then;
+  }
+
+  /** The most puts that have to be undone one by one to find so many keys. */
+  long rewinds(long keyCount) {
+    if (isNewest()) {
+      return 0;
+    }
+    long laterRevisions = Objects.requireNonNull(pasts.last()).key() - revision;
+    return Math.min(laterRevisions * Changes.FEW_EVENTS, keyCount * (Changes.VERSIONS_A_MARK - 1));
   }
 
   int count(KeyRange range) {
@@ -41,14 +67,18 @@ record KeysAt(KeyMap newest, Changes changes, ZooVector<Long, Past> pasts, long 
   }
 
   KeyCursor cursor(KeyRange range) {
-    return isNewest() ? newest.cursor(range) : new Undoing(this, range);
+    if (isNewest()) {
+      return newest.cursor(range);
+    }
+    var marked = new Undoing(this, range);
+    return () -> rewound(marked.next());
   }
 
   private boolean isNewest() {
-    return changes.size() == 0;
+    return revision == 0;
   }
 
-  /** Walks the newest keys and the changed ones side by side. */
+  /** Walks the newest keys and the marked ones side by side, and undoes the later marks. */
   private static final class Undoing implements KeyCursor {
     private final KeyRange range;
     private final KeyCursor keys;

@@ -17,6 +17,16 @@ record Past(List<KeyEvent> events, long digest, long bytes) {
     return new Past(List.copyOf(events), digest, bytes);
   }
 
+  /** What a key held before this revision put {@code now} into it. */
+  KeyValue replacedBy(KeyValue now) {
+    for (KeyEvent event : events) {
+      if (event.subject().compareKeys(now) == 0) {
+        return event.previous().orElseThrow();
+      }
+    }
+    throw new IllegalStateException("revision " + now.modified() + " did not put " + now.key());
+  }
+
   /** Size of the keys and values that it has replaced or deleted. */
   long replacedBytes() {
     return bytes - events.size() * KeySpace.CHANGE_BYTES;

@@ -32,13 +32,13 @@ record Reading(KeysAt keys) {
       return 1;
     }
     long all = keys.newest().count(query.range());
-    long counting = all / COUNTED_AT_ONCE + 1 + keys.changes().count(query.range());
+    long marks = keys.changes().count(query.range());
+    long counting = all / COUNTED_AT_ONCE + 1 + marks;
     if (query.content() == RangeQuery.Content.COUNT) {
       return counting;
     }
-    return isInOrder(query) && query.limit() > 0
-        ? Math.min(query.limit(), all) + counting
-        : all + counting;
+    long most = isInOrder(query) && query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
+    return Math.min(most, all) + counting + keys.rewinds(Math.min(most, all + marks));
   }
 
   private static boolean isInOrder(RangeQuery query) {

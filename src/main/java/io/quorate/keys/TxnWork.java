@@ -39,7 +39,8 @@ final class TxnWork {
     leased = before.leased();
     sums = new Sums(before.digest());
     currentBytes = before.currentBytes();
-    maxLooks = Math.max(USUAL_LOOKS, 2L * (keys.size() + before.changes().size()));
+    long rewinds = (long) Changes.FEW_EVENTS * before.pasts().size();
+    maxLooks = Math.max(USUAL_LOOKS, 2L * (keys.size() + before.changes().size()) + rewinds);
   }
 
   KeySpace.Applied apply(Txn txn) {
@@ -82,10 +83,11 @@ final class TxnWork {
                   next.pastBytes += past.bytes();
                 })
             .trimmed();
+    List<KeyEvent> marks = Changes.marks(events);
     // A revision that is larger than the retention leaves no older one to be read.
-    return after.compacted() == revision
+    return marks.isEmpty() || after.compacted() == revision
         ? after
-        : after.with(next -> next.changes = next.changes.with(events));
+        : after.with(next -> next.changes = next.changes.with(marks));
   }
 
   // Judgement

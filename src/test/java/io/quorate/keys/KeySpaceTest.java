@@ -82,7 +82,6 @@ class KeySpaceTest {
   }
 
   private void assertHasThePastOf(NaiveKeys naive, KeySpace keys) {
-    int changes = 0;
     for (int revision = (int) keys.compacted(); revision <= keys.revision(); revision++) {
       KeyRange range = random.nextBoolean() ? KeyRange.ALL : randomRange();
       List<KeyValue> expected =
@@ -90,9 +89,15 @@ class KeySpaceTest {
       var reading = new Reading(keys.keysAt(revision));
       assertThat(reading.all(range)).as("seed %d, at %d", seed, revision).isEqualTo(expected);
       assertThat(reading.count(range)).as("seed %d", seed).isEqualTo(expected.size());
-      changes += revision == keys.compacted() ? 0 : naive.events.get(revision).size();
+      assertThat(keys.keysAt(revision).get(utf8("hot")))
+          .as("seed %d, at %d", seed, revision)
+          .isEqualTo(naive.revisions.get(revision).get(utf8("hot")));
     }
-    assertThat(keys.changes().size()).as("seed %d", seed).isEqualTo(changes);
+    int marks = 0;
+    for (KeySpace.Events events = keys.eventsFrom(keys.compacted() + 1); events.next(); ) {
+      marks += Changes.marks(events.events()).size();
+    }
+    assertThat(keys.changes().size()).as("seed %d", seed).isEqualTo(marks);
   }
 
   private static KeySpace rebuilt(KeySpace keys) {
@@ -271,6 +276,58 @@ class KeySpaceTest {
     assertThat(keys.read(times(500, range)).outcome()).isInstanceOf(Transacted.class);
     assertThat(keys.read(times(1_000, key)).outcome()).isInstanceOf(Transacted.class);
     assertThat(keys.read(times(1_000, range)).outcome()).isEqualTo(new Refused(KeyError.TOO_LARGE));
+  }
+
+  @Test
+  void aTransactionThatUndoesTooManyPutsIsRefused() {
+    KeySpace keys = KeySpace.EMPTY;
+    for (int i = 0; i < 500 * Changes.VERSIONS_A_MARK; i++) {
+      keys = after(keys, put("key " + i % 500, ""));
+    }
+    Op near = new Range(RangeQuery.of(KeyRange.ALL).at(keys.revision() - 10));
+    Op far = new Range(RangeQuery.of(KeyRange.ALL).at(501));
+
+    assertThat(keys.read(times(1_000, near)).outcome()).isInstanceOf(Transacted.class);
+    assertThat(keys.read(times(100, far)).outcome()).isInstanceOf(Transacted.class);
+    assertThat(keys.read(times(1_000, far)).outcome()).isEqualTo(new Refused(KeyError.TOO_LARGE));
+  }
+
+  /** The index may be empty while there are old revisions. */
+  @Test
+  void putsThatTheIndexLeavesOutAreUndone() {
+    KeySpace keys = after(after(KeySpace.EMPTY, put("a", "first")), new KeyCommand.Compact(2));
+    keys = after(after(keys, put("a", "second")), put("a", "third"));
+
+    assertThat(keys.changes().size()).isZero();
+    assertThat(new Reading(keys.keysAt(2)).all(KeyRange.ALL))
+        .containsExactly(new KeyValue(utf8("a"), utf8("first"), 2, 2, 1, 0));
+    assertThat(keys.keysAt(3).get(utf8("a")))
+        .isEqualTo(new KeyValue(utf8("a"), utf8("second"), 2, 3, 2, 0));
+  }
+
+  @Test
+  void keysOfTransactionsOfAnySizeAreWhatTheyWere() {
+    var naive = new NaiveKeys();
+    KeySpace keys = after(KeySpace.EMPTY, new KeyCommand.Retain(new Retention(300, 1 << 20)));
+
+    for (int i = 0; i < 1_000; i++) {
+      var ops = new ArrayList<Op>();
+      int percent = random.nextInt(60);
+      for (String name : List.of("a", "b", "c", "d", "e", "f", "g", "hot")) {
+        if (random.nextInt(100) < percent) {
+          ops.add(
+              random.nextInt(40) == 0
+                  ? new DeleteRange(KeyRange.of(utf8(name)), Previous.OMIT)
+                  : Put.of(utf8(name), utf8("value " + i)));
+        }
+      }
+      var txn = new Txn(List.of(), ops, List.of());
+      keys = after(keys, new KeyCommand.Transact(txn));
+      naive.apply(txn);
+    }
+
+    assertHasThePastOf(naive, keys);
+    assertHasThePastOf(naive, rebuilt(keys));
   }
 
   private static Txn times(int count, Op op) {
