@@ -38,12 +38,12 @@ import org.slf4j.LoggerFactory;
  */
 final class KeyWatches implements AutoCloseable {
   /** Pause for each watch of a crowd: about ten times what a message costs member and client. */
-  private static final long PAUSE_NANOS_A_WATCH = 100_000;
+  private static final long PAUSE_NANOS_A_WATCH = 300_000;
 
   /** Fewer watches of one range never wait. */
   private static final int LEAST_CROWD = 16;
 
-  static final long LONGEST_PAUSE_MS = 50;
+  static final long LONGEST_PAUSE_MS = 100;
 
   private static final Logger LOG = LoggerFactory.getLogger(KeyWatches.class);
   private static final long IDLE_SECONDS = 10;
