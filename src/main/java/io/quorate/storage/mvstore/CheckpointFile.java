@@ -80,7 +80,7 @@ final class CheckpointFile implements AutoCloseable {
             .autoCommitBufferSize(0)
             .autoCompactFillRate(0)
             .pageSplitSize(PAGE_BYTES)
-            .cacheSize(8)
+            .cacheSize(1) // MB: keys come in order, so a page is seldom needed twice
             .open();
     store.setReuseSpace(false);
     store.setRetentionTime(Integer.MAX_VALUE);
