@@ -109,7 +109,7 @@ class HoldersCampaignIT {
         player.answer(TURN_LIMIT);
       }
     } catch (IOException e) {
-      complain(player + " has ended: " + e);
+      complain(player + " has ended: " + e + "; it complains: " + player.complaints());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -128,7 +128,7 @@ final class Player implements AutoCloseable {
         : answer;
   }
 
-  private String complaints() {
+  String complaints() {
     try {
       return Files.readString(complaints);
     } catch (IOException e) {
