@@ -37,6 +37,9 @@
     <springdoc.version>3.1.1</springdoc.version>
     <microraft.version>0.7</microraft.version>
     <hash4j.version>0.30.0</hash4j.version>
+    <tink.version>1.24.0</tink.version>
+    <json-schema-validator.version>3.0.9</json-schema-validator.version>
+    <re2j.version>1.8</re2j.version>
     <picocli.version>4.7.7</picocli.version>
     <vertx.version>5.2.3</vertx.version>
     <awssdk.version>2.59.7</awssdk.version>
@@ -139,6 +142,24 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
       <version>${picocli.version}</version>
+    </dependency>
+    <!-- Encryption at rest. -->
+    <dependency>
+      <groupId>com.google.crypto.tink</groupId>
+      <artifactId>tink</artifactId>
+      <version>${tink.version}</version>
+    </dependency>
+    <!-- Validates values against the JSON Schema of a rule. -->
+    <dependency>
+      <groupId>com.networknt</groupId>
+      <artifactId>json-schema-validator</artifactId>
+      <version>${json-schema-validator.version}</version>
+    </dependency>
+    <!-- Matches a schema's regular expressions in linear time. -->
+    <dependency>
+      <groupId>com.google.re2j</groupId>
+      <artifactId>re2j</artifactId>
+      <version>${re2j.version}</version>
     </dependency>
     <!-- etcd's clients speak gRPC and JSON on one port; loaded once the member is up. -->
     <dependency>
