@@ -1,6 +1,7 @@
 package io.quorate.server;
 
 import io.quorate.server.NotAppliedException.Reason;
+import io.quorate.state.EtcdMigration;
 import io.quorate.state.Migration;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * orders writes and expires sessions. Thread-safe and non-blocking.
  */
 public final class MigrationGate {
+  /** Longer than the 2 min for which a gRPC client may back off before it reconnects. */
+  private static final long WATCH_RESUME_GRACE_MS = 300_000;
+
   private final Supplier<State> state;
   private volatile @Nullable Upstream upstream;
 
@@ -30,6 +34,23 @@ public final class MigrationGate {
    */
   public static boolean ordersWrites(State state) {
     return !state.migration().isReadOnly();
+  }
+
+  /** Returns whether this cluster serves etcd clients, and so expires their leases. */
+  public static boolean servesKeys(State state) {
+    return !state.migration().locksOutEtcdClients();
+  }
+
+  /**
+   * Returns whether the history of keys is exempt from retention. A migration from etcd needs it to
+   * compute etcd's hash, and right after the takeover every watch resumes from it.
+   */
+  public static boolean retainsKeyHistory(State state) {
+    EtcdMigration etcd = state.migration().etcd();
+    return etcd != null
+        && (!servesKeys(state)
+            || state.timeMs() - etcd.freeze().sinceMs() - state.migration().downtimeMs()
+                < WATCH_RESUME_GRACE_MS);
   }
 
   /**
@@ -55,7 +76,12 @@ public final class MigrationGate {
    * @return null if the write goes to this cluster's log
    */
   @Nullable CompletableFuture<WriteResult> intercept(Submission submission, Duration timeout) {
-    if (ordersWrites(state.get()) || Migration.allowsWhileReadOnly(submission.command())) {
+    State current = state.get();
+    if (current.migration().rejectsKeyWrite(submission.command())) {
+      return CompletableFuture.failedFuture(
+          new NotAppliedException(Reason.READ_ONLY, Migration.KEYS_READ_ONLY_DETAIL));
+    }
+    if (ordersWrites(current) || Migration.allowsWhileReadOnly(submission.command())) {
       return null;
     }
     Upstream target = forwardingTarget();
@@ -64,7 +90,14 @@ public final class MigrationGate {
     return forwarded != null
         ? forwarded
         : CompletableFuture.failedFuture(
-            new NotAppliedException(Reason.READ_ONLY, Migration.READ_ONLY_DETAIL));
+            new NotAppliedException(Reason.READ_ONLY, readOnlyDetail(current.migration())));
+  }
+
+  private static String readOnlyDetail(Migration migration) {
+    return migration.stage() == Migration.Stage.LEAVING
+        ? "this cluster is read only while it is migrated back to ZooKeeper or etcd: write there,"
+            + " or cancel with DELETE /migration; nothing was applied"
+        : Migration.READ_ONLY_DETAIL;
   }
 
   /** See {@link Upstream#sync}. Returns null if no writes are forwarded. */

@@ -9,11 +9,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state of a migration from a ZooKeeper ensemble to this cluster. Immutable.
+ * The replicated state of a migration from ZooKeeper or etcd to this cluster. Immutable.
  *
- * <p>The leader reads the ensemble's snapshot and transactions and proposes them as {@link Step}s.
- * Every member thus has the ensemble's tree, with its zxids and timestamps, and a new leader
- * resumes where the previous one stopped.
+ * <p>The leader reads the source's snapshot and transactions and proposes them as {@link Step}s.
+ * Every member thus has the ensemble's tree, with its zxids and timestamps, or etcd's keys with
+ * their revisions, and a new leader resumes where the previous one stopped.
  *
  * @param attempt number of the latest snapshot transfer; it never decreases, so stale steps have no
  *     effect
@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param digest ZooKeeper's digest of the tree, see {@link EnsembleDigest}
  * @param digestCheck whether the ensemble had the same digest after the latest transaction
  * @param downtimeMs how long writes were unavailable during the cutover; 0 before it
+ * @param etcd null unless the source is etcd
  */
 public record Migration(
     Stage stage,
@@ -33,7 +34,8 @@ public record Migration(
     int replacements,
     long digest,
     DigestCheck digestCheck,
-    long downtimeMs) {
+    long downtimeMs,
+    @Nullable EtcdMigration etcd) {
 
   /** The stages of a migration. */
   public enum Stage {
@@ -47,8 +49,13 @@ public record Migration(
     TAKING_OVER,
     /** The cluster applies its own writes again. */
     DONE,
-    /** Migrating back: a ZooKeeper ensemble takes over from this state, which is frozen. */
-    LEAVING
+    /** Migrating back: ZooKeeper or etcd takes over from this state, which is frozen. */
+    LEAVING,
+    /**
+     * A migration from etcd was abandoned. etcd clients stay locked out, because those that know
+     * the addresses of both clusters would otherwise write to both.
+     */
+    ABANDONED
   }
 
   /** The result of comparing the ensemble's digest with that of the local tree. */
@@ -63,17 +70,17 @@ public record Migration(
 
   private static Migration none(int attempt, int replacements) {
     return new Migration(
-        Stage.NONE, Source.NONE, attempt, 0, null, replacements, 0, DigestCheck.UNKNOWN, 0);
+        Stage.NONE, Source.NONE, attempt, 0, null, replacements, 0, DigestCheck.UNKNOWN, 0, null);
   }
 
   /**
-   * How to connect to the ensemble.
+   * How to connect to the source.
    *
-   * @param clients comma-separated client addresses, {@code host:2181}
+   * @param clients comma-separated client addresses: {@code host:2181}, or etcd's client URLs
    * @param quorum comma-separated quorum addresses, {@code host:2888}; empty to discover them from
    *     the ensemble
    * @param tls whether the quorum port uses TLS
-   * @param user the user for quorum authentication; empty if it is disabled
+   * @param user the user for quorum authentication, or etcd's user; empty if there is none
    */
   public record Source(String clients, String quorum, boolean tls, String user, String password) {
     static final Source NONE = new Source("", "", false, "", "");
@@ -87,6 +94,16 @@ public record Migration(
 
   /** Whether the tree replicates the ensemble's, so that only its transactions may change it. */
   public boolean isFollowing() {
+    return etcd == null && isInProgress();
+  }
+
+  /** Whether the keys replicate those of an etcd cluster. */
+  public boolean isFollowingEtcd() {
+    return etcd != null && isInProgress();
+  }
+
+  /** Whether this cluster is copying, following or taking over from a source of either kind. */
+  public boolean isInProgress() {
     return stage == Stage.COPYING || stage == Stage.FOLLOWING || stage == Stage.TAKING_OVER;
   }
 
@@ -98,9 +115,37 @@ public record Migration(
   public static final Outcome READ_ONLY =
       Outcome.Rejected.of(ErrorCode.NOTREADONLY, null, READ_ONLY_DETAIL);
 
+  /** The error message for etcd clients while {@link #locksOutEtcdClients} is true. */
+  public static final String KEYS_READ_ONLY_DETAIL =
+      "this cluster has not taken over from etcd: use etcd, or see GET /migration; nothing was"
+          + " applied";
+
+  public static final Outcome KEYS_READ_ONLY =
+      Outcome.Rejected.of(ErrorCode.NOTREADONLY, null, KEYS_READ_ONLY_DETAIL);
+
+  /** Whether the keys belong to an etcd cluster, so that this one must not serve its clients. */
+  public boolean locksOutEtcdClients() {
+    return etcd != null && (isInProgress() || stage == Stage.ABANDONED);
+  }
+
+  /** Whether {@code command} would change keys, leases or users that belong to an etcd cluster. */
+  public boolean rejectsKeyWrite(Command command) {
+    return locksOutEtcdClients() && writesKeys(command);
+  }
+
+  private static boolean writesKeys(Command command) {
+    return switch (command) {
+      case Command.OfKeys keys -> true;
+      case Command.Joint joint -> !joint.keys().isReadOnly();
+      case Command.KeySteps steps -> !steps.steps().isEmpty();
+      case Command.Guarded guarded -> writesKeys(guarded.command());
+      default -> false;
+    };
+  }
+
   /** Whether this cluster serves the ensemble's tree to clients, and can forward their writes. */
   public boolean isServingEnsembleTree() {
-    return stage == Stage.FOLLOWING || stage == Stage.TAKING_OVER;
+    return etcd == null && (stage == Stage.FOLLOWING || stage == Stage.TAKING_OVER);
   }
 
   public boolean isReadOnly() {
@@ -126,7 +171,8 @@ public record Migration(
         replacements,
         digest,
         digestCheck,
-        downtimeMs);
+        downtimeMs,
+        etcd);
   }
 
   public Migration with(long newDigest, DigestCheck newDigestCheck) {
@@ -139,7 +185,8 @@ public record Migration(
         replacements,
         newDigest,
         newDigestCheck,
-        downtimeMs);
+        downtimeMs,
+        etcd);
   }
 
   /**
@@ -155,7 +202,8 @@ public record Migration(
         replacements,
         digest,
         digestCheck,
-        downtimeMs);
+        downtimeMs,
+        etcd);
   }
 
   /** Returns this migration after the fully loaded snapshot has replaced the served tree. */
@@ -171,11 +219,42 @@ public record Migration(
         snapshot.migration().digestCheck == DigestCheck.EQUAL
             ? DigestCheck.EQUAL
             : DigestCheck.UNKNOWN,
-        0);
+        0,
+        etcd);
+  }
+
+  /** Returns this migration from etcd after step {@code partCount} of {@code newAttempt}. */
+  public Migration with(int newAttempt, int partCount, EtcdMigration newEtcd) {
+    return new Migration(
+        stage,
+        source,
+        newAttempt,
+        partCount,
+        null,
+        replacements,
+        digest,
+        digestCheck,
+        downtimeMs,
+        newEtcd);
+  }
+
+  /** Returns a new migration that succeeds this one. */
+  public Migration started(Source newSource, @Nullable EtcdMigration newEtcd) {
+    return new Migration(
+        Stage.COPYING,
+        newSource,
+        attempt,
+        0,
+        null,
+        replacements,
+        0,
+        DigestCheck.UNKNOWN,
+        0,
+        newEtcd);
   }
 
   public Migration completed(long newDowntimeMs) {
-    // Drop the ensemble's credentials, which are not needed after the cutover.
+    // Drop the source's credentials, which are not needed after the cutover.
     var withoutCredentials = new Source(source.clients, source.quorum, source.tls, "", "");
     return new Migration(
         Stage.DONE,
@@ -186,7 +265,8 @@ public record Migration(
         replacements,
         digest,
         digestCheck,
-        newDowntimeMs);
+        newDowntimeMs,
+        etcd);
   }
 
   /** Returns the state after the migration is abandoned, which empties the cluster. */
@@ -194,8 +274,27 @@ public record Migration(
     return none(attempt, replacements + 1);
   }
 
+  /** Returns the state without this migration from etcd, which has left the znodes unchanged. */
+  public Migration released() {
+    return none(attempt, replacements);
+  }
+
   /** A migration step, which the leader proposes through the log. */
   public sealed interface Step {
+
+    /** See {@link Command#requiredLevel}. */
+    default int requiredLevel() {
+      return this instanceof OfEtcd ? FormatLevel.NEWEST : FormatLevel.MIGRATION;
+    }
+
+    /** See {@link Command#mayGrow}. */
+    default boolean mayGrow() {
+      return this instanceof SnapshotPart
+          || this instanceof OfEtcd(EtcdMigration.Step step) && step.mayGrow();
+    }
+
+    /** A step of a migration from etcd. The other steps replicate ZooKeeper, or migrate back. */
+    record OfEtcd(EtcdMigration.Step step) implements Step {}
 
     /** Makes an empty cluster start following the ensemble. */
     record Start(Source source) implements Step {}
@@ -252,7 +351,7 @@ public record Migration(
     /** Cancels a migration and empties the cluster, or cancels a {@link Leave}. */
     record Abandon() implements Step {}
 
-    /** Freezes the state so that a ZooKeeper ensemble can take over from it. */
+    /** Freezes the state so that ZooKeeper or etcd can take over from it. */
     record Leave() implements Step {}
   }
 

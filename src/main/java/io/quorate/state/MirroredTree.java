@@ -148,7 +148,7 @@ public final class MirroredTree {
       case Command.Joint joint -> modifies(root, joint.znodes());
       case Command.OfKeys keys -> false;
       case Command.KeySteps steps -> false; // only the cluster itself proposes them
-      case Command.Migrate migrate -> true;
+      case Command.Migrate migrate -> !(migrate.step() instanceof Migration.Step.OfEtcd);
       default -> {
         ZPath path = command.path();
         yield path != null && isMirrored(root, path);

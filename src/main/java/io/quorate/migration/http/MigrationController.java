@@ -211,6 +211,7 @@ class MigrationController implements MigrationApi {
           case TAKING_OVER -> "taking-over";
           case DONE -> "done";
           case LEAVING -> "leaving";
+          case ABANDONED -> "abandoned";
         });
     document.put("from", migration.source().clients());
     document.put("zxid", "0x" + Long.toHexString(state.zxid()));

@@ -99,6 +99,11 @@ public interface KvStore {
   /** See {@link io.quorate.server.Coordinator#isCaughtUp}. */
   boolean isCaughtUp();
 
+  /** Whether etcd clients are served. False until a migration from etcd has taken over. */
+  default boolean isServing() {
+    return true;
+  }
+
   /** Returns this member's local status, without contacting the leader. */
   Status status();
 

@@ -3,6 +3,7 @@ package io.quorate.server.kv;
 import io.quorate.server.Clock;
 import io.quorate.server.Coordinator;
 import io.quorate.server.ExpiryTracker;
+import io.quorate.server.MigrationGate;
 import io.quorate.server.expiry.ExpiryQueue;
 import io.quorate.state.Command;
 import io.quorate.state.MirroredTree;
@@ -28,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * recorded in its {@link Lease}, which is initially the full TTL. Every 5 min the leader records
  * the remaining TTL of long leases in the log, so that leader changes cannot extend them forever.
  *
- * <p>Leases do not age on a standby that mirrors keys, because the source cluster expires them. A
- * promotion then acts like a leader change.
+ * <p>Leases do not age on a standby that mirrors keys or during a migration from etcd, because the
+ * source cluster expires them. A promotion or takeover then acts like a leader change.
  *
  * <p>Thread-safe.
  */
@@ -141,7 +142,7 @@ public final class LeaseTracker {
   public byte[] handleRequest(byte[] message) {
     ByteBuffer requests = ByteBuffer.wrap(message, 1, message.length - 1);
     State state = coordinator.state();
-    if (MirroredTree.hasKeys(state)) {
+    if (isReplica(state)) {
       return handleOnStandby(requests, state);
     }
     synchronized (lock) {
@@ -159,6 +160,10 @@ public final class LeaseTracker {
       }
       return response.array();
     }
+  }
+
+  private static boolean isReplica(State state) {
+    return MirroredTree.hasKeys(state) || !MigrationGate.servesKeys(state);
   }
 
   private static byte[] handleOnStandby(ByteBuffer requests, State state) {
@@ -191,7 +196,7 @@ public final class LeaseTracker {
     List<KeyCommand.RemainingTtl> records = List.of();
     synchronized (lock) {
       OptionalLong previousTerm = expiry.term();
-      expire = expiry.tick(leading && !MirroredTree.hasKeys(coordinator.state()), expectedPeriodMs);
+      expire = expiry.tick(leading && !isReplica(coordinator.state()), expectedPeriodMs);
       long now = clock.monotonicMs();
       if (previousTerm.isEmpty() || !previousTerm.equals(expiry.term())) {
         recording.clear();

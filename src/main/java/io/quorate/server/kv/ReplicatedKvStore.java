@@ -4,6 +4,7 @@ import io.quorate.server.Clock;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.Failures;
+import io.quorate.server.MigrationGate;
 import io.quorate.server.NotAppliedException;
 import io.quorate.server.NotAppliedException.Reason;
 import io.quorate.server.SubmitOptions;
@@ -133,7 +134,8 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
     if (leading
         && !retentionUpdateInFlight
         && !keys.isUnused()
-        && !keys.retention().equals(retention)) {
+        && !keys.retention().equals(retention)
+        && !MigrationGate.retainsKeyHistory(coordinator.state())) {
       retentionUpdateInFlight = true;
       authorizeAndSubmit(new KeyCommand.SetRetention(retention))
           .whenComplete((done, failure) -> retentionUpdateInFlight = false);
@@ -315,6 +317,11 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
   @Override
   public boolean isCaughtUp() {
     return coordinator.isCaughtUp();
+  }
+
+  @Override
+  public boolean isServing() {
+    return MigrationGate.servesKeys(coordinator.state());
   }
 
   @Override

@@ -33,7 +33,9 @@ public final class KeyHistoryTrimmer {
 
   /** Returns the command that trims the history, if one should be proposed now. */
   public Optional<Command> maybeTrim(State state, long nowMs) {
-    if (state.level() < FormatLevel.KEY_STEPS || !heapBudget.isFull(state)) {
+    if (state.level() < FormatLevel.KEY_STEPS
+        || state.migration().locksOutEtcdClients()
+        || !heapBudget.isFull(state)) {
       sampledRevision = 0;
       return Optional.empty();
     }

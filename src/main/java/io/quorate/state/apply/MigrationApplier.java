@@ -68,6 +68,7 @@ final class MigrationApplier {
   Outcome applyStep(Step step) {
     Migration current = draft.migration;
     return switch (step) {
+      case Step.OfEtcd etcd -> new EtcdMigrationApplier(context, draft).apply(etcd.step());
       case Step.Start start -> start(start.source());
       case Step.BeginSnapshot snapshot -> {
         if (!current.isFollowing() || snapshot.attempt() != current.attempt() + 1) {
@@ -109,6 +110,10 @@ final class MigrationApplier {
       case Step.BeginCutover cutover -> beginCutover(cutover.allowUnverified());
       case Step.Finish finish -> finish(finish);
       case Step.Leave leave -> {
+        if (current.locksOutEtcdClients()) {
+          yield conflict(
+              "cannot migrate back: the migration from etcd is not complete; see GET /migration");
+        }
         if (current.isFollowing()) {
           yield conflict(
               "cannot migrate back to ZooKeeper: this cluster still follows an ensemble, which has"
@@ -153,7 +158,9 @@ final class MigrationApplier {
   }
 
   private Outcome start(Migration.Source source) {
-    if (draft.migration.stage() != Stage.NONE) {
+    boolean hasReplacedEtcd =
+        draft.migration.stage() == Stage.DONE && draft.migration.etcd() != null;
+    if (draft.migration.stage() != Stage.NONE && !hasReplacedEtcd) {
       return conflict("this cluster has followed or follows " + draft.migration.source());
     }
     if (context.tree().countBelow(ZPath.ROOT, INITIAL_ZNODES + 1) > INITIAL_ZNODES
@@ -162,22 +169,15 @@ final class MigrationApplier {
           "this cluster has znodes or policies of its own, which the ensemble's tree would replace:"
               + " delete them, or begin with empty data directories");
     }
-    draft.migration =
-        new Migration(
-            Stage.COPYING,
-            source,
-            draft.migration.attempt(),
-            0,
-            null,
-            draft.migration.replacements(),
-            0,
-            DigestCheck.UNKNOWN,
-            0);
+    draft.migration = draft.migration.started(source, null);
     return Outcome.DONE;
   }
 
   private Outcome beginCutover(boolean allowUnverified) {
     Migration current = draft.migration;
+    if (current.etcd() != null) {
+      return conflict("cannot start the cutover: this cluster does not follow an ensemble");
+    }
     if (current.stage() == Stage.TAKING_OVER) {
       return Outcome.DONE;
     }
@@ -197,7 +197,8 @@ final class MigrationApplier {
 
   private Outcome finish(Step.Finish finish) {
     Migration current = draft.migration;
-    if (current.stage() != Stage.TAKING_OVER
+    if (!current.isFollowing()
+        || current.stage() != Stage.TAKING_OVER
         || current.pendingSnapshot() != null
         || finish.lastZxid() != draft.zxid) {
       return staleStep();

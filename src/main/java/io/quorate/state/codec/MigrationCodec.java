@@ -1,5 +1,6 @@
 package io.quorate.state.codec;
 
+import io.quorate.state.EtcdMigration;
 import io.quorate.state.Migration;
 import io.quorate.state.Migration.Op;
 import io.quorate.state.Migration.Step;
@@ -28,7 +29,8 @@ final class MigrationCodec {
           Migration.Stage.FOLLOWING,
           Migration.Stage.TAKING_OVER,
           Migration.Stage.DONE,
-          Migration.Stage.LEAVING);
+          Migration.Stage.LEAVING,
+          Migration.Stage.ABANDONED);
   private static final List<Migration.DigestCheck> PROOFS =
       List.of(
           Migration.DigestCheck.UNKNOWN,
@@ -67,6 +69,7 @@ final class MigrationCodec {
       }
       case Step.Abandon abandon -> out.writeByte(8);
       case Step.Leave leave -> out.writeByte(9);
+      case Step.OfEtcd etcd -> EtcdMigrationCodec.write(out.writeByte(10), etcd.step());
     }
   }
 
@@ -84,6 +87,7 @@ final class MigrationCodec {
       case 7 -> new Step.Finish(in.readFixed64(), in.readSigned(), readSessions(in));
       case 8 -> new Step.Abandon();
       case 9 -> new Step.Leave();
+      case 10 -> new Step.OfEtcd(EtcdMigrationCodec.readStep(in));
       default -> throw new MalformedException("unknown migration step " + kind);
     };
   }
@@ -100,7 +104,7 @@ final class MigrationCodec {
     return nodes;
   }
 
-  private static void write(ByteWriter out, Migration.Source source) {
+  static void write(ByteWriter out, Migration.Source source) {
     out.writeString(source.clients())
         .writeString(source.quorum())
         .writeByte(source.tls() ? 1 : 0)
@@ -108,7 +112,7 @@ final class MigrationCodec {
         .writeString(source.password());
   }
 
-  private static Migration.Source readSource(ByteReader in) throws MalformedException {
+  static Migration.Source readSource(ByteReader in) throws MalformedException {
     return new Migration.Source(
         in.readString(), in.readString(), in.readBoolean(), in.readString(), in.readString());
   }
@@ -237,6 +241,10 @@ final class MigrationCodec {
           .writeFixed64(digest.low())
           .writeVarint(copy.sessions().size());
     }
+    EtcdMigration etcd = migration.etcd();
+    if (etcd != null) { // only at format level 5 and above
+      EtcdMigrationCodec.write(out, etcd);
+    }
   }
 
   static Migration readMigration(
@@ -270,7 +278,9 @@ final class MigrationCodec {
       throw new MalformedException(
           "found ZooKeeper snapshot entries, but the migration is not receiving a snapshot");
     }
-    return new Migration(stage, source, attempt, parts, copy, replacements, digest, proof, tookMs);
+    EtcdMigration etcd = in.isAtEnd() ? null : EtcdMigrationCodec.read(in);
+    return new Migration(
+        stage, source, attempt, parts, copy, replacements, digest, proof, tookMs, etcd);
   }
 
   private static <T> T readEnum(List<T> constants, ByteReader in) throws MalformedException {
