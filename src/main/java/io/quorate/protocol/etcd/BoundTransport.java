@@ -1,5 +1,6 @@
 package io.quorate.protocol.etcd;
 
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
@@ -10,6 +11,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,16 +20,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class BoundTransport implements Transport {
   private final Queue<ServerSocketChannel> sockets;
+  private final Consumer<Channel> acceptListener;
 
   private final NioTransport nio =
       new NioTransport() {
         @Override
         public ChannelFactory<? extends ServerChannel> serverChannelFactory(boolean domainSocket) {
-          return () -> new PreboundChannel(sockets.remove());
+          return () -> new PreboundChannel(sockets.remove(), acceptListener);
         }
       };
 
   BoundTransport(List<ServerSocketChannel> sockets) {
+    this(sockets, channel -> {});
+  }
+
+  /**
+   * @param acceptListener receives each new connection before Vert.x configures it
+   */
+  BoundTransport(List<ServerSocketChannel> sockets, Consumer<Channel> acceptListener) {
+    this.acceptListener = acceptListener;
     this.sockets = new ConcurrentLinkedQueue<>(sockets);
   }
 
@@ -56,10 +67,21 @@ final class BoundTransport implements Transport {
    * bind.
    */
   private static final class PreboundChannel extends NioServerSocketChannel {
+    private final Consumer<Channel> acceptListener;
     private volatile boolean bindRequested;
 
-    PreboundChannel(ServerSocketChannel socket) {
+    PreboundChannel(ServerSocketChannel socket, Consumer<Channel> acceptListener) {
       super(socket);
+      this.acceptListener = acceptListener;
+    }
+
+    @Override
+    protected int doReadMessages(List<Object> accepted) throws Exception {
+      int count = super.doReadMessages(accepted);
+      if (count > 0) {
+        acceptListener.accept((Channel) accepted.getLast());
+      }
+      return count;
     }
 
     @Override

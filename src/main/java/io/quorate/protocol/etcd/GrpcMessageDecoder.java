@@ -17,9 +17,9 @@ import java.util.zip.GZIPInputStream;
  * Decodes the length-prefixed messages in the body of a gRPC call. Each message is preceded by a
  * 1-byte compression flag and a 4-byte length. Not thread-safe.
  *
- * @param <Q> the request type
+ * @param <Q> the message type
  */
-final class GrpcMessageDecoder<Q extends Message> {
+public final class GrpcMessageDecoder<Q extends Message> {
   private static final int PREFIX_BYTES = 5;
 
   private final Q prototype;
@@ -32,12 +32,12 @@ final class GrpcMessageDecoder<Q extends Message> {
    */
   private boolean ownsBuffer;
 
-  GrpcMessageDecoder(Q prototype, int maxMessageBytes) {
+  public GrpcMessageDecoder(Q prototype, int maxMessageBytes) {
     this.prototype = prototype;
     this.maxMessageBytes = maxMessageBytes;
   }
 
-  void append(Buffer data) {
+  public void append(Buffer data) {
     if (bufferedBytes() == 0) {
       buffer = data; // usually complete messages, so avoid a copy
       readOffset = 0;
@@ -58,7 +58,7 @@ final class GrpcMessageDecoder<Q extends Message> {
   }
 
   /** Returns the next message, or empty if it has not been fully received. */
-  Optional<Q> next() {
+  public Optional<Q> next() {
     if (bufferedBytes() < PREFIX_BYTES) {
       return Optional.empty();
     }
@@ -114,7 +114,7 @@ final class GrpcMessageDecoder<Q extends Message> {
     }
   }
 
-  static Buffer frame(Message message) {
+  public static Buffer frame(Message message) {
     int size = message.getSerializedSize();
     byte[] frame = new byte[PREFIX_BYTES + size];
     ByteBuffer.wrap(frame).putInt(1, size);

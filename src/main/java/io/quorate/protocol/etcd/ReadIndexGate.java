@@ -65,8 +65,16 @@ final class ReadIndexGate {
     var delayed = new DelayedCall<>(delegate, responses);
     store
         .readIndex()
-        .whenComplete((ignored, failure) -> responses.execute(() -> delayed.open(failure)));
+        .whenComplete(
+            (ignored, failure) -> responses.execute(() -> delayed.open(errorAfter(failure))));
     return delayed;
+  }
+
+  /** A member that has just started may learn of a migration from etcd only now. */
+  private @Nullable Throwable errorAfter(@Nullable Throwable readIndexFailure) {
+    return readIndexFailure == null && !store.isServing()
+        ? TakeoverGate.rejection()
+        : readIndexFailure;
   }
 
   private boolean needsReadIndex(RpcMethod<?, ?> rpc, EtcdCaller client) {

@@ -100,9 +100,12 @@ public final class OperatorAuthorizer {
   }
 
   private boolean isRootRestrictedByPolicies(State state) {
-    return !hasConfiguredOperators
-        && state.keys().accounts().enabled()
-        && !state.policies().isEmpty();
+    return !hasConfiguredOperators && usesEtcdAuthentication(state) && !state.policies().isEmpty();
+  }
+
+  /** Users imported from etcd take effect at the takeover, since nobody can log in before it. */
+  private static boolean usesEtcdAuthentication(State state) {
+    return state.keys().accounts().enabled() && !state.migration().locksOutEtcdClients();
   }
 
   private void requireInState(HttpServletRequest request, String action, State state) {
@@ -117,7 +120,7 @@ public final class OperatorAuthorizer {
     if (hasConfiguredOperators) {
       return caller.isSuper() ? null : Problems.noAuth("only an operator " + action, caller);
     }
-    if (state.keys().accounts().enabled()) {
+    if (usesEtcdAuthentication(state)) {
       return KeyPermissions.of(state, caller.identities()).isRoot()
           ? null
           : Problems.noAuth(
