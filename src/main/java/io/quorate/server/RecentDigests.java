@@ -30,7 +30,7 @@ final class RecentDigests {
 
   /** Records the digests of {@code state}, evicting the oldest entry. */
   void add(State state) {
-    keyMetadataDigests[nextSlot] = state.keys().metadataDigest();
+    keyMetadataDigests[nextSlot] = state.metadataDigest();
     add(state.zxid(), FormatLevel.digestFunction(state.level()), state.digest());
   }
 

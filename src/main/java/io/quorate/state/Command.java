@@ -3,6 +3,9 @@ package io.quorate.state;
 import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.KeyStep;
 import io.quorate.state.mvcc.Txn;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.RuleSet;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Digest;
@@ -385,6 +388,26 @@ public sealed interface Command {
 
   record RemovePolicy(ZPath path) implements OfPolicy {}
 
+  /** A command on the rules of a subtree or key prefix. */
+  sealed interface OfRules extends Command {
+    RuleScope scope();
+
+    @Override
+    default @Nullable ZPath path() {
+      return scope() instanceof RuleScope.Subtree subtree ? subtree.path() : null;
+    }
+  }
+
+  /** Replaces the rules of {@code scope}. The constructor throws like {@link RuleSet#check}. */
+  record SetRules(RuleScope scope, List<Rule> rules) implements OfRules {
+    public SetRules {
+      rules = List.copyOf(rules);
+      RuleSet.check(scope, rules);
+    }
+  }
+
+  record RemoveRules(RuleScope scope) implements OfRules {}
+
   /** Raises the cluster's {@link FormatLevel} to {@code level}. Never lowers it. */
   record RaiseLevel(int level) implements OfCluster {}
 
@@ -436,7 +459,7 @@ public sealed interface Command {
    * A consistency check: carries the digest of the leader's tree at {@code zxid}, which each member
    * compares with its own, computed by the same function.
    *
-   * @param keyMetadata the digest of leases, users and roles; empty before format level 5
+   * @param keyMetadata see {@link State#metadataDigest}; empty before format level 5
    */
   record Audit(long zxid, DigestFunction function, Digest digest, OptionalLong keyMetadata)
       implements OfCluster {
@@ -451,7 +474,7 @@ public sealed interface Command {
           FormatLevel.digestFunction(state.level()),
           state.digest(),
           state.level() >= FormatLevel.KEY_METADATA_DIGEST
-              ? OptionalLong.of(state.keys().metadataDigest())
+              ? OptionalLong.of(state.metadataDigest())
               : OptionalLong.empty());
     }
   }
@@ -510,6 +533,8 @@ public sealed interface Command {
         case Reap reap -> nonGrowing(FormatLevel.FIRST);
         case SetPolicy set -> growing(FormatLevel.POLICIES);
         case RemovePolicy remove -> nonGrowing(FormatLevel.POLICIES);
+        case SetRules set -> growing(FormatLevel.RULES);
+        case RemoveRules remove -> nonGrowing(FormatLevel.RULES);
         case Configure configure -> nonGrowing(FormatLevel.FIRST);
         case NewTerm term -> nonGrowing(FormatLevel.FIRST);
         case Fence fence -> nonGrowing(FormatLevel.FIRST);

@@ -45,7 +45,11 @@ public enum ErrorCode {
   /** The fencing token is stale: its lease or lock is no longer held. */
   FENCED(-8),
   /** The queue has reached its item limit. */
-  QUEUEFULL(-8);
+  QUEUEFULL(-8),
+  /** A value violates a rule, or cannot be validated against it. */
+  INVALIDVALUE(-8),
+  /** The rules changed after the write was validated. It may be validated and submitted again. */
+  RULESCHANGED(-127);
 
   private final int number;
 

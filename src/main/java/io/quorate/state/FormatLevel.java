@@ -75,6 +75,9 @@ public final class FormatLevel {
   /** The consistency check covers leases, users and roles. */
   public static final int KEY_METADATA_DIGEST = 5;
 
+  /** Adds rules, kept versions and the purge of old values. */
+  public static final int RULES = 5;
+
   /** Rejection details are reworded. Lower levels use {@code LegacyRejectionTexts}. */
   public static final int REJECTION_TEXTS = 5;
 

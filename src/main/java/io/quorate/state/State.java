@@ -4,6 +4,7 @@ import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.History;
 import io.quorate.state.history.TreeEvent;
 import io.quorate.state.mvcc.KeySpace;
+import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Digest;
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param policies subtree permissions, which apply in addition to the ACLs in the tree
  * @param migration the state of the migration from a ZooKeeper ensemble, if any
  * @param keys the etcd key space, which is separate from the tree
+ * @param rules the rules on subtrees and key prefixes
  */
 public record State(
     long zxid,
@@ -55,7 +57,8 @@ public record State(
     int level,
     Policies policies,
     Migration migration,
-    KeySpace keys) {
+    KeySpace keys,
+    Rules rules) {
 
   /** Key of the ephemerals index, ordered by session and then by path. */
   public record OwnedPath(long sessionId, ZPath path) implements Comparable<OwnedPath> {
@@ -120,7 +123,8 @@ public record State(
         FormatLevel.FIRST,
         Policies.NONE,
         Migration.NONE,
-        KeySpace.EMPTY);
+        KeySpace.EMPTY,
+        Rules.NONE);
   }
 
   /**
@@ -175,8 +179,8 @@ public record State(
   }
 
   /**
-   * Returns a state with only the keys and settings. Znodes, sessions, history and policies are
-   * omitted, since they contain hashes.
+   * Returns a state with only the keys, their rules and the settings. Znodes, sessions, history and
+   * policies are omitted, since they contain hashes.
    */
   public State withoutZnodes() {
     State empty = initial(settings);
@@ -192,7 +196,8 @@ public record State(
             settings,
             level,
             Policies.NONE)
-        .withKeys(keys);
+        .withKeys(keys)
+        .withRules(rules.ofKeys());
   }
 
   /** Builds a state from its parts and computes the indexes derived from the tree, in O(n). */
@@ -246,7 +251,8 @@ public record State(
         level,
         policies,
         Migration.NONE,
-        KeySpace.EMPTY);
+        KeySpace.EMPTY,
+        Rules.NONE);
   }
 
   /** Returns how often the whole tree was replaced, without a history of the changes. */
@@ -361,26 +367,31 @@ public record State(
 
   /** Returns this state with another history, which must end at or before {@link #zxid}. */
   public State withHistory(History other) {
-    return with(nextBatches, other, migration, keys);
+    return with(nextBatches, other, migration, keys, rules);
   }
 
   public State withMigration(Migration other) {
-    return with(nextBatches, history, other, keys);
+    return with(nextBatches, history, other, keys, rules);
   }
 
   public State withKeys(KeySpace other) {
-    return with(nextBatches, history, migration, other);
+    return with(nextBatches, history, migration, other, rules);
+  }
+
+  public State withRules(Rules other) {
+    return with(nextBatches, history, migration, keys, other);
   }
 
   public State withNextBatch(int member, NextBatch nextBatch) {
-    return with(nextBatches.put(member, nextBatch), history, migration, keys);
+    return with(nextBatches.put(member, nextBatch), history, migration, keys, rules);
   }
 
   private State with(
       ZooVector<Integer, NextBatch> otherBatches,
       History otherHistory,
       Migration otherMigration,
-      KeySpace otherKeys) {
+      KeySpace otherKeys,
+      Rules otherRules) {
     return new State(
         zxid,
         timeMs,
@@ -397,7 +408,13 @@ public record State(
         level,
         policies,
         otherMigration,
-        otherKeys);
+        otherKeys,
+        otherRules);
+  }
+
+  /** Returns the digest of the leases, users, roles and rules, for the consistency check. */
+  public long metadataDigest() {
+    return keys.metadataDigest() + rules.digest();
   }
 
   /**

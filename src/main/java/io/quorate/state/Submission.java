@@ -8,8 +8,52 @@ import org.jspecify.annotations.Nullable;
  * A command together with its author and idempotency key.
  *
  * @param idempotencyKey identifies retries of the same request; null if the client sent none
+ * @param rulesVersion the version of the rules against which the command's values were validated; 0
+ *     if they were not. {@code apply} rejects a value under a newer rule.
+ * @param invalidValues the indexes into {@link WrittenValue#of} of the values that violate a rule
  */
-public record Submission(Author author, @Nullable IdempotencyKey idempotencyKey, Command command) {
+public record Submission(
+    Author author,
+    @Nullable IdempotencyKey idempotencyKey,
+    Command command,
+    long rulesVersion,
+    List<Integer> invalidValues) {
+
+  public Submission {
+    invalidValues = List.copyOf(invalidValues);
+  }
+
+  /** Creates a submission that has not been validated against any rule. */
+  public Submission(Author author, @Nullable IdempotencyKey idempotencyKey, Command command) {
+    this(author, idempotencyKey, command, 0, List.of());
+  }
+
+  /** Returns this submission, marked as valid under the rules of {@code version}. */
+  public Submission validatedAt(long version) {
+    return validatedAt(version, List.of());
+  }
+
+  /**
+   * Returns this submission with the result of validating it against the rules of {@code version}.
+   */
+  public Submission validatedAt(long version, List<Integer> invalid) {
+    return new Submission(author, idempotencyKey, command, version, invalid);
+  }
+
+  /** Whether the command replicates another cluster's writes, to which no rule applies here. */
+  public boolean isReplicated() {
+    return command instanceof Command.KeySteps
+        || command instanceof Command.Migrate
+        || isMirrorUpdate();
+  }
+
+  /** Whether the command changes a mirrored subtree together with the mirror's position. */
+  boolean isMirrorUpdate() {
+    return command instanceof Command.Multi multi
+        && !multi.ops().isEmpty()
+        && author.identities().contains(Identity.SUPER)
+        && multi.ops().getFirst().path().equals(MirroredTree.MIRROR);
+  }
 
   public static Submission of(Author author, Command command) {
     return new Submission(author, null, command);

@@ -16,6 +16,7 @@ import io.quorate.state.history.ChangedBy;
 import io.quorate.state.history.History;
 import io.quorate.state.history.HistoryEntry;
 import io.quorate.state.mvcc.ApplyContext;
+import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
@@ -376,6 +377,20 @@ final class CommandContext {
 
   void spend(long units) {
     budget.spend(units);
+  }
+
+  /** Charges for finding the rules that apply to {@code path}. */
+  void spendOnMatching(ZPath path) {
+    budget.spend(draft.rules.matchSteps(path) / WorkBudget.MATCH_STEPS_PER_UNIT);
+  }
+
+  /** The tree changes so far. Callers must not modify the list. */
+  List<Change> changes() {
+    return changes;
+  }
+
+  Rules rules() {
+    return draft.rules;
   }
 
   Author author() {

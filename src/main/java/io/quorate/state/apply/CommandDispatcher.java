@@ -22,9 +22,11 @@ final class CommandDispatcher {
   private final CommandContext context;
   private final PreconditionChecker preconditions;
   private final ZnodeApplier znodes;
+  private final InvalidValues invalid;
 
-  private CommandDispatcher(StateDraft draft, CommandContext context) {
+  private CommandDispatcher(StateDraft draft, CommandContext context, InvalidValues invalid) {
     this.draft = draft;
+    this.invalid = invalid;
     this.context = context;
     this.preconditions = new PreconditionChecker(context);
     this.znodes = new ZnodeApplier(context, preconditions);
@@ -32,10 +34,18 @@ final class CommandDispatcher {
 
   /** Applies {@code command} to {@code draft}. A rejected command changes nothing. */
   static StateMachine.CommandResult dispatch(StateDraft draft, Author author, Command command) {
+    return dispatch(draft, author, command, InvalidValues.NONE);
+  }
+
+  /** Also rejects {@code command} if it would write one of the {@code invalid} values. */
+  static StateMachine.CommandResult dispatch(
+      StateDraft draft, Author author, Command command, InvalidValues invalid) {
     var context = new CommandContext(draft, author);
     Rejected rejection = new SessionApplier(context).validateAuthor();
     Outcome outcome =
-        rejection == null ? new CommandDispatcher(draft, context).apply(command) : rejection;
+        rejection == null
+            ? new CommandDispatcher(draft, context, invalid).apply(command)
+            : rejection;
     if (outcome.isRejection()) {
       return context.reject(outcome);
     }
@@ -60,11 +70,16 @@ final class CommandDispatcher {
       case Command.Guarded guarded -> execute(guarded);
       case Command.Joint joint -> execute(joint);
       case Command.KeySteps steps -> execute(steps);
-      case Command.OfKeys keys -> new KeyApplier(context, draft).apply(keys.change());
-      case Command.OfWaitQueue lockCommand -> new LockApplier(context, znodes).apply(lockCommand);
-      case Command.OfQueue queue -> new QueueApplier(context, znodes).apply(queue);
+      case Command.OfKeys keys -> new KeyApplier(context, draft, invalid).apply(keys.change());
+      case Command.OfWaitQueue lockCommand ->
+          RuleGuard.applyRecipe(
+              context, command, () -> new LockApplier(context, znodes).apply(lockCommand));
+      case Command.OfQueue queue ->
+          RuleGuard.applyRecipe(
+              context, command, () -> new QueueApplier(context, znodes).apply(queue));
       case Command.OfSession session -> new SessionApplier(context).apply(session);
       case Command.OfPolicy policy -> new PolicyApplier(context, draft).apply(policy);
+      case Command.OfRules rules -> new RuleApplier(context, draft).apply(rules);
       case Command.OfCluster clusterCommand ->
           Outcome.DONE; // ClusterApplier applies it in dispatch
       case Command.Reap reap -> znodes.reap(reap.path());
@@ -82,7 +97,7 @@ final class CommandDispatcher {
    * applied nothing can reject the command.
    */
   private Outcome execute(Command.Joint joint) {
-    var keys = new KeyApplier(context, draft);
+    var keys = new KeyApplier(context, draft, invalid);
     Rejected denial = keys.authorize(joint.keys());
     if (denial != null) {
       return denial;
@@ -170,9 +185,18 @@ final class CommandDispatcher {
       return overBudget;
     }
     return switch (op) {
-      case Command.OfZnode znode -> znodes.apply(znode);
+      case Command.OfZnode znode ->
+          invalid.contains(op) ? executeInvalid(znode) : znodes.apply(znode);
       case Command.Count count -> new CounterApplier(context, znodes).apply(count);
       case Command.Done done -> new QueueApplier(context, znodes).complete(done);
     };
+  }
+
+  private Outcome executeInvalid(Command.OfZnode op) {
+    context.setSavepoint();
+    Znode before = op instanceof Command.Create ? null : context.find(op.path());
+    Outcome outcome = znodes.apply(op);
+    Rejected rejection = outcome.isRejection() ? null : invalid.check(op, before);
+    return rejection == null ? outcome : rejection;
   }
 }

@@ -32,6 +32,10 @@ final class CounterApplier {
     if (node != null && !context.isAllowed(Acl.READ, path, node)) {
       return Rejections.noAuth(path, "read");
     }
+    Rejected unvalidated = RuleGuard.checkCounter(context, path);
+    if (unvalidated != null) {
+      return unvalidated;
+    }
     Long current = node == null ? Long.valueOf(0) : parseValue(node);
     long previous = current == null ? 0 : current;
     long value = count.amount();

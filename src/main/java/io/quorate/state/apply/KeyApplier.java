@@ -23,8 +23,10 @@ final class KeyApplier {
 
   private final CommandContext context;
   private final StateDraft draft;
+  private final InvalidValues invalid;
 
-  KeyApplier(CommandContext context, StateDraft draft) {
+  KeyApplier(CommandContext context, StateDraft draft, InvalidValues invalid) {
+    this.invalid = invalid;
     this.context = context;
     this.draft = draft;
   }
@@ -51,7 +53,7 @@ final class KeyApplier {
     return KeyPermissions.of(draft.keys, draft.policies, context.author().identities());
   }
 
-  private Outcome.OfKeys applyChange(KeyCommand change) {
+  private Outcome applyChange(KeyCommand change) {
     if (change instanceof KeyCommand.Expire expire && expire.term() != context.term()) {
       // A new leader resets lease TTLs, so an expiry from an earlier term is ignored.
       return new Outcome.OfKeys(draft.keys.revision(), KeyOutcome.DONE);
@@ -59,6 +61,10 @@ final class KeyApplier {
     KeySpace.Applied applied = draft.keys.apply(change, context.keyContext());
     context.spend(applied.keysScanned() / WorkBudget.VISITS_PER_UNIT);
     if (applied.after() != draft.keys) {
+      Rejected rejection = invalid.check(applied.after(), draft.keys.revision());
+      if (rejection != null) {
+        return rejection;
+      }
       draft.keys = applied.after();
       context.consumeZxid();
     }
@@ -95,10 +101,12 @@ final class KeyApplier {
    */
   Outcome applyJoint(Outcome.MultiResult znodes, Txn keys) {
     List<Txn.Op> ops = znodes.succeeded() ? keys.success() : keys.failure();
-    Outcome.OfKeys outcome =
-        applyChange(new KeyCommand.Transact(new Txn(List.of(), ops, List.of())));
+    Outcome outcome = applyChange(new KeyCommand.Transact(new Txn(List.of(), ops, List.of())));
     int count = znodes.results().size();
-    if (outcome.outcome() instanceof KeyOutcome.Rejected failure) {
+    if (outcome instanceof Rejected rejected) {
+      return new Outcome.MultiRejected(znodes.succeeded(), count, count + 1, rejected);
+    }
+    if (outcome instanceof Outcome.OfKeys(long revision, KeyOutcome.Rejected failure)) {
       return new Outcome.MultiRejected(
           znodes.succeeded(),
           count,

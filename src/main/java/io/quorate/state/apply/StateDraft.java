@@ -11,6 +11,7 @@ import io.quorate.state.Session;
 import io.quorate.state.State;
 import io.quorate.state.history.History;
 import io.quorate.state.mvcc.KeySpace;
+import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.TreeDraft;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.ZooVector;
@@ -41,6 +42,7 @@ final class StateDraft {
   Policies policies;
   Migration migration;
   KeySpace keys;
+  Rules rules;
   final WorkBudget budget;
   private @Nullable Boolean hasQuotas;
   private final Map<ZPath, Quota.Lookup> quotaLookups = new LinkedHashMap<>(0);
@@ -64,6 +66,7 @@ final class StateDraft {
     policies = from.policies();
     migration = from.migration();
     keys = from.keys();
+    rules = from.rules();
   }
 
   /** Caches {@link Quota#anyExists} until {@link #invalidateCaches} clears it. */
@@ -142,6 +145,7 @@ final class StateDraft {
         level,
         policies,
         migration,
-        keys);
+        keys,
+        rules);
   }
 }

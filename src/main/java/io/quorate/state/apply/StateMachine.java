@@ -194,9 +194,18 @@ public final class StateMachine {
       return rejectionResult(draft, readOnly);
     }
     Submission.IdempotencyKey key = submission.idempotencyKey();
-    return key == null
-        ? CommandDispatcher.dispatch(draft, submission.author(), submission.command())
-        : applyIdempotently(draft, submission, key);
+    return key == null ? dispatch(draft, submission) : applyIdempotently(draft, submission, key);
+  }
+
+  private static CommandResult dispatch(StateDraft draft, Submission submission) {
+    Rejected outdated = RuleGuard.checkVersion(draft.rules, submission);
+    return outdated == null
+        ? CommandDispatcher.dispatch(
+            draft,
+            submission.author(),
+            submission.command(),
+            InvalidValues.of(submission, draft.rules))
+        : rejectionResult(draft, outdated);
   }
 
   /** Returns the result of a rejected command, with the detail of the cluster's format level. */
@@ -219,8 +228,7 @@ public final class StateMachine {
       return rejectionResult(draft, rejection);
     }
     ClusterSettings settings = draft.settings; // read first: the command may change them
-    CommandResult commandResult =
-        CommandDispatcher.dispatch(draft, submission.author(), submission.command());
+    CommandResult commandResult = dispatch(draft, submission);
     boolean retriable =
         draft.level >= FormatLevel.RETRIABLE_REJECTIONS
             && isRetriable(commandResult.result.outcome());
@@ -264,7 +272,12 @@ public final class StateMachine {
   private static boolean isRetriable(Outcome outcome) {
     return switch (outcome) {
       case Rejected rejected ->
-          rejected.code() == ErrorCode.THROTTLEDOP || rejected.code() == ErrorCode.QUEUEFULL;
+          switch (rejected.code()) {
+            case THROTTLEDOP, QUEUEFULL, RULESCHANGED -> true;
+            case INVALIDVALUE ->
+                true; // only the proposer has the violations, so it validates a retry
+            default -> false;
+          };
       case Outcome.MultiRejected rejected -> isRetriable(rejected.rejection());
       default -> false;
     };

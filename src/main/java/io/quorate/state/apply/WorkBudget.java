@@ -24,6 +24,7 @@ public final class WorkBudget {
   static final int PATH_CHARS_PER_UNIT = 8;
   static final int DATA_BYTES_PER_UNIT = 2_048; // data is hashed and copied into the history
   static final int VISITS_PER_UNIT = 32; // znodes visited or ACL entries compared
+  static final int MATCH_STEPS_PER_UNIT = 256; // automaton steps for the patterns of rules
 
   private long spent;
   private long sharedRemaining = SHARED_UNITS;

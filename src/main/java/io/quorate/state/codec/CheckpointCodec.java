@@ -12,6 +12,7 @@ import io.quorate.state.bytes.MalformedException;
 import io.quorate.state.bytes.ValueCodec;
 import io.quorate.state.history.History;
 import io.quorate.state.history.HistoryBlocks;
+import io.quorate.state.rules.RuleCodec;
 import io.quorate.state.tree.Digest;
 import io.quorate.state.tree.ZnodeTree;
 import io.quorate.state.tree.ZooVector;
@@ -190,6 +191,11 @@ public final class CheckpointCodec {
       }
       if (!state.keys().isUnused()) {
         put(header, "keys", KeyCheckpointCodec.encodeHeader(state.keys()));
+      }
+      if (state.rules().version() != 0) {
+        var rules = new ByteWriter(32 + state.rules().sizeBytes());
+        RuleCodec.write(rules, state.rules());
+        put(header, "rules", rules);
       }
     }
     put(header, "zxid", new ByteWriter(16).writeSigned(state.zxid()));

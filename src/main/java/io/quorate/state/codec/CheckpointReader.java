@@ -15,6 +15,8 @@ import io.quorate.state.bytes.ValueCodec;
 import io.quorate.state.history.History;
 import io.quorate.state.history.HistoryRestorer;
 import io.quorate.state.mvcc.KeySpace;
+import io.quorate.state.rules.RuleCodec;
+import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Digest;
 import io.quorate.state.tree.DigestFunction;
 import io.quorate.state.tree.ZnodeTree;
@@ -78,7 +80,8 @@ final class CheckpointReader {
               level,
               readPolicies())
           .withMigration(readMigration(migrationSnapshot, level))
-          .withKeys(readKeySpace());
+          .withKeys(readKeySpace())
+          .withRules(readRules());
     } catch (MalformedException e) {
       throw new CorruptCheckpointException("Checkpoint: " + e.getMessage());
     }
@@ -143,6 +146,16 @@ final class CheckpointReader {
     }
     in.expectEnd();
     return Policies.of(policies);
+  }
+
+  private Rules readRules() throws MalformedException {
+    if (!header.containsKey("rules")) {
+      return Rules.NONE;
+    }
+    ByteReader in = headerField("rules");
+    Rules rules = RuleCodec.readRules(in);
+    in.expectEnd();
+    return rules;
   }
 
   private ZooVector<Integer, State.NextBatch> readNextBatches() throws MalformedException {

@@ -7,6 +7,8 @@ import io.quorate.state.bytes.ByteReader;
 import io.quorate.state.bytes.ByteWriter;
 import io.quorate.state.bytes.MalformedException;
 import io.quorate.state.bytes.ValueCodec;
+import io.quorate.state.rules.RuleCodec;
+import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Digest;
 import io.quorate.state.tree.DigestFunction;
@@ -23,6 +25,7 @@ final class CommandCodec {
   private static final int SESSION = 1;
   private static final int GENERATION = 2;
   private static final int IDEMPOTENCY_KEY = 4;
+  private static final int RULES_VERSION = 8;
 
   private CommandCodec() {}
 
@@ -33,7 +36,8 @@ final class CommandCodec {
     out.writeByte(
         (author.sessionId() == 0 ? 0 : SESSION)
             | (anyGeneration ? 0 : GENERATION)
-            | (key == null ? 0 : IDEMPOTENCY_KEY));
+            | (key == null ? 0 : IDEMPOTENCY_KEY)
+            | (submission.rulesVersion() == 0 ? 0 : RULES_VERSION));
     if (author.sessionId() != 0) {
       out.writeFixed64(author.sessionId());
     }
@@ -47,12 +51,16 @@ final class CommandCodec {
     if (key != null) {
       write(out, key);
     }
+    if (submission.rulesVersion() != 0) {
+      out.writeSigned(submission.rulesVersion()).writeVarint(submission.invalidValues().size());
+      submission.invalidValues().forEach(out::writeVarint);
+    }
     write(out, submission.command());
   }
 
   static Submission readSubmission(ByteReader in) throws MalformedException {
     int flags = in.readByte();
-    if (flags > (SESSION | GENERATION | IDEMPOTENCY_KEY)) {
+    if (flags > (SESSION | GENERATION | IDEMPOTENCY_KEY | RULES_VERSION)) {
       throw new MalformedException("unknown flags " + flags);
     }
     long sessionId = (flags & SESSION) == 0 ? 0 : in.readFixed64();
@@ -64,11 +72,22 @@ final class CommandCodec {
       identities.add(ValueCodec.readIdentity(in));
     }
     Submission.IdempotencyKey key = (flags & IDEMPOTENCY_KEY) == 0 ? null : readIdempotencyKey(in);
+    long rulesVersion = (flags & RULES_VERSION) == 0 ? 0 : in.readSigned();
+    List<Integer> invalidValues = (flags & RULES_VERSION) == 0 ? List.of() : readIndexes(in);
     var author =
-        flags == 0 && count == 0
+        (flags & ~RULES_VERSION) == 0 && count == 0
             ? Submission.Author.ANYONE
             : new Submission.Author(sessionId, generation, identities);
-    return new Submission(author, key, readCommand(in));
+    return new Submission(author, key, readCommand(in), rulesVersion, invalidValues);
+  }
+
+  private static List<Integer> readIndexes(ByteReader in) throws MalformedException {
+    int count = in.readCount();
+    var indexes = new ArrayList<Integer>(count);
+    for (int i = 0; i < count; i++) {
+      indexes.add(in.readNonNegativeInt());
+    }
+    return indexes;
   }
 
   static void write(ByteWriter out, Submission.IdempotencyKey key) {
@@ -126,6 +145,11 @@ final class CommandCodec {
         ValueCodec.write(out, set.path());
       }
       case Command.RemovePolicy remove -> ValueCodec.write(out.writeByte(41), remove.path());
+      case Command.SetRules set -> {
+        RuleCodec.write(out.writeByte(90), set.scope());
+        RuleCodec.write(out, set.rules());
+      }
+      case Command.RemoveRules remove -> RuleCodec.write(out.writeByte(91), remove.scope());
       case Command.Audit audit -> {
         audit.keyMetadata().ifPresent(digest -> out.writeByte(84).writeFixed64(digest));
         out.writeByte(audit.function() == DigestFunction.FIRST ? 38 : 42)
@@ -389,6 +413,11 @@ final class CommandCodec {
         yield new Command.SetPolicy(ValueCodec.readPath(in), grants);
       }
       case 41 -> new Command.RemovePolicy(ValueCodec.readPath(in));
+      case 90 -> {
+        RuleScope scope = RuleCodec.readScope(in);
+        yield new Command.SetRules(scope, RuleCodec.readList(scope, in));
+      }
+      case 91 -> new Command.RemoveRules(RuleCodec.readScope(in));
       default -> readOp(kind, in);
     };
   }

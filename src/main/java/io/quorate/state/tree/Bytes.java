@@ -52,6 +52,11 @@ public final class Bytes implements Comparable<Bytes> {
     return new Bytes(Arrays.copyOf(content, content.length + 1));
   }
 
+  public boolean startsWith(Bytes prefix) {
+    int length = prefix.content.length;
+    return length <= content.length && Arrays.equals(content, 0, length, prefix.content, 0, length);
+  }
+
   /** Returns the backing array, to avoid a copy or a wrapper. Callers must not modify it. */
   public byte[] backingArray() {
     return content;

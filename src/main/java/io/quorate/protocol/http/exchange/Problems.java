@@ -33,6 +33,7 @@ public final class Problems {
         switch (command) {
           case Command.DeleteTree deleteTree -> OptionalLong.of(settings.maxDeleteTree());
           case Command.SetPolicy policy -> OptionalLong.empty(); // two limits apply
+          case Command.SetRules rules -> OptionalLong.empty();
           default -> OptionalLong.of(settings.maxDataBytes());
         };
     return of(withHint(rejected, command), caller, limit);
@@ -92,11 +93,11 @@ public final class Problems {
       case NOAUTH -> 403;
       case SESSIONEXPIRED -> 410;
       case TOOLARGE -> 413;
-      case KEYREUSED -> 422;
+      case KEYREUSED, INVALIDVALUE -> 422;
       case KEYSFULL, THROTTLEDOP, QUEUEFULL -> 429;
       case QUOTAEXCEEDED -> 507;
       case UNIMPLEMENTED -> 501;
-      case CONNECTIONLOSS -> 503;
+      case CONNECTIONLOSS, RULESCHANGED -> 503;
       case OPERATIONTIMEOUT -> 504;
       case RUNTIMEINCONSISTENCY -> 500;
     };

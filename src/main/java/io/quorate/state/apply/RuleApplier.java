@@ -1,0 +1,89 @@
+package io.quorate.state.apply;
+
+import io.quorate.state.Command;
+import io.quorate.state.ErrorCode;
+import io.quorate.state.KeyPermissions;
+import io.quorate.state.Outcome;
+import io.quorate.state.Outcome.Rejected;
+import io.quorate.state.RulePermissions;
+import io.quorate.state.State;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.Rules;
+import io.quorate.state.tree.Identity;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Applies the commands that set and remove {@link Rules}. */
+final class RuleApplier {
+  /** The {@link WorkBudget} rate for rebuilding the index of all rules. */
+  private static final int RULES_PER_UNIT = 4;
+
+  private final CommandContext context;
+  private final StateDraft draft;
+
+  RuleApplier(CommandContext context, StateDraft draft) {
+    this.context = context;
+    this.draft = draft;
+  }
+
+  Outcome apply(Command.OfRules command) {
+    context.spend(draft.rules.count() / RULES_PER_UNIT);
+    Rejected rejection = context.checkBudget();
+    if (rejection == null) {
+      rejection = authorize(command.scope());
+    }
+    if (rejection != null) {
+      return rejection;
+    }
+    return switch (command) {
+      case Command.SetRules set -> set(set);
+      case Command.RemoveRules remove -> remove(remove);
+    };
+  }
+
+  private Outcome set(Command.SetRules set) {
+    Rules changed = draft.rules.with(set.scope(), set.rules());
+    boolean fullCapacity = context.author().identities().contains(Identity.SUPER);
+    if (!changed.areWithinLimits(draft.rules, fullCapacity)) {
+      return Rejected.of(
+          ErrorCode.TOOLARGE,
+          set.path(),
+          "rule limit exceeded: the cluster allows "
+              + Rules.MAX_COUNT
+              + " rules with "
+              + Rules.MAX_BYTES
+              + " bytes"
+              + (fullCapacity ? "" : ", half of that for non-operators")
+              + ": remove some, or cover several paths with one pattern");
+    }
+    return store(changed);
+  }
+
+  private Outcome remove(Command.RemoveRules remove) {
+    return draft.rules.at(remove.scope()) == null
+        ? Rejected.of(ErrorCode.NONODE, remove.path(), "there are no rules on " + remove.scope())
+        : store(draft.rules.without(remove.scope()));
+  }
+
+  private @Nullable Rejected authorize(RuleScope scope) {
+    State state = draft.state();
+    List<Identity> identities = context.author().identities();
+    if (RulePermissions.mayAdminister(state, identities, scope)) {
+      return null;
+    }
+    return switch (scope) {
+      case RuleScope.Subtree subtree -> Rejections.noAuth(subtree.path(), "administer");
+      case RuleScope.KeyPrefix keys ->
+          Rejected.of(
+              ErrorCode.NOAUTH,
+              null,
+              KeyPermissions.of(state, identities).denialDetail("change the rules of keys"));
+    };
+  }
+
+  private Outcome store(Rules changed) {
+    draft.rules = changed;
+    context.consumeZxid();
+    return Outcome.DONE;
+  }
+}

@@ -1,0 +1,49 @@
+package io.quorate.state.rules;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One rule of a {@link RuleSet}. The constructor throws {@link IllegalArgumentException}, with a
+ * message for the user, if a limit is exceeded.
+ *
+ * @param match selects znodes or keys by their name relative to the scope; null selects all
+ * @param format the syntax that values must have
+ * @param schema the JSON Schema that values must satisfy, as text
+ * @param secret whether values are masked wherever they are shown in passing
+ * @param keepVersions the number of versions of each znode or key that outlive the history
+ */
+public record Rule(
+    @Nullable Glob match,
+    @Nullable Format format,
+    @Nullable String schema,
+    boolean secret,
+    int keepVersions) {
+  public static final int MAX_SCHEMA_CHARS = 256 << 10;
+  public static final int MAX_KEEP_VERSIONS = 1_000;
+
+  /** The syntax of a value. */
+  public enum Format {
+    JSON,
+    YAML,
+    PROPERTIES
+  }
+
+  public Rule {
+    if (schema != null && schema.length() > MAX_SCHEMA_CHARS) {
+      throw new IllegalArgumentException(
+          "schema has "
+              + schema.length()
+              + " characters, the limit is "
+              + MAX_SCHEMA_CHARS
+              + "; shorten it with $defs, or split it into several rules");
+    }
+    if (keepVersions < 0 || keepVersions > MAX_KEEP_VERSIONS) {
+      throw new IllegalArgumentException("keepVersions must be 0 to " + MAX_KEEP_VERSIONS);
+    }
+  }
+
+  /** Whether values must be validated against this rule. */
+  public boolean validates() {
+    return format != null || schema != null;
+  }
+}

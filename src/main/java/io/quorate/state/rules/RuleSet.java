@@ -1,0 +1,35 @@
+package io.quorate.state.rules;
+
+import java.util.List;
+
+/**
+ * The rules of one scope, which are set and removed together.
+ *
+ * @param version the {@link Rules#version} at which they were set
+ */
+public record RuleSet(RuleScope scope, List<Rule> rules, long version) {
+  public static final int MAX_RULES = 32;
+
+  public RuleSet {
+    rules = List.copyOf(rules);
+    check(scope, rules);
+  }
+
+  /**
+   * Checks that {@code rules} can be set on {@code scope}.
+   *
+   * @throws IllegalArgumentException with a message for the user
+   */
+  public static void check(RuleScope scope, List<Rule> rules) {
+    if (rules.isEmpty() || rules.size() > MAX_RULES) {
+      throw new IllegalArgumentException(
+          "a path or prefix has 1 to " + MAX_RULES + " rules; to remove its rules, delete them");
+    }
+    for (Rule rule : rules) {
+      if (scope instanceof RuleScope.Subtree && rule.match() != null && rule.match().isAbsolute()) {
+        throw new IllegalArgumentException(
+            "match is relative to " + scope + "; remove its leading slash");
+      }
+    }
+  }
+}
