@@ -75,6 +75,9 @@ public final class FormatLevel {
   /** The consistency check covers leases, users and roles. */
   public static final int KEY_METADATA_DIGEST = 5;
 
+  /** Adds migration from etcd. See {@code EtcdMigration}. */
+  static final int ETCD_MIGRATION = 5;
+
   /** Adds rules, kept versions and the purge of old values. */
   public static final int RULES = 5;
 
