@@ -368,6 +368,23 @@ public final class ConfigKeys {
           "Auto-compaction limit: the old revisions of etcd keys that are retained if no client"
               + " calls `compact`");
 
+  static final ConfigKey<Duration> ETCD_PROGRESS_INTERVAL =
+      define(
+          "quorate.etcd.progress-interval",
+          "10m",
+          duration("100ms", "1d"),
+          "Interval between progress notifications to idle etcd watches that request them, like"
+              + " etcd's `--watch-progress-notify-interval`");
+
+  static final ConfigKey<Optional<InetSocketAddress>> ETCD_METRICS_PORT =
+      define(
+          "quorate.etcd.metrics-port",
+          "",
+          EtcdConfiguration.METRICS_PORT_FORMAT.orEmpty(),
+          "Plaintext port without authentication for `/metrics`, `/health`, `/livez` and `/readyz`,"
+              + " like etcd's `--listen-metrics-urls`. A port alone binds to `quorate.listen`."
+              + " Empty: disabled");
+
   static final ConfigKey<Path> TLS_CERTIFICATES =
       define(
           "quorate.tls.certificates",
@@ -466,6 +483,22 @@ public final class ConfigKeys {
           size("64KB", "4GB"),
           "Amount of write-ahead log that triggers a checkpoint. A checkpoint is also triggered"
               + " after 200,000 entries");
+
+  static final ConfigKey<Optional<Path>> ENCRYPTION_KEY_FILE =
+      define(
+          "quorate.encryption.key-file",
+          "",
+          file().orEmpty(),
+          "Key file for [encryption at rest](encryption.md), created by `quorate encryption-key`."
+              + " It is reloaded when it changes. Empty: files are written in plain text");
+
+  static final ConfigKey<Boolean> ENCRYPTION_DECRYPT =
+      define(
+          "quorate.encryption.decrypt",
+          "false",
+          flag(),
+          "Switches encryption at rest off: the key file is used only for reading, and all files"
+              + " are rewritten in plain text");
 
   static final ConfigKey<String> ARCHIVE_DIRECTORY =
       define(

@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param containerDelay time from the deletion of a container's last child until its own deletion
  * @param archive empty if archiving is disabled
  * @param tracing empty if tracing is disabled
+ * @param encryption empty if no key file is configured
  */
 public record MemberConfiguration(
     int id,
@@ -34,7 +35,8 @@ public record MemberConfiguration(
     AuditConfiguration audit,
     LimitsConfiguration limits,
     Optional<ArchiveConfiguration> archive,
-    Optional<TracingConfiguration> tracing) {
+    Optional<TracingConfiguration> tracing,
+    Optional<EncryptionConfiguration> encryption) {
 
   /**
    * @throws InvalidConfigurationException if a value is invalid; it names the key and the expected
@@ -59,6 +61,7 @@ public record MemberConfiguration(
         AuditConfiguration.from(values),
         LimitsConfiguration.from(values),
         ArchiveConfiguration.from(values),
-        TracingConfiguration.from(values));
+        TracingConfiguration.from(values),
+        EncryptionConfiguration.from(values));
   }
 }
