@@ -55,6 +55,7 @@ final class EarlyMemberStarter implements ApplicationListener<SpringApplicationE
 
   private RunningMember start(ConfigValues values) {
     MemberConfiguration configuration = MemberConfiguration.from(values);
+    ForeignDataDirectory.reject(configuration.dataDir());
     isRestart = Files.exists(configuration.dataDir().resolve("log"));
     var member = new RunningMember(configuration);
     member

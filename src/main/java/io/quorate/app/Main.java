@@ -1,6 +1,9 @@
 package io.quorate.app;
 
 import java.security.Security;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * Entry point of the server and the CLI. Compiled for an older Java release than the other classes,
@@ -25,6 +28,14 @@ public final class Main {
       System.exit(1);
     }
     boolean isTrainingRun = args.length == 3 && args[0].equals("rehearse");
+    if (!isTrainingRun && !Boolean.getBoolean("spring.aot.processing")) {
+      Optional<String> etcdSettings =
+          EtcdSettingsGuard.check(List.of(args), isCommand(args) ? Map.of() : System.getenv());
+      if (etcdSettings.isPresent()) {
+        System.err.println(etcdSettings.get());
+        System.exit(1);
+      }
+    }
     if (!isTrainingRun && isCommand(args)) {
       System.exit(CommandLineMain.run(args));
     }

@@ -62,9 +62,14 @@ final class UnknownKeyValidator
   /** Without these keys, a member bootstraps its own cluster in a different directory. */
   private static final List<String> CRITICAL_KEYS = List.of("quorate.data-dir", "quorate.members");
 
-  /** Variables that list the cluster's servers in ZooKeeper and etcd container images. */
+  /** Variables that list the cluster's servers in ZooKeeper container images. */
   private static final List<String> FOREIGN_MEMBER_VARIABLES =
-      List.of("ZOO_SERVERS", "ZOOKEEPER_SERVERS", "ETCD_INITIAL_CLUSTER");
+      List.of("ZOO_SERVERS", "ZOOKEEPER_SERVERS");
+
+  /** Keys that identify a file as etcd's YAML configuration. */
+  private static final Pattern ETCD_FILE_KEY =
+      Pattern.compile(
+          "initial-cluster|listen-(client|peer)-urls|(client|peer)-transport-security\\..+");
 
   private static final Pattern ZOOKEEPER_SERVER = Pattern.compile("server\\.\\d+");
   private static final Pattern SERVICE_ADDRESS = Pattern.compile("(tcp|udp|sctp)://.*");
@@ -134,6 +139,12 @@ final class UnknownKeyValidator
    * syntax. It is allowed if the full key is also set, because it may then be a placeholder.
    */
   private static void checkUnprefixedKey(String name, String source, Environment environment) {
+    if (ETCD_FILE_KEY.matcher(name).matches()) {
+      throw new StartupException(
+          "The key " + name + ", set in " + source + ", is a setting of etcd.",
+          "Translate the file with \"quorate etcd-config FILE\".",
+          null);
+    }
     Optional<String> suggestion =
         ZOOKEEPER_SERVER.matcher(name).matches()
             ? Optional.of("quorate.members")

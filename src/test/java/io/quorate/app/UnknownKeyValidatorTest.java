@@ -59,6 +59,21 @@ class UnknownKeyValidatorTest {
   }
 
   @Test
+  void etcdConfigurationFileFailsStartup() {
+    var environment = new StandardEnvironment();
+    environment
+        .getPropertySources()
+        .addFirst(
+            new OriginTrackedMapPropertySource(
+                "etcd.yaml", Map.of("client-transport-security.client-cert-auth", true)));
+
+    assertThatThrownBy(() -> check(environment))
+        .isInstanceOfSatisfying(
+            StartupException.class,
+            failure -> assertThat(failure.action()).contains("quorate etcd-config"));
+  }
+
+  @Test
   void unprefixedArgumentFailsStartup() {
     var environment = new StandardEnvironment();
     environment
@@ -139,7 +154,7 @@ class UnknownKeyValidatorTest {
    * single-member cluster.
    */
   @ParameterizedTest
-  @ValueSource(strings = {"ZOO_SERVERS", "ZOOKEEPER_SERVERS", "ETCD_INITIAL_CLUSTER"})
+  @ValueSource(strings = {"ZOO_SERVERS", "ZOOKEEPER_SERVERS"})
   void foreignMemberListIsLogged(String variable) {
     var lines = new ListAppender<ILoggingEvent>();
     lines.start();
