@@ -15,6 +15,8 @@ import io.quorate.protocol.etcd.rpc.MemberRaftStatus;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.cluster.ClusterAdmin;
+import io.quorate.server.limit.HeapBudget;
+import io.quorate.server.limit.HeapBudget.KeyUsage;
 import io.quorate.server.limit.RateLimiter;
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.state.State;
@@ -60,10 +62,12 @@ final class EtcdLifecycle implements SmartLifecycle {
   private final TlsCredentials tls;
   private final BackupService backups;
   private final ObjectProvider<PrometheusMeterRegistry> metrics;
+  private final MicrometerMetrics memberMetrics;
 
-  /** Guarded by {@code this}, like the next two fields. */
+  /** Guarded by {@code this}, like the next three fields. */
   private @Nullable BoundPort boundPort;
 
+  private @Nullable BoundPort metricsPort;
   private @Nullable EtcdServer etcdServer;
 
   private boolean running;
@@ -80,7 +84,8 @@ final class EtcdLifecycle implements SmartLifecycle {
       AuditLog audit,
       TlsCredentials tls,
       BackupService backups,
-      ObjectProvider<PrometheusMeterRegistry> metrics) {
+      ObjectProvider<PrometheusMeterRegistry> metrics,
+      MicrometerMetrics memberMetrics) {
     this.configuration = configuration;
     this.server = server;
     this.replicator = replicator;
@@ -90,9 +95,25 @@ final class EtcdLifecycle implements SmartLifecycle {
     this.tls = tls;
     this.backups = backups;
     this.metrics = metrics;
+    this.memberMetrics = memberMetrics;
+    replicator.addLeadershipListener(memberMetrics::onLeadership);
+    memberMetrics.onLeadership(replicator.leadership());
     io.quorate.config.RetentionLimit retention = configuration.etcd().retention();
     server.setRevisionRetention(new RevisionRetention(retention.count(), retention.bytes()));
     configuration.etcd().port().filter(port -> port > 0).ifPresent(this::requireFreePort);
+    configuration.etcd().metricsAddress().ifPresent(this::bindMetricsPort);
+  }
+
+  private synchronized void bindMetricsPort(InetSocketAddress address) {
+    try {
+      metricsPort = BoundPort.bind(address.getAddress(), address.getPort());
+    } catch (IOException e) {
+      throw new StartupException(
+          "Cannot bind the etcd metrics port " + address.getPort() + ": " + e.getMessage() + ".",
+          "Stop the process that is using the port, or set quorate.etcd.metrics-port to another"
+              + " port.",
+          e);
+    }
   }
 
   private void requireFreePort(int port) {
@@ -118,9 +139,9 @@ final class EtcdLifecycle implements SmartLifecycle {
   private void open() {
     try {
       BoundPort port = bind();
-      if (port != null
-          && port.awaitClient(
-              () -> !server.coordinator().state().keys().isEmpty(), KEY_POLL_INTERVAL)) {
+      if (port == null) {
+        stop(); // closes the metrics port
+      } else if (port.awaitClient(this::isClientExpected, KEY_POLL_INTERVAL)) {
         serve(port);
       }
     } catch (IOException | RuntimeException e) {
@@ -129,9 +150,15 @@ final class EtcdLifecycle implements SmartLifecycle {
     }
   }
 
+  /** With a metrics port, the server starts immediately, because probes have short timeouts. */
+  private boolean isClientExpected() {
+    return configuration.etcd().metricsAddress().isPresent()
+        || !server.coordinator().state().keys().isEmpty();
+  }
+
   private synchronized void serve(BoundPort port) throws IOException {
     if (running) {
-      etcdServer = EtcdServer.serve(port, options(), member());
+      etcdServer = EtcdServer.serve(port, Optional.ofNullable(metricsPort), options(), member());
     }
   }
 
@@ -165,23 +192,31 @@ final class EtcdLifecycle implements SmartLifecycle {
         configuration.listen().getHostAddress(),
         tls.credentials()
             .map(credentials -> new EtcdServer.Tls(credentials, configuration.tls().clientAuth())),
-        EtcdServer.Options.requestBytes(configuration.shared().maxDataBytes()),
+        () ->
+            EtcdServer.Options.requestBytes(server.coordinator().state().settings().maxDataBytes()),
         EtcdServer.Options.MAX_OPERATIONS,
+        configuration.etcd().progressInterval(),
         auth.superDigest().isPresent() || !auth.operators().isEmpty());
   }
 
   private EtcdServer.Dependencies member() {
     ClusterAdmin cluster = server.cluster();
+    Supplier<KeyUsage> keyUsage =
+        () -> HeapBudget.keyUsage(server.coordinator().state(), Runtime.getRuntime().maxMemory());
+    var etcdMetrics = new EtcdMetrics(server.coordinator(), memberMetrics, keyUsage);
+    memberMetrics.setFsyncListener(etcdMetrics::recordFsync);
+    replicator.setPeerMetrics(etcdMetrics);
     return new EtcdServer.Dependencies(
         server.keys(),
-        ClusterView.of(cluster),
+        ClusterView.of(cluster, keyUsage),
         positionSupplier(cluster),
         authenticator,
         rateLimiter,
         server.clientMemory(),
         audit,
         this::backup,
-        () -> metrics.getObject().scrape());
+        () -> metrics.getObject().scrape() + etcdMetrics.scrape(),
+        etcdMetrics);
   }
 
   /** The reported term is monotonic, even if this member temporarily sees an older one. */
@@ -234,12 +269,19 @@ final class EtcdLifecycle implements SmartLifecycle {
     running = false;
     if (etcdServer != null) {
       etcdServer.close();
-    } else if (boundPort != null) {
-      try {
-        boundPort.close();
-      } catch (IOException e) {
-        // The port is released when the process exits.
+    } else {
+      closeQuietly(boundPort);
+      closeQuietly(metricsPort);
+    }
+  }
+
+  private static void closeQuietly(@Nullable BoundPort port) {
+    try {
+      if (port != null) {
+        port.close();
       }
+    } catch (IOException e) {
+      // The port is released when the process exits.
     }
   }
 

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import io.quorate.consensus.Replicator.Leadership;
 import io.quorate.consensus.wal.LogMetrics;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.state.ClusterSettings;
@@ -17,7 +18,10 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +31,50 @@ import org.jspecify.annotations.Nullable;
 final class MicrometerMetrics implements ServerMetrics, LogMetrics, MeterBinder {
   private volatile State state = State.initial(ClusterSettings.DEFAULT);
   private volatile @Nullable Meters meters;
+  private volatile LongConsumer fsyncListener = nanos -> {};
+
+  // Counted from the member's start, for EtcdMetrics.
+  private final LongAdder pendingWrites = new LongAdder();
+  private final LongAdder failedWrites = new LongAdder();
+  private final AtomicLong leaderChanges = new AtomicLong();
+
+  /** Guarded by {@code this}. */
+  private long lastLeaderTerm;
+
+  /** Sets a listener that receives the latency of each write-ahead log fsync, in nanoseconds. */
+  void setFsyncListener(LongConsumer listener) {
+    fsyncListener = listener;
+  }
+
+  /** Counts a new leader, or the same leader in a new term. */
+  synchronized void onLeadership(Leadership current) {
+    if (current.hasLeader() && current.term() > lastLeaderTerm) {
+      lastLeaderTerm = current.term();
+      leaderChanges.incrementAndGet();
+    }
+  }
+
+  long leaderChanges() {
+    return leaderChanges.get();
+  }
+
+  long pendingWrites() {
+    return Math.max(0, pendingWrites.sum()); // the sum is not an atomic snapshot
+  }
+
+  long failedWrites() {
+    return failedWrites.sum();
+  }
+
+  @Override
+  public void onWriteSubmitted() {
+    pendingWrites.increment();
+  }
+
+  @Override
+  public void onWriteFailed() {
+    failedWrites.increment();
+  }
 
   @Override
   public void bindTo(MeterRegistry registry) {
@@ -43,6 +91,7 @@ final class MicrometerMetrics implements ServerMetrics, LogMetrics, MeterBinder 
 
   @Override
   public void onWriteCompleted(Command command, long nanos) {
+    pendingWrites.decrement();
     Meters current = meters;
     if (current != null) {
       current.latencies.get(command.getClass()).record(nanos, TimeUnit.NANOSECONDS);
@@ -64,6 +113,7 @@ final class MicrometerMetrics implements ServerMetrics, LogMetrics, MeterBinder 
 
   @Override
   public void recordFsync(long nanos) {
+    fsyncListener.accept(nanos);
     Meters current = meters;
     if (current != null) {
       current.fsync.record(nanos, TimeUnit.NANOSECONDS);

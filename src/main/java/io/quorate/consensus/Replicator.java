@@ -60,6 +60,9 @@ public interface Replicator extends AutoCloseable {
    */
   void addLeadershipListener(java.util.function.Consumer<Leadership> listener);
 
+  /** Starts reporting the traffic between this member and its peers to {@code metrics}. */
+  default void setPeerMetrics(PeerMetrics metrics) {}
+
   /** Returns this member's view of the cluster membership. */
   MembershipView membership();
 

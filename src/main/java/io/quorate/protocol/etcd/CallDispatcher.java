@@ -1,6 +1,8 @@
 package io.quorate.protocol.etcd;
 
+import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Message;
+import io.quorate.protocol.etcd.CallMetrics.MethodMetrics;
 import io.quorate.protocol.etcd.auth.EtcdAuthenticator;
 import io.quorate.protocol.etcd.rpc.ActiveCall;
 import io.quorate.protocol.etcd.rpc.EtcdCaller;
@@ -15,12 +17,15 @@ import io.vertx.core.http.HttpConnection;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 
 /**
  * Starts the calls that arrive over gRPC and the JSON gateway. Applies the rate, size and memory
- * limits, the require-leader check and the read index gate, and adds tracing and auditing.
+ * limits, the require-leader check and the read index gate, and adds tracing, auditing and metrics.
  */
 final class CallDispatcher {
   /** Heap overhead of each in-flight call. */
@@ -34,10 +39,12 @@ final class CallDispatcher {
   private final ReadIndexGate readIndexGate;
   private final EtcdAuthenticator authenticator;
   private final AuditLog auditLog;
-  private final int maxRequestBytes;
+  private final CallMetrics callMetrics;
+  private final Map<MethodDescriptor, MethodMetrics> methodMetrics = new ConcurrentHashMap<>();
+  private final IntSupplier maxRequestBytes;
 
   /**
-   * @param maxRequestBytes size limit for a write request
+   * @param maxRequestBytes supplies the size limit for a write request
    */
   CallDispatcher(
       CallerResolver callerResolver,
@@ -45,7 +52,9 @@ final class CallDispatcher {
       ReadIndexGate readIndexGate,
       EtcdAuthenticator authenticator,
       AuditLog auditLog,
-      int maxRequestBytes) {
+      CallMetrics callMetrics,
+      IntSupplier maxRequestBytes) {
+    this.callMetrics = callMetrics;
     this.callerResolver = callerResolver;
     this.auditLog = auditLog;
     this.leaderMonitor = leaderMonitor;
@@ -66,6 +75,11 @@ final class CallDispatcher {
   /** Starts a call. Its requests must be delivered on the connection's event loop. */
   <Q extends Message, A extends Message> ActiveCall<Q> open(
       RpcMethod<Q, A> rpc, ResponseStream<A> responses, EtcdCaller client, MultiMap headers) {
+    MethodMetrics metrics = metricsOf(rpc.method());
+    long startNanos = System.nanoTime();
+    metrics.recordStart();
+    responses.setStatusListener(
+        status -> metrics.recordEnd(status.code, System.nanoTime() - startNanos));
     if (leaderMonitor.rejects(client)) {
       responses.execute(
           () -> responses.fail(EtcdException.noLeader())); // deferred until the transport is set up
@@ -85,11 +99,12 @@ final class CallDispatcher {
     RequestTrace trace = TracedCall.start(rpc, headers);
     ActiveCall<Q> tracedCall = TracedCall.wrap(trace, responses, gatedCall);
     var callAudit = new CallAudit(auditLog, rpc, client, authenticator);
-    var limitedCall = new RateLimitedCall<>(rpc, client, responses, tracedCall, callAudit);
+    var limitedCall = new RateLimitedCall<>(rpc, client, responses, tracedCall, callAudit, metrics);
     responses.attach(
         limitedCall,
         response -> {
           callerResolver.chargeBytes(client, response);
+          metrics.recordSent(response.getSerializedSize());
           callAudit.onResponse(response);
         },
         error -> {
@@ -97,6 +112,18 @@ final class CallDispatcher {
           callAudit.onError(error);
         });
     return limitedCall;
+  }
+
+  private MethodMetrics metricsOf(MethodDescriptor method) {
+    MethodMetrics metrics = methodMetrics.get(method);
+    return metrics != null ? metrics : methodMetrics.computeIfAbsent(method, this::register);
+  }
+
+  private MethodMetrics register(MethodDescriptor method) {
+    return callMetrics.forMethod(
+        method.getService().getFullName(),
+        method.getName(),
+        CallMetrics.MethodType.of(method.isClientStreaming(), method.isServerStreaming()));
   }
 
   /**
@@ -110,6 +137,7 @@ final class CallDispatcher {
     private final ResponseStream<?> responses;
     private final ActiveCall<Q> delegate;
     private final CallAudit callAudit;
+    private final MethodMetrics metrics;
     private final Deque<Q> delayed = new ArrayDeque<>(0);
     private boolean requestReceived;
     private boolean halfClosed;
@@ -119,12 +147,14 @@ final class CallDispatcher {
         EtcdCaller client,
         ResponseStream<?> responses,
         ActiveCall<Q> delegate,
-        CallAudit callAudit) {
+        CallAudit callAudit,
+        MethodMetrics metrics) {
       this.rpc = rpc;
       this.client = client;
       this.responses = responses;
       this.delegate = delegate;
       this.callAudit = callAudit;
+      this.metrics = metrics;
     }
 
     @Override
@@ -133,6 +163,7 @@ final class CallDispatcher {
         return;
       }
       try {
+        metrics.recordReceived(request.getSerializedSize());
         if (rpc.method().isClientStreaming()) {
           onStreamRequest(request);
         } else if (!requestReceived) { // a second message must not replace the audited one
@@ -151,7 +182,7 @@ final class CallDispatcher {
         throw EtcdException.serverError(GrpcStatus.RESOURCE_EXHAUSTED, "too many requests");
       }
       callerResolver.chargeBytes(client, request);
-      if (kind != RequestKind.READ && request.getSerializedSize() > maxRequestBytes) {
+      if (kind != RequestKind.READ && request.getSerializedSize() > maxRequestBytes.getAsInt()) {
         throw EtcdException.serverError(GrpcStatus.INVALID_ARGUMENT, "request is too large");
       }
       delegate.onRequest(request);

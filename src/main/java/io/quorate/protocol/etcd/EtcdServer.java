@@ -44,6 +44,8 @@ import io.vertx.core.net.TrustOptions;
 import io.vertx.grpc.common.GrpcStatus;
 import java.io.IOException;
 import java.nio.channels.ServerSocketChannel;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -51,6 +53,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,7 +86,6 @@ public final class EtcdServer implements AutoCloseable {
 
   private static final int WINDOW_BYTES = 1 << 20;
   private static final long LEADER_CHECK_INTERVAL_MS = 1_000;
-  private static final long PROGRESS_NOTIFY_INTERVAL_MS = 600_000;
   private static final long START_TIMEOUT_SECONDS = 30;
   private static final long STOP_TIMEOUT_SECONDS = 3;
 
@@ -92,6 +94,7 @@ public final class EtcdServer implements AutoCloseable {
 
   private final Options options;
   private final BoundPort port;
+  private final Optional<BoundPort> metricsPort;
   private final Vertx vertx;
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
   private final CallerResolver callerResolver;
@@ -110,15 +113,17 @@ public final class EtcdServer implements AutoCloseable {
    *
    * @param bindAddress the address to listen on
    * @param tls empty for a plaintext port
-   * @param maxRequestBytes size limit for a write request
+   * @param maxRequestBytes supplies the size limit for a write request, which operators can change
    * @param maxOperations limit on the operations in each list of a transaction
+   * @param progressInterval the interval between progress notifications to idle watches
    * @param operatorsConfigured whether the configuration lists operators
    */
   public record Options(
       String bindAddress,
       Optional<Tls> tls,
-      int maxRequestBytes,
+      IntSupplier maxRequestBytes,
       int maxOperations,
+      Duration progressInterval,
       boolean operatorsConfigured) {
     /** The same default as etcd's. */
     public static final int MAX_REQUEST_BYTES = 1536 << 10;
@@ -156,17 +161,21 @@ public final class EtcdServer implements AutoCloseable {
       ClientMemoryBudget memoryBudget,
       AuditLog auditLog,
       BackupSource backups,
-      Supplier<String> metrics) {}
+      Supplier<String> metrics,
+      CallMetrics callMetrics) {}
 
   private EtcdServer(
-      BoundPort port, Options options, Dependencies dependencies, EventLoopMonitor monitor) {
+      BoundPort port,
+      Optional<BoundPort> metricsPort,
+      Options options,
+      Dependencies dependencies,
+      EventLoopMonitor monitor) {
     this.port = port;
+    this.metricsPort = metricsPort;
+    var sockets = new ArrayList<>(port.sockets());
+    metricsPort.ifPresent(bound -> sockets.addAll(bound.sockets()));
     this.options = options;
-    vertx =
-        Vertx.builder()
-            .with(vertxOptions())
-            .withTransport(new BoundTransport(port.sockets()))
-            .build();
+    vertx = Vertx.builder().with(vertxOptions()).withTransport(new BoundTransport(sockets)).build();
     PeriodicScheduler scheduler =
         (periodMs, task) -> {
           long id = vertx.setPeriodic(periodMs, tick -> task.run());
@@ -177,13 +186,14 @@ public final class EtcdServer implements AutoCloseable {
     var leaderMonitor = new RequireLeaderMonitor(responseHeaders);
     var authenticator =
         new EtcdAuthenticator(store, dependencies.authenticator(), options.operatorsConfigured());
-    int maxMessageBytes = options.maxRequestBytes() + MESSAGE_OVERHEAD_BYTES;
+    IntSupplier maxMessageBytes =
+        () -> options.maxRequestBytes().getAsInt() + MESSAGE_OVERHEAD_BYTES;
     var watches =
         new WatchService(
             store,
             authenticator,
             responseHeaders,
-            new WatchService.Limits(MAX_WATCHES, maxMessageBytes));
+            new WatchService.Limits(MAX_WATCHES, maxMessageBytes.getAsInt()));
     var candidates = new CandidateQueue(store, scheduler, executor);
     String scheme = options.tls().isPresent() ? "https" : "http";
     table =
@@ -220,13 +230,19 @@ public final class EtcdServer implements AutoCloseable {
             new ReadIndexGate(store, authenticator, responseHeaders),
             authenticator,
             dependencies.auditLog(),
+            dependencies.callMetrics(),
             options.maxRequestBytes());
     grpc = new GrpcHandler(table, dispatcher, maxMessageBytes);
     // Base64 encodes 3 bytes as 4.
-    json = new JsonGatewayHandler(table, dispatcher, maxMessageBytes / 3 * 4);
-    infoEndpoints = new InfoEndpoints(responseHeaders, monitor, dependencies.metrics(), executor);
+    json = new JsonGatewayHandler(table, dispatcher, () -> maxMessageBytes.getAsInt() / 3 * 4);
+    infoEndpoints =
+        new InfoEndpoints(
+            responseHeaders,
+            new HealthEndpoints(responseHeaders, dependencies.cluster(), monitor),
+            dependencies.metrics(),
+            executor);
     scheduler.schedule(LEADER_CHECK_INTERVAL_MS, leaderMonitor::checkLeader);
-    scheduler.schedule(PROGRESS_NOTIFY_INTERVAL_MS, watches::notifyProgress);
+    scheduler.schedule(options.progressInterval().toMillis(), watches::notifyProgress);
     var loops = (VertxInternal) vertx;
     monitorRegistrations =
         List.of(
@@ -234,19 +250,31 @@ public final class EtcdServer implements AutoCloseable {
             monitor.register("etcd", loops.nettyEventLoopGroup()));
   }
 
-  /** Starts accepting clients. The port is closed when the server closes or fails to start. */
-  public static EtcdServer serve(BoundPort port, Options options, Dependencies dependencies)
+  /**
+   * Starts accepting clients. The ports are closed when the server closes or fails to start.
+   *
+   * @param metricsPort an additional plaintext port for health checks and metrics
+   */
+  public static EtcdServer serve(
+      BoundPort port, Optional<BoundPort> metricsPort, Options options, Dependencies dependencies)
       throws IOException {
-    return serve(port, options, dependencies, EventLoopMonitor.PROCESS);
+    return serve(port, metricsPort, options, dependencies, EventLoopMonitor.PROCESS);
   }
 
   static EtcdServer serve(
-      BoundPort port, Options options, Dependencies dependencies, EventLoopMonitor monitor)
+      BoundPort port,
+      Optional<BoundPort> metricsPort,
+      Options options,
+      Dependencies dependencies,
+      EventLoopMonitor monitor)
       throws IOException {
-    var server = new EtcdServer(port, options, dependencies, monitor);
+    var server = new EtcdServer(port, metricsPort, options, dependencies, monitor);
     try {
       for (ServerSocketChannel socket : port.sockets()) {
         server.listen(socket.socket().getInetAddress().getHostAddress());
+      }
+      if (metricsPort.isPresent()) {
+        server.listenForMonitoring(metricsPort.get());
       }
       return server;
     } catch (IOException e) {
@@ -289,6 +317,16 @@ public final class EtcdServer implements AutoCloseable {
                 },
             new DeploymentOptions().setInstances(EVENT_LOOP_THREADS)),
         START_TIMEOUT_SECONDS);
+  }
+
+  private void listenForMonitoring(BoundPort bound) throws IOException {
+    var monitoring = new MetricsPort(infoEndpoints);
+    for (ServerSocketChannel socket : bound.sockets()) {
+      String address = socket.socket().getInetAddress().getHostAddress();
+      HttpServer server = monitoring.createServer(vertx, address, bound.port());
+      servers.add(server);
+      await(server.listen(), START_TIMEOUT_SECONDS);
+    }
   }
 
   private HttpServerOptions httpOptions() {
@@ -363,7 +401,8 @@ public final class EtcdServer implements AutoCloseable {
   @Override
   public void close() {
     monitorRegistrations.forEach(EventLoopMonitor.Registration::close);
-    try (port) {
+    try (port;
+        BoundPort monitoring = metricsPort.orElse(null)) {
       await(vertx.close(), STOP_TIMEOUT_SECONDS);
     } catch (IOException e) {
       // Process exit releases any remaining resources.

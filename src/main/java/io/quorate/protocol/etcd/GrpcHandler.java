@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.IntSupplier;
 
 /**
  * Serves gRPC over Vert.x HTTP/2. It decodes the message framing itself, because gRPC libraries
@@ -41,9 +42,9 @@ final class GrpcHandler {
 
   private final Map<String, RpcMethod<?, ?>> methodsByPath = new HashMap<>();
   private final CallDispatcher dispatcher;
-  private final int maxMessageBytes;
+  private final IntSupplier maxMessageBytes;
 
-  GrpcHandler(CallTable table, CallDispatcher dispatcher, int maxMessageBytes) {
+  GrpcHandler(CallTable table, CallDispatcher dispatcher, IntSupplier maxMessageBytes) {
     this.dispatcher = dispatcher;
     this.maxMessageBytes = maxMessageBytes;
     for (RpcMethod<?, ?> rpc : table.methods()) {
@@ -108,7 +109,7 @@ final class GrpcHandler {
       this.clientStreaming = rpc.method().isClientStreaming();
       this.activeCall = activeCall;
       this.responses = responses;
-      this.decoder = new GrpcMessageDecoder<>(rpc.requestPrototype(), maxMessageBytes);
+      this.decoder = new GrpcMessageDecoder<>(rpc.requestPrototype(), maxMessageBytes.getAsInt());
     }
 
     void onData(Buffer data) {

@@ -2,7 +2,9 @@ package io.quorate.protocol.etcd;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.quorate.protocol.etcd.cluster.ClusterView;
 import io.quorate.protocol.etcd.rpc.ResponseHeaders;
+import io.quorate.server.cluster.ClusterAdmin.Role;
 import io.quorate.server.monitoring.EventLoopMonitor;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
@@ -14,7 +16,8 @@ import java.util.stream.Collectors;
 
 /**
  * Serves etcd's HTTP health probes. {@code /health} returns JSON. {@code /livez} and {@code
- * /readyz} return a list of checks, each of which is also available at its own subpath.
+ * /readyz} return a list of checks, each of which is also available at its own subpath and can be
+ * skipped with {@code ?exclude=NAME}.
  */
 final class HealthEndpoints {
   /** The same timeout that etcd allows for a quorum read. */
@@ -31,12 +34,21 @@ final class HealthEndpoints {
   private static final List<String> READINESS_CHECKS =
       List.of("data_corruption", SERIALIZABLE_READ, LINEARIZABLE_READ);
 
+  /**
+   * Fails on an observer. Unlike in etcd, it is not part of {@code /readyz}, because an observer
+   * serves all requests.
+   */
+  private static final String NON_LEARNER = "non_learner";
+
   private static final String NO_LEADER = "etcdserver: leader changed";
 
   private final ResponseHeaders responseHeaders;
+  private final ClusterView cluster;
   private final EventLoopMonitor loopMonitor;
 
-  HealthEndpoints(ResponseHeaders responseHeaders, EventLoopMonitor loopMonitor) {
+  HealthEndpoints(
+      ResponseHeaders responseHeaders, ClusterView cluster, EventLoopMonitor loopMonitor) {
+    this.cluster = cluster;
     this.loopMonitor = loopMonitor;
     this.responseHeaders = responseHeaders;
   }
@@ -46,6 +58,9 @@ final class HealthEndpoints {
   }
 
   private static List<String> checks(String path) {
+    if (path.equals("/readyz/" + NON_LEARNER)) {
+      return List.of(NON_LEARNER);
+    }
     if (path.startsWith("/livez")) {
       return checks(LIVENESS_CHECKS, path.substring("/livez".length()));
     }
@@ -72,7 +87,12 @@ final class HealthEndpoints {
           .thenAccept(failure -> respond(response, failure));
       return;
     }
-    List<String> checks = checks(request.path());
+    boolean isRoot = request.path().lastIndexOf('/') == 0;
+    List<String> excluded = isRoot ? request.params().getAll("exclude") : List.of();
+    List<String> checks =
+        checks(request.path()).stream().filter(check -> !excluded.contains(check)).toList();
+    String learnerFailure =
+        checks.contains(NON_LEARNER) && isObserver() ? "this member is an observer" : "";
     boolean isVerbose = request.params().contains("verbose");
     (checks.contains(LINEARIZABLE_READ) ? checkLinearizableRead() : completedFuture(""))
         .thenAccept(
@@ -80,8 +100,20 @@ final class HealthEndpoints {
                 respond(
                     response,
                     checks,
-                    Map.of(SERIALIZABLE_READ, serializableFailure, LINEARIZABLE_READ, failure),
+                    Map.of(
+                        SERIALIZABLE_READ,
+                        serializableFailure,
+                        LINEARIZABLE_READ,
+                        failure,
+                        NON_LEARNER,
+                        learnerFailure),
                     isVerbose));
+  }
+
+  private boolean isObserver() {
+    long self = responseHeaders.raftStatus().memberId();
+    return cluster.view().members().stream()
+        .anyMatch(member -> member.id() == self && member.role() == Role.OBSERVER);
   }
 
   private String checkSerializableRead() {

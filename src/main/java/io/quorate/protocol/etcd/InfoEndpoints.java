@@ -3,7 +3,6 @@ package io.quorate.protocol.etcd;
 import io.quorate.protocol.etcd.rpc.EtcdVersions;
 import io.quorate.protocol.etcd.rpc.MemberRaftStatus;
 import io.quorate.protocol.etcd.rpc.ResponseHeaders;
-import io.quorate.server.monitoring.EventLoopMonitor;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
@@ -19,6 +18,11 @@ import java.util.stream.Stream;
  */
 final class InfoEndpoints {
   private static final Set<String> PATHS = Set.of("/version", "/metrics", "/debug/vars");
+
+  /** OPTIONS is the default method of HAProxy's health checks. */
+  private static final Set<HttpMethod> METHODS =
+      Set.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS);
+
   private static final String JSON = "application/json";
   static final String TEXT = "text/plain; charset=utf-8";
 
@@ -32,13 +36,18 @@ final class InfoEndpoints {
    */
   InfoEndpoints(
       ResponseHeaders responseHeaders,
-      EventLoopMonitor loopMonitor,
+      HealthEndpoints health,
       Supplier<String> metrics,
       Executor executor) {
     this.responseHeaders = responseHeaders;
-    this.health = new HealthEndpoints(responseHeaders, loopMonitor);
+    this.health = health;
     this.metrics = metrics;
     this.executor = executor;
+  }
+
+  /** Like {@link #handle}, but only for the metrics and the health probes. */
+  boolean handleMonitoring(HttpServerRequest request) {
+    return (health.handles(request.path()) || request.path().equals("/metrics")) && handle(request);
   }
 
   /** Responds to the request if its path is one of these endpoints, and returns whether it was. */
@@ -48,8 +57,11 @@ final class InfoEndpoints {
       return false;
     }
     HttpServerResponse response = request.response();
-    if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
-      response.setStatusCode(405).putHeader("Allow", "GET").end("Method Not Allowed\n");
+    if (!METHODS.contains(request.method())) {
+      response
+          .setStatusCode(405)
+          .putHeader("Allow", "GET, HEAD, OPTIONS")
+          .end("Method Not Allowed\n");
       return true;
     }
     switch (path) {
@@ -81,10 +93,7 @@ final class InfoEndpoints {
     }
   }
 
-  /**
-   * Returns the etcd metrics that etcd dashboards and alerts use and that have the same meaning in
-   * Quorate.
-   */
+  /** Returns etcd's series for the version and the leadership that responses report. */
   private String etcdMetrics() {
     MemberRaftStatus status = responseHeaders.raftStatus();
     return Stream.of(

@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.IntSupplier;
 
 /**
  * Serves the JSON gateway, where each call is a POST or a WebSocket under {@code /v3/}. Requests
@@ -35,12 +36,12 @@ final class JsonGatewayHandler {
 
   private final Map<String, RpcMethod<?, ?>> routes;
   private final CallDispatcher dispatcher;
-  private final int maxBodyBytes;
+  private final IntSupplier bodyLimit;
 
-  JsonGatewayHandler(CallTable table, CallDispatcher dispatcher, int maxBodyBytes) {
+  JsonGatewayHandler(CallTable table, CallDispatcher dispatcher, IntSupplier bodyLimit) {
     this.routes = table.routes();
     this.dispatcher = dispatcher;
-    this.maxBodyBytes = maxBodyBytes;
+    this.bodyLimit = bodyLimit;
   }
 
   void handle(HttpServerRequest request) {
@@ -63,7 +64,7 @@ final class JsonGatewayHandler {
     } else if (JsonWebSocket.isUpgrade(request)) {
       EtcdCaller client =
           dispatcher.resolveCaller(request.headers(), request.connection(), RESPONSE_COPIES);
-      JsonWebSocket.open(rpc, request, dispatcher, client, maxBodyBytes);
+      JsonWebSocket.open(rpc, request, dispatcher, client, bodyLimit.getAsInt());
     } else if (!request.method().equals(HttpMethod.POST)) {
       sendError(
           request.response(), new EtcdException(GrpcStatus.UNIMPLEMENTED, "Method Not Allowed"));
@@ -98,6 +99,7 @@ final class JsonGatewayHandler {
     private final RpcMethod<Q, ?> rpc;
     private final ActiveCall<Q> activeCall;
     private final ResponseStream<?> responses;
+    private final int maxBodyBytes = bodyLimit.getAsInt();
     private final JsonStreamSplitter splitter = new JsonStreamSplitter(maxBodyBytes);
     private Buffer unaryBody = Buffer.buffer();
 

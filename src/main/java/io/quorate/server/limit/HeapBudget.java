@@ -88,11 +88,30 @@ public final class HeapBudget {
   public HeapBudget(long maxHeapBytes, LongSupplier retainedBytes) {
     this.retainedBytes = retainedBytes;
     this.maxHeapBytes = maxHeapBytes;
-    limitPercent =
-        Math.clamp(
-            100 * (maxHeapBytes - WORKING_MEMORY_BYTES) / maxHeapBytes,
-            MIN_STATE_PERCENT,
-            MAX_STATE_PERCENT);
+    limitPercent = limitPercent(maxHeapBytes);
+  }
+
+  private static long limitPercent(long maxHeapBytes) {
+    return Math.clamp(
+        100 * (maxHeapBytes - WORKING_MEMORY_BYTES) / maxHeapBytes,
+        MIN_STATE_PERCENT,
+        MAX_STATE_PERCENT);
+  }
+
+  /**
+   * The etcd key space's share of the budget. Both values are positive, because clients divide by
+   * them.
+   *
+   * @param usedBytes the estimated heap usage of keys, retained revisions, leases and users
+   * @param quotaBytes the usage at which large writes are rejected: the budget minus the rest of
+   *     the state
+   */
+  public record KeyUsage(long usedBytes, long quotaBytes) {}
+
+  public static KeyUsage keyUsage(State state, long maxHeapBytes) {
+    long used = estimateBytes(state.keys());
+    long limit = Math.ceilDiv(limitPercent(maxHeapBytes) * maxHeapBytes, 100);
+    return new KeyUsage(Math.max(1, used), Math.max(1, limit - (estimateBytes(state) - used)));
   }
 
   /**

@@ -24,6 +24,15 @@ public interface ServerMetrics {
   /** Called on the apply thread after a command has been applied or rejected. */
   void onCommand(Command command, Outcome outcome);
 
+  /** Called when this member has admitted a write, before {@link #onWriteCompleted}. */
+  default void onWriteSubmitted() {}
+
+  /**
+   * Called for an admitted write that was not replicated, or whose outcome is unknown. A write that
+   * the state machine rejects has not failed.
+   */
+  default void onWriteFailed() {}
+
   /** Called when a write that this member received completes, with its latency in nanoseconds. */
   void onWriteCompleted(Command command, long nanos);
 

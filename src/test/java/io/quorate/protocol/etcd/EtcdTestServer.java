@@ -15,8 +15,11 @@ import io.quorate.server.monitoring.EventLoopMonitor;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -37,6 +40,11 @@ final class EtcdTestServer implements AutoCloseable {
   volatile Runnable onRaftStatus = () -> {};
 
   final EventLoopMonitor loopMonitor = new EventLoopMonitor();
+
+  final BoundPort metricsPort = anyPort();
+
+  /** Counts of calls, under keys such as "Put UNARY started" and "Put UNARY status 0". */
+  final Map<String, Integer> callCounts = new ConcurrentHashMap<>();
 
   private final EtcdServer server;
 
@@ -85,11 +93,13 @@ final class EtcdTestServer implements AutoCloseable {
     server =
         EtcdServer.serve(
             port,
+            Optional.of(metricsPort),
             new EtcdServer.Options(
                 "127.0.0.1",
                 tls,
-                EtcdServer.Options.MAX_REQUEST_BYTES,
+                () -> EtcdServer.Options.MAX_REQUEST_BYTES,
                 EtcdServer.Options.MAX_OPERATIONS,
+                Duration.ofMinutes(10),
                 false),
             new EtcdServer.Dependencies(
                 realStore.orElse(keys),
@@ -104,8 +114,33 @@ final class EtcdTestServer implements AutoCloseable {
                 new AuditLog(level, auditEvents::add),
                 scope ->
                     new BackupSource.BackupStream(new ByteArrayInputStream(new byte[1000]), 1000),
-                () -> "quorate_up 1\n"),
+                () -> "quorate_up 1\n",
+                (service, method, type) -> new RecordingMetrics(method + " " + type)),
             loopMonitor);
+  }
+
+  private final class RecordingMetrics implements CallMetrics.MethodMetrics {
+    private final String method;
+
+    RecordingMetrics(String method) {
+      this.method = method;
+    }
+
+    @Override
+    public void recordStart() {
+      callCounts.merge(method + " started", 1, Integer::sum);
+    }
+
+    @Override
+    public void recordEnd(int statusCode, long nanos) {
+      callCounts.merge(method + " status " + statusCode, 1, Integer::sum);
+    }
+
+    @Override
+    public void recordReceived(int bytes) {}
+
+    @Override
+    public void recordSent(int bytes) {}
   }
 
   static BoundPort anyPort() throws IOException {

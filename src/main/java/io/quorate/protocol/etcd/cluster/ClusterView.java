@@ -4,14 +4,20 @@ import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.cluster.ClusterAdmin.MemberView;
 import io.quorate.server.cluster.ClusterAdmin.Role;
 import io.quorate.server.cluster.ClusterAdmin.View;
+import io.quorate.server.limit.HeapBudget.KeyUsage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
- * The subset of {@link ClusterAdmin} that the etcd services use to read and change the membership.
+ * The subset of {@link ClusterAdmin} that the etcd services use to read and change the membership,
+ * and this member's storage usage.
  */
 public interface ClusterView {
   View view();
+
+  /** Returns what etcd reports as the database size and its quota. */
+  KeyUsage keyUsage();
 
   /** See {@link ClusterAdmin#lastEtcdAddress}. */
   String lastEtcdAddress(MemberView member);
@@ -31,8 +37,13 @@ public interface ClusterView {
 
   CompletableFuture<View> transferLeadership(int id);
 
-  static ClusterView of(ClusterAdmin cluster) {
+  static ClusterView of(ClusterAdmin cluster, Supplier<KeyUsage> keyUsage) {
     return new ClusterView() {
+      @Override
+      public KeyUsage keyUsage() {
+        return keyUsage.get();
+      }
+
       @Override
       public View view() {
         return cluster.view();

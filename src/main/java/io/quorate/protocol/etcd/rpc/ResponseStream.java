@@ -41,6 +41,10 @@ public abstract class ResponseStream<A extends Message> {
   private @Nullable ActiveCall<?> activeCall;
   private Consumer<Message> responseListener = message -> {};
   private Consumer<EtcdException> errorListener = error -> {};
+
+  /** Null once the status has been reported. */
+  private @Nullable Consumer<GrpcStatus> statusListener;
+
   private boolean closed;
   private boolean pollScheduled;
 
@@ -235,7 +239,21 @@ public abstract class ResponseStream<A extends Message> {
 
   public final void end() {
     if (!failing && closeCall()) {
-      runOrDefer(() -> writeEnd().onComplete(sent -> memory.close()));
+      runOrDefer(() -> endWithOk(null));
+    }
+  }
+
+  /** Reports the status first, because the last write may also run the disconnect handler. */
+  private void endWithOk(@Nullable A lastMessage) {
+    reportStatus(GrpcStatus.OK);
+    (lastMessage == null ? writeEnd() : writeEnd(lastMessage)).onComplete(sent -> memory.close());
+  }
+
+  private void reportStatus(GrpcStatus status) {
+    Consumer<GrpcStatus> listener = statusListener;
+    statusListener = null;
+    if (listener != null) {
+      listener.accept(status);
     }
   }
 
@@ -255,10 +273,10 @@ public abstract class ResponseStream<A extends Message> {
         memory.acquireForResponse(bytes);
         if (response instanceof LazyResponse.Unchunked<A>(A message)) {
           responseListener.accept(message);
-          runOrDefer(() -> writeEnd(message).onComplete(sent -> memory.close()));
+          runOrDefer(() -> endWithOk(message));
         } else {
           writeInOrder(response, bytes);
-          runOrDefer(() -> writeEnd().onComplete(sent -> memory.close()));
+          runOrDefer(() -> endWithOk(null));
         }
       } catch (RuntimeException | LinkageError | StackOverflowError e) {
         sendError(e);
@@ -275,6 +293,7 @@ public abstract class ResponseStream<A extends Message> {
   private void sendError(Throwable failure) {
     EtcdException error = EtcdException.of(failure);
     errorListener.accept(error);
+    reportStatus(error.status());
     if (error.status() == GrpcStatus.INTERNAL) {
       LOG.warn("etcd call failed with an internal error", failure);
     }
@@ -316,6 +335,11 @@ public abstract class ResponseStream<A extends Message> {
     }
   }
 
+  /** Sets a listener that receives the call's final status once: CANCELLED after a disconnect. */
+  public final void setStatusListener(Consumer<GrpcStatus> listener) {
+    statusListener = listener;
+  }
+
   public final boolean isClosed() {
     return closed;
   }
@@ -344,6 +368,7 @@ public abstract class ResponseStream<A extends Message> {
 
   /** Closes the call and releases its memory after the client has disconnected or cancelled. */
   public final void onDisconnect() {
+    reportStatus(GrpcStatus.CANCELLED);
     closeCall();
     if (transfer != null) {
       transfer.cancel();

@@ -4,6 +4,7 @@ import io.quorate.server.cluster.ClusterAdmin.Health;
 import io.quorate.server.cluster.ClusterAdmin.MemberView;
 import io.quorate.server.cluster.ClusterAdmin.Role;
 import io.quorate.server.cluster.ClusterAdmin.View;
+import io.quorate.server.limit.HeapBudget.KeyUsage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,11 @@ public final class InMemoryClusterView implements ClusterView {
   private static MemberView member(int id, String address, Role role, Health health, String etcd) {
     String http = health == Health.OK ? "localhost:8080" : "";
     return new MemberView(id, role, 3, 7, 7, 0, http, "", etcd, address, health, "", Map.of());
+  }
+
+  @Override
+  public KeyUsage keyUsage() {
+    return new KeyUsage(300, 1_000);
   }
 
   @Override
