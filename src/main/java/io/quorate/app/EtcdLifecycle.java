@@ -25,10 +25,8 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -222,7 +220,7 @@ final class EtcdLifecycle implements SmartLifecycle {
   /** The reported term is monotonic, even if this member temporarily sees an older one. */
   private Supplier<MemberRaftStatus> positionSupplier(ClusterAdmin cluster) {
     var term = new AtomicLong();
-    long clusterId = numericClusterId(cluster.view().clusterId());
+    long clusterId = MemberRaftStatus.numericClusterId(cluster.view().clusterId());
     return () -> {
       Leadership leadership = replicator.leadership();
       return new MemberRaftStatus(
@@ -231,12 +229,6 @@ final class EtcdLifecycle implements SmartLifecycle {
           term.accumulateAndGet(leadership.term(), Math::max),
           leadership.leaderId());
     };
-  }
-
-  /** The etcd protocol uses numeric cluster IDs. */
-  private static long numericClusterId(String clusterId) {
-    return UUID.nameUUIDFromBytes(clusterId.getBytes(StandardCharsets.UTF_8))
-        .getMostSignificantBits();
   }
 
   private BackupSource.BackupStream backup(BackupSource.Scope scope) throws IOException {

@@ -1,5 +1,6 @@
 package io.quorate.protocol.etcd;
 
+import io.netty.channel.Channel;
 import io.quorate.config.ClientAuthMode;
 import io.quorate.protocol.etcd.auth.AuthService;
 import io.quorate.protocol.etcd.auth.EtcdAuthenticator;
@@ -43,6 +44,7 @@ import io.vertx.core.net.KeyCertOptions;
 import io.vertx.core.net.TrustOptions;
 import io.vertx.grpc.common.GrpcStatus;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -98,6 +100,7 @@ public final class EtcdServer implements AutoCloseable {
   private final Vertx vertx;
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
   private final CallerResolver callerResolver;
+  private final TakeoverGate takeoverGate;
 
   /** Strong references, because Vert.x closes a server that becomes unreachable. */
   private final List<HttpServer> servers = new CopyOnWriteArrayList<>();
@@ -170,12 +173,17 @@ public final class EtcdServer implements AutoCloseable {
       Options options,
       Dependencies dependencies,
       EventLoopMonitor monitor) {
+    takeoverGate = new TakeoverGate(dependencies.store());
     this.port = port;
     this.metricsPort = metricsPort;
     var sockets = new ArrayList<>(port.sockets());
     metricsPort.ifPresent(bound -> sockets.addAll(bound.sockets()));
     this.options = options;
-    vertx = Vertx.builder().with(vertxOptions()).withTransport(new BoundTransport(sockets)).build();
+    vertx =
+        Vertx.builder()
+            .with(vertxOptions())
+            .withTransport(new BoundTransport(sockets, this::onAccepted))
+            .build();
     PeriodicScheduler scheduler =
         (periodMs, task) -> {
           long id = vertx.setPeriodic(periodMs, tick -> task.run());
@@ -242,6 +250,7 @@ public final class EtcdServer implements AutoCloseable {
             dependencies.metrics(),
             executor);
     scheduler.schedule(LEADER_CHECK_INTERVAL_MS, leaderMonitor::checkLeader);
+    scheduler.schedule(LEADER_CHECK_INTERVAL_MS, takeoverGate::closeServedConnections);
     scheduler.schedule(options.progressInterval().toMillis(), watches::notifyProgress);
     var loops = (VertxInternal) vertx;
     monitorRegistrations =
@@ -320,7 +329,7 @@ public final class EtcdServer implements AutoCloseable {
   }
 
   private void listenForMonitoring(BoundPort bound) throws IOException {
-    var monitoring = new MetricsPort(infoEndpoints);
+    var monitoring = new MetricsPort(infoEndpoints, takeoverGate);
     for (ServerSocketChannel socket : bound.sockets()) {
       String address = socket.socket().getInetAddress().getHostAddress();
       HttpServer server = monitoring.createServer(vertx, address, bound.port());
@@ -362,6 +371,13 @@ public final class EtcdServer implements AutoCloseable {
     return http;
   }
 
+  /** Connections to the metrics port are not held back during a migration. */
+  private void onAccepted(Channel channel) {
+    if (channel.localAddress() instanceof InetSocketAddress local && local.getPort() == port()) {
+      takeoverGate.onAccepted(channel);
+    }
+  }
+
   private void onConnection(HttpConnection connection) {
     PacketCoalescing.install(connection);
     AuthorityHeaderFilter.install(connection);
@@ -381,6 +397,9 @@ public final class EtcdServer implements AutoCloseable {
   }
 
   private void dispatch(HttpServerRequest request) {
+    if (takeoverGate.rejects(request)) {
+      return;
+    }
     String contentType = request.getHeader("Content-Type");
     if (contentType != null && contentType.startsWith("application/grpc")) {
       grpc.handle(request);

@@ -45,9 +45,9 @@ final class InfoEndpoints {
     this.executor = executor;
   }
 
-  /** Like {@link #handle}, but only for the metrics and the health probes. */
-  boolean handleMonitoring(HttpServerRequest request) {
-    return (health.handles(request.path()) || request.path().equals("/metrics")) && handle(request);
+  /** Whether the path is that of the metrics or of a health probe. */
+  boolean isMonitoring(String path) {
+    return health.handles(path) || path.equals("/metrics");
   }
 
   /** Responds to the request if its path is one of these endpoints, and returns whether it was. */

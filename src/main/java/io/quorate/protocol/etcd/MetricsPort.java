@@ -17,9 +17,11 @@ final class MetricsPort {
   private static final int IDLE_TIMEOUT_SECONDS = 90;
 
   private final InfoEndpoints endpoints;
+  private final TakeoverGate takeoverGate;
   private final AtomicInteger connections = new AtomicInteger();
 
-  MetricsPort(InfoEndpoints endpoints) {
+  MetricsPort(InfoEndpoints endpoints, TakeoverGate takeoverGate) {
+    this.takeoverGate = takeoverGate;
     this.endpoints = endpoints;
   }
 
@@ -35,8 +37,10 @@ final class MetricsPort {
         .exceptionHandler(failure -> {}) // a malformed request must not fill the log
         .requestHandler(
             request -> {
-              if (!endpoints.handleMonitoring(request)) {
+              if (!endpoints.isMonitoring(request.path())) {
                 InfoEndpoints.sendNotFound(request.response());
+              } else if (!takeoverGate.rejects(request)) {
+                endpoints.handle(request);
               }
             });
   }
