@@ -560,8 +560,7 @@ public sealed interface Command {
                     new Requirements(
                         FormatLevel.KEY_STEPS, steps.steps().stream().anyMatch(KeyStep::mayGrow)));
         case Migrate migrate ->
-            new Requirements(
-                FormatLevel.MIGRATION, migrate.step() instanceof Migration.Step.SnapshotPart);
+            new Requirements(migrate.step().requiredLevel(), migrate.step().mayGrow());
       };
     }
 

@@ -184,6 +184,9 @@ public final class StateMachine {
     if (draft.migration.isReadOnly() && !Migration.allowsWhileReadOnly(submission.command())) {
       return rejectionResult(draft, Migration.READ_ONLY);
     }
+    if (draft.migration.rejectsKeyWrite(submission.command())) {
+      return rejectionResult(draft, Migration.KEYS_READ_ONLY);
+    }
     ZPath mirrorRoot = draft.level >= FormatLevel.MIRROR ? draft.mirrorRoot() : null;
     Rejected readOnly =
         mirrorRoot == null ? null : MirroredTree.checkWritable(mirrorRoot, submission);
