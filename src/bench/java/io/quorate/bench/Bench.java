@@ -61,7 +61,14 @@ final class Bench {
 
   /** Runs the selected workloads and returns the number of cluster runs that failed. */
   private int run() throws Exception {
-    describeEnvironment();
+    describeEnvironment(options).forEach(report::note);
+    report.note(
+        "rounds: %d; each workload measured for %d s after %d s of warm-up; %d sessions"
+            .formatted(
+                options.rounds(),
+                options.measurementTime().toSeconds(),
+                options.warmUp().toSeconds(),
+                options.sessions()));
     if (options.systems().contains(SystemUnderTest.QUORATE) && !options.plain()) {
       BenchCluster.start(SystemUnderTest.QUORATE, 1, options)
           .close(); // creates the launcher's class cache
@@ -356,23 +363,23 @@ final class Bench {
     return output;
   }
 
-  /** Adds the hardware, software versions and settings to the report. */
-  private void describeEnvironment() throws IOException, InterruptedException {
+  /** Returns one line on the hardware and one on the software versions. */
+  static List<String> describeEnvironment(BenchOptions options)
+      throws IOException, InterruptedException {
     String model =
         Files.readAllLines(Path.of("/proc/cpuinfo")).stream()
             .filter(line -> line.startsWith("model name"))
             .map(line -> line.substring(line.indexOf(':') + 1).trim())
             .findFirst()
             .orElse("unknown CPU");
-    report.note(
+    return List.of(
         "%s, %d × %s, %s, initial load average %s"
             .formatted(
                 LocalDate.now(),
                 Runtime.getRuntime().availableProcessors(),
                 model,
                 Files.getFileStore(options.workDir()).type(),
-                Files.readString(Path.of("/proc/loadavg")).split(" ")[0]));
-    report.note(
+                Files.readString(Path.of("/proc/loadavg")).split(" ")[0]),
         "%s %s for ZooKeeper and Quorate, both with `-Xmx%s`; ZooKeeper %s%s"
             .formatted(
                 System.getProperty("java.vendor.version", "Java"),
@@ -382,13 +389,6 @@ final class Bench {
                 options.systems().contains(SystemUnderTest.ETCD)
                     ? ", " + output(List.of("etcd", "--version")).lines().findFirst().orElse("etcd")
                     : ""));
-    report.note(
-        "rounds: %d; each workload measured for %d s after %d s of warm-up; %d sessions"
-            .formatted(
-                options.rounds(),
-                options.measurementTime().toSeconds(),
-                options.warmUp().toSeconds(),
-                options.sessions()));
   }
 
   private static void printProgress(String line) {

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,12 @@ import org.jspecify.annotations.Nullable;
  * which {@link #close} deletes. Not thread-safe.
  */
 final class BenchCluster implements AutoCloseable {
+  /** Members connect to each other on ports in this range, which no client port is in. */
+  static final int MIN_PEER_PORT = 31_001;
+
+  static final int MAX_PEER_PORT = 31_999;
+
+  private static final int MIN_CLIENT_PORT = 20_001;
   private static final long START_TIMEOUT_NANOS = Duration.ofSeconds(180).toNanos();
   private static final HttpClient CONTROL_CLIENT =
       HttpClient.newBuilder()
@@ -39,11 +46,17 @@ final class BenchCluster implements AutoCloseable {
   private final SystemUnderTest system;
   private final BenchOptions options;
   private final Path directory;
+  private final Function<Member, List<String>> commandPrefix;
   private final List<Member> members = new ArrayList<>();
   private final List<ServerProcess> processes = new ArrayList<>();
   private double readyMs;
 
-  private BenchCluster(SystemUnderTest system, BenchOptions options, Path directory) {
+  private BenchCluster(
+      SystemUnderTest system,
+      BenchOptions options,
+      Path directory,
+      Function<Member, List<String>> commandPrefix) {
+    this.commandPrefix = commandPrefix;
     this.system = system;
     this.options = options;
     this.directory = directory;
@@ -52,18 +65,30 @@ final class BenchCluster implements AutoCloseable {
   /** Starts all members and waits until each one serves requests. */
   static BenchCluster start(SystemUnderTest system, int count, BenchOptions options)
       throws Exception {
+    return start(system, count, options, member -> List.of());
+  }
+
+  /** Starts each member through a wrapper command, which must keep its process ID. */
+  static BenchCluster start(
+      SystemUnderTest system,
+      int count,
+      BenchOptions options,
+      Function<Member, List<String>> commandPrefix)
+      throws Exception {
     Path directory = Files.createTempDirectory(options.workDir(), system.fileName() + "-");
-    var cluster = new BenchCluster(system, options, directory);
-    var ports = freePorts(4 * count);
+    var cluster = new BenchCluster(system, options, directory, commandPrefix);
+    var ports = freePorts(3 * count, MIN_CLIENT_PORT, MIN_PEER_PORT - 1);
+    var peerPorts = freePorts(2 * count, MIN_PEER_PORT, MAX_PEER_PORT);
     for (int i = 0; i < count; i++) {
       cluster.members.add(
           new Member(
               i + 1,
               directory.resolve("member" + (i + 1)),
-              ports.get(4 * i),
-              ports.get(4 * i + 1),
-              ports.get(4 * i + 2),
-              ports.get(4 * i + 3)));
+              ports.get(3 * i),
+              ports.get(3 * i + 1),
+              ports.get(3 * i + 2),
+              peerPorts.get(2 * i),
+              peerPorts.get(2 * i + 1)));
     }
     try {
       cluster.startAll();
@@ -106,6 +131,13 @@ final class BenchCluster implements AutoCloseable {
       }
     }
     return ports;
+  }
+
+  /** Returns the ports of the etcd API. etcd serves gRPC and HTTP on one port. */
+  List<Integer> grpcPorts() {
+    return members.stream()
+        .map(system == SystemUnderTest.ETCD ? Member::httpPort : Member::grpcPort)
+        .toList();
   }
 
   private static boolean isOpen(int port) {
@@ -190,12 +222,11 @@ final class BenchCluster implements AutoCloseable {
   private void start(int index) throws IOException {
     Member member = members.get(index);
     var launch = system.launch(member, List.copyOf(members), options);
+    var command = new ArrayList<>(commandPrefix.apply(member));
+    command.addAll(launch.command());
     var process =
         ServerProcess.start(
-            launch.command(),
-            launch.environment(),
-            member.directory(),
-            options.workDir().resolve("pids"));
+            command, launch.environment(), member.directory(), options.workDir().resolve("pids"));
     if (index < processes.size()) {
       processes.set(index, process);
     } else {
@@ -330,10 +361,10 @@ final class BenchCluster implements AutoCloseable {
   }
 
   /** Picks free, odd-numbered ports below the kernel's ephemeral port range. */
-  private static List<Integer> freePorts(int count) throws IOException {
+  private static List<Integer> freePorts(int count, int from, int to) throws IOException {
     var ports = new ArrayList<Integer>();
     while (ports.size() < count) {
-      int port = ThreadLocalRandom.current().nextInt(20_001, 32_000) | 1;
+      int port = ThreadLocalRandom.current().nextInt(from, to) | 1;
       if (ports.contains(port)) {
         continue;
       }

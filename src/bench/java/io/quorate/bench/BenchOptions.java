@@ -15,6 +15,7 @@ import java.util.Map;
  * @param home the project's root directory
  * @param workDir the parent of the servers' directories
  * @param outDir the directory for the report
+ * @param jar the build of Quorate that {@code java -jar} starts if {@code plain} is set
  * @param concurrencyLevels the numbers of in-flight operations, connections or watchers; empty to
  *     use each workload's defaults
  */
@@ -41,6 +42,7 @@ record BenchOptions(
     int growSmall,
     int growLarge,
     boolean plain,
+    Path jar,
     String heap,
     String quorateJavaOptions,
     String zooKeeperJavaOptions,
@@ -53,6 +55,8 @@ record BenchOptions(
 
         tools/bench             all workloads
         tools/bench --quick     shorter runs of the main workloads, about 6 minutes
+        tools/bench --profiles all
+                                the profiles, described below
 
       Options, with defaults in brackets:
         --only LIST             workloads: %s
@@ -71,6 +75,8 @@ record BenchOptions(
         --grow-small N          100-byte znodes to create; the default needs --heap 6g [10000000]
         --grow-large N          500 KB values to write [enough to fill 2/3 of the heap]
         --plain                 start Quorate with java -jar instead of tools/quorate
+        --jar FILE              start this build of Quorate with java -jar
+        --classes               build with tools/test instead of Maven, and start those classes with java -jar
         --heap SIZE             -Xmx for ZooKeeper and Quorate [1g]
         --quorate-java OPTIONS  extra JVM options for Quorate
         --zookeeper-java OPTIONS
@@ -82,7 +88,7 @@ record BenchOptions(
           .formatted(String.join(",", Workload.names()));
 
   public static void main(String[] arguments) {
-    System.out.print(HELP);
+    System.out.print(HELP + "\n" + ProfileOptions.HELP);
   }
 
   static BenchOptions parse(String[] arguments) {
@@ -103,9 +109,11 @@ record BenchOptions(
     }
     var reader = new OptionReader(rawOptions);
     String heap = reader.getString("heap", "1g");
+    Path home = Path.of(System.getProperty("bench.home", ".")).toAbsolutePath().normalize();
+    String jar = reader.getString("jar", "");
     var options =
         new BenchOptions(
-            Path.of(System.getProperty("bench.home", ".")).toAbsolutePath().normalize(),
+            home,
             Path.of(System.getProperty("bench.work", System.getProperty("java.io.tmpdir"))),
             Path.of(reader.getString("out", "target/bench")),
             Path.of(System.getProperty("java.home")),
@@ -128,7 +136,8 @@ record BenchOptions(
             reader.getInt("idle-sessions", 10_000),
             reader.getInt("grow-small", 10_000_000),
             reader.getInt("grow-large", GrowthWorkload.largeValueCount(heap)),
-            plain,
+            plain || !jar.isEmpty(),
+            jar.isEmpty() ? home.resolve("target/quorate.jar") : Path.of(jar).toAbsolutePath(),
             heap,
             reader.getString("quorate-java", ""),
             reader.getString("zookeeper-java", ""),
@@ -154,7 +163,7 @@ record BenchOptions(
   }
 
   /** Removes each option as it is read, so that only unknown options remain. */
-  private record OptionReader(Map<String, String> options) {
+  record OptionReader(Map<String, String> options) {
     String getString(String name, String defaultValue) {
       String value = options.remove(name);
       return value == null ? defaultValue : value;

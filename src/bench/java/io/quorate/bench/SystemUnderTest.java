@@ -22,7 +22,7 @@ enum SystemUnderTest {
       if (options.plain()) {
         command.add(options.javaHome().resolve("bin/java").toString());
         command.addAll(List.of(javaOptions.strip().split("\\s+")));
-        command.addAll(List.of("-jar", options.home().resolve("target/quorate.jar").toString()));
+        command.addAll(List.of("-jar", options.jar().toString()));
       } else {
         command.add(options.home().resolve("tools/quorate").toString());
       }
@@ -43,7 +43,14 @@ enum SystemUnderTest {
       command.addAll(options.quorateArguments());
       return new Launch(
           command,
-          Map.of("JAVA_HOME", options.javaHome().toString(), "QUORATE_JAVA_OPTIONS", javaOptions));
+          Map.of(
+              "JAVA_HOME",
+              options.javaHome().toString(),
+              "QUORATE_JAVA_OPTIONS",
+              javaOptions,
+              // a variable, which builds without an etcd port ignore
+              "QUORATE_ETCD_PORT",
+              Integer.toString(member.grpcPort())));
     }
   },
 
@@ -156,5 +163,11 @@ enum SystemUnderTest {
 
   /** A server's ID (starting at 1), directory and loopback ports. */
   record Member(
-      int id, Path directory, int zooKeeperPort, int httpPort, int peerPort, int electionPort) {}
+      int id,
+      Path directory,
+      int zooKeeperPort,
+      int httpPort,
+      int grpcPort,
+      int peerPort,
+      int electionPort) {}
 }

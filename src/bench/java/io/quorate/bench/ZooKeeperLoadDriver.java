@@ -77,6 +77,10 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
   }
 
   LoadGenerator generator(Operation operation, int inFlight, int dataBytes) throws Exception {
+    return generator(operation, inFlight, new byte[dataBytes]);
+  }
+
+  LoadGenerator generator(Operation operation, int inFlight, byte[] data) throws Exception {
     String runPath = ROOT + "/run" + RUNS.incrementAndGet() + "-" + System.nanoTime();
     if (operation == Operation.CREATE || operation == Operation.CREATE_AND_DELETE) {
       createIfAbsent(sessions.getFirst(), runPath);
@@ -87,7 +91,7 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
         sync(session);
       }
     }
-    return new Run(operation, inFlight, new byte[dataBytes], runPath);
+    return new Run(operation, inFlight, data, runPath);
   }
 
   /** Creates a znode unless it exists. */
