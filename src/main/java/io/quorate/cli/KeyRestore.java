@@ -1,8 +1,8 @@
 package io.quorate.cli;
 
 import io.quorate.cli.client.CliClient.Request;
-import io.quorate.cli.client.CliClient.Response;
 import io.quorate.cli.client.CliException;
+import io.quorate.cli.client.Secrets;
 import io.quorate.cli.subtree.ValueDiff;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -20,16 +20,22 @@ final class KeyRestore {
 
   private final CliCommand command;
   private final @Nullable String prefix;
+  private final Secrets secrets;
+
+  KeyRestore(CliCommand command, @Nullable String prefix) {
+    this(command, prefix, Secrets.MASKED);
+  }
 
   /**
    * @param prefix null for all keys
    */
-  KeyRestore(CliCommand command, @Nullable String prefix) {
+  KeyRestore(CliCommand command, @Nullable String prefix, Secrets secrets) {
     if (prefix != null && prefix.isEmpty()) {
       throw CliException.failed("--prefix is empty; --all-keys restores every key");
     }
     this.command = command;
     this.prefix = prefix;
+    this.secrets = secrets;
   }
 
   void run(@Nullable Long revision, @Nullable String at, boolean yes) {
@@ -95,15 +101,23 @@ final class KeyRestore {
             + Base64.getUrlEncoder()
                 .withoutPadding()
                 .encodeToString(EtcdKeySupport.bytes(change, "key"));
-    Response current = command.client().sendUnchecked(Request.of("GET", entry));
-    Response restored =
-        command.client().sendUnchecked(Request.of("GET", entry + "&revision=" + target));
-    return current.status() != 200 || restored.status() != 200
-        ? ""
+    JsonNode current;
+    JsonNode restored;
+    try {
+      current = secrets.read(command.client(), entry);
+      restored = secrets.read(command.client(), entry + "&revision=" + target);
+    } catch (CliException e) {
+      if (e.httpStatus() == 0) {
+        throw e;
+      }
+      return "";
+    }
+    return Secrets.isMasked(current) || Secrets.isMasked(restored)
+        ? Secrets.PLACEHOLDER
         : ValueDiff.formatDiff(
             command.printer(),
-            EtcdKeySupport.bytes(current.json(), "value"),
-            EtcdKeySupport.bytes(restored.json(), "value"));
+            EtcdKeySupport.bytes(current, "value"),
+            EtcdKeySupport.bytes(restored, "value"));
   }
 
   private void warnAboutLeasedKeys(JsonNode plan) {

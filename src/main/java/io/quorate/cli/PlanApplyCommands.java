@@ -42,7 +42,8 @@ final class PlanApplyCommands {
     TransactionBuilder compare() {
       var changes = new TransactionBuilder(null);
       CurrentSubtree current =
-          CurrentSubtree.read(client(), path, SubtreeReader.Detail.VALUES, anyPath -> true);
+          CurrentSubtree.read(
+              client(), path, SubtreeReader.Detail.VALUES, reveal.secrets(), anyPath -> true);
       FileTree files =
           FileTree.read(
               directory,

@@ -3,12 +3,16 @@ package io.quorate.cli;
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.Printer;
+import io.quorate.cli.client.Secrets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
@@ -33,17 +37,17 @@ final class QueryCommand extends CliCommand {
       description = "Values for the ? placeholders, in order.")
   List<String> values = List.of();
 
+  @Mixin RevealOption reveal = new RevealOption();
+
   @Override
   public Integer call() {
-    Request request =
-        Request.of("POST", "/query").readOnly().json(Map.of("sql", sql, "parameters", values));
     if (cli.output == Printer.OutputFormat.RAW) {
-      CliClient.Response response = client().send(request.header("Accept", "text/csv"));
+      CliClient.Response response = send("text/csv");
       printer().bytes(response.body());
       warnIfTruncated(response.header("Quorate-Truncated").equals("true"));
       return Cli.EXIT_OK;
     }
-    JsonNode response = client().send(request).json();
+    JsonNode response = send(null).json();
     var names = new ArrayList<String>();
     response.path("columns").forEach(column -> names.add(column.path("name").asString("")));
     if (cli.isJson()) {
@@ -55,6 +59,15 @@ final class QueryCommand extends CliCommand {
     }
     warnIfTruncated(response.path("truncated").asBoolean(false));
     return Cli.EXIT_OK;
+  }
+
+  private CliClient.Response send(@Nullable String accept) {
+    Map<String, Object> query = Map.of("sql", sql, "parameters", values);
+    Function<String, CliClient.Response> sender =
+        target ->
+            client()
+                .send(Request.of("POST", target).readOnly().header("Accept", accept).json(query));
+    return reveal.isSet ? Secrets.REVEALED.send("/query", sender) : sender.apply("/query");
   }
 
   private static Map<String, JsonNode> toDocument(List<String> names, JsonNode row) {

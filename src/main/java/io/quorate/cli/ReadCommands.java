@@ -8,6 +8,7 @@ import io.quorate.cli.client.Printer;
 import io.quorate.cli.client.Printer.Colour;
 import io.quorate.cli.client.Printer.OutputFormat;
 import io.quorate.cli.client.RemoteZnode;
+import io.quorate.cli.client.Secrets;
 import io.quorate.cli.subtree.SubtreeReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -15,8 +16,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
@@ -38,22 +41,27 @@ final class ReadCommands {
         description = "Read the data as of this zxid, for example 0x2a.")
     @Nullable String at;
 
+    @Mixin RevealOption reveal = new RevealOption();
+
     @Override
     public Integer call() {
       if (cli.isJson()) {
-        printer().json(client().send(request("view", "node")).json());
+        printer().json(read("view", "node").json());
       } else {
-        printer().bytes(client().send(request()).body());
+        printer().bytes(read().body());
       }
       return Cli.EXIT_OK;
     }
 
-    private Request request(String... options) {
+    private Response read(String... options) {
       var allOptions = new ArrayList<>(List.of(options));
       if (at != null) {
         allOptions.addAll(List.of("at", at));
       }
-      return Request.znode("GET", path, allOptions.toArray(String[]::new));
+      String target = CliClient.target("/znodes", path, allOptions.toArray(String[]::new));
+      Function<String, Response> sender = full -> client().send(Request.of("GET", full));
+      // A plain read returns a secret too; --reveal only adds the audit record.
+      return reveal.isSet ? Secrets.REVEALED.send(target, sender) : sender.apply(target);
     }
   }
 
@@ -131,17 +139,21 @@ final class ReadCommands {
         description = "Maximum depth below PATH (default: unlimited).")
     int depth = SubtreeReader.UNLIMITED_DEPTH;
 
+    @Mixin RevealOption reveal = new RevealOption();
+
     @Override
     public Integer call() {
       if (depth < 0) {
         throw CliException.failed("--depth must be 0 or greater");
       }
       if (cli.isJson()) {
-        SubtreeReader.walk(client(), path, depth, SubtreeReader.Detail.VALUES, this::showJson);
+        SubtreeReader.walk(
+            client(), path, depth, SubtreeReader.Detail.VALUES, reveal.secrets(), this::showJson);
         return Cli.EXIT_OK;
       }
       var nodes = new ArrayList<RemoteZnode>();
-      SubtreeReader.walk(client(), path, depth, SubtreeReader.Detail.VALUES, nodes::add);
+      SubtreeReader.walk(
+          client(), path, depth, SubtreeReader.Detail.VALUES, reveal.secrets(), nodes::add);
       draw(nodes);
       return Cli.EXIT_OK;
     }
@@ -149,7 +161,12 @@ final class ReadCommands {
     private void showJson(RemoteZnode node) {
       var document = new LinkedHashMap<String, Object>();
       document.put("path", node.path());
-      printer().json(RemoteZnode.withData(document, node.data()));
+      if (node.isMasked()) {
+        document.put("secret", true);
+      } else {
+        RemoteZnode.withData(document, node.data());
+      }
+      printer().json(document);
     }
 
     /**
@@ -174,6 +191,9 @@ final class ReadCommands {
     private String valueSuffix(RemoteZnode node) {
       if (!node.isReadable()) {
         return printer().coloured(Colour.FAINT, " (permission denied)");
+      }
+      if (node.isMasked()) {
+        return printer().coloured(Colour.FAINT, Secrets.PLACEHOLDER);
       }
       if (node.data().length == 0) {
         return "";
@@ -234,6 +254,8 @@ final class ReadCommands {
         description = "Zxid of the newer state (default: the latest).")
     @Nullable String to;
 
+    @Mixin RevealOption reveal = new RevealOption();
+
     @Override
     public Integer call() {
       String target =
@@ -242,7 +264,7 @@ final class ReadCommands {
               + "&from="
               + CliClient.urlEncode(from)
               + (to == null ? "" : "&to=" + CliClient.urlEncode(to));
-      JsonNode diff = client().send(Request.of("GET", target)).json();
+      JsonNode diff = reveal.secrets().read(client(), target);
       for (JsonNode change : diff.path("changes")) {
         if (cli.isJson()) {
           printer().json(change);

@@ -5,6 +5,7 @@ import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.ProcessArguments;
 import io.quorate.cli.client.RemoteZnode;
+import io.quorate.cli.client.Secrets;
 import io.quorate.cli.subtree.CurrentSubtree;
 import io.quorate.cli.subtree.SubtreeReader;
 import io.quorate.cli.subtree.TransactionBuilder;
@@ -65,6 +66,11 @@ final class SubtreeCommands {
                   System.err.println(
                       "quorate: the policy of %s does not apply at %s; set one there with quorate policy"
                           .formatted(policy.asString(""), target)));
+      if (result.has("unmasked")) {
+        warn(
+            "secret values that no rule masks at %s: %d; set a rule there with quorate rule"
+                .formatted(target, result.path("unmasked").asInt(0)));
+      }
       return Cli.EXIT_OK;
     }
   }
@@ -114,7 +120,12 @@ final class SubtreeCommands {
       EtcdKeySupport.warnIfKeysSkipped(this, path, "exported", "\"quorate backup\" includes them");
       try {
         SubtreeReader.walk(
-            client(), path, SubtreeReader.UNLIMITED_DEPTH, SubtreeReader.Detail.ALL, this::write);
+            client(),
+            path,
+            SubtreeReader.UNLIMITED_DEPTH,
+            SubtreeReader.Detail.ALL,
+            Secrets.REVEALED,
+            this::write);
       } catch (CliException e) {
         throw count == 0
             ? e
@@ -246,6 +257,7 @@ final class SubtreeCommands {
                 exportFile.hasSequences()
                     ? SubtreeReader.Detail.COUNTERS
                     : SubtreeReader.Detail.VALUES,
+                reveal.secrets(),
                 exportFile::contains);
         var changes = new TransactionBuilder(this::commit);
         exportFile.forEach(

@@ -3,12 +3,17 @@ package io.quorate.cli;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.Printer;
 import io.quorate.cli.client.Printer.Colour;
+import io.quorate.cli.client.Secrets;
 import io.quorate.cli.subtree.CurrentSubtree.CurrentZnode;
 import io.quorate.cli.subtree.TransactionBuilder;
 import io.quorate.cli.subtree.ValueDiff;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -19,12 +24,27 @@ abstract class SubtreePlan extends CliCommand {
   /** Maximum number of changes to list. Further changes are only counted. */
   private static final int MAX_LISTED_CHANGES = 1_000;
 
+  @Mixin RevealOption reveal = new RevealOption();
+
   /** Whether existing znodes keep their values. */
   boolean keepsExisting;
 
   private int created;
   private int changed;
   private int deleted;
+
+  /**
+   * The changes to print. They are buffered, so that one request determines which are secret: a
+   * listing cannot mark a znode that is new or empty.
+   */
+  private final List<ListedChange> listed = new ArrayList<>();
+
+  /**
+   * One line of the plan.
+   *
+   * @param values the formatted value or diff; empty if there is nothing to show
+   */
+  private record ListedChange(String change, String path, String values) {}
 
   /**
    * The desired state of a znode.
@@ -50,7 +70,9 @@ abstract class SubtreePlan extends CliCommand {
       created++;
       show("create", znode, ValueDiff.formatValue(bytes));
       changes.create(znode, bytes, desired.attributes);
-    } else if (!keepsExisting && desired.data != null && !requireReadable(current).hasData(bytes)) {
+    } else if (!keepsExisting
+        && desired.data != null
+        && !requireReadable(current).hasData(client(), bytes)) {
       changed++;
       show("set", znode, valueDiff(current, bytes));
       changes.set(
@@ -59,6 +81,9 @@ abstract class SubtreePlan extends CliCommand {
   }
 
   private String valueDiff(CurrentZnode current, byte[] bytes) {
+    if (current.isMasked()) {
+      return Secrets.PLACEHOLDER;
+    }
     return current.data() == null
         ? ValueDiff.formatSizes(current.size(), bytes.length)
         : ValueDiff.formatDiff(printer(), current.data(), bytes);
@@ -67,7 +92,10 @@ abstract class SubtreePlan extends CliCommand {
   void delete(TransactionBuilder changes, CurrentZnode znode) {
     deleted++;
     byte[] data = requireReadable(znode).data();
-    show("delete", znode.path(), data == null ? "" : ValueDiff.formatValue(data));
+    show(
+        "delete",
+        znode.path(),
+        znode.isMasked() ? Secrets.PLACEHOLDER : data == null ? "" : ValueDiff.formatValue(data));
     changes.delete(znode);
   }
 
@@ -79,15 +107,34 @@ abstract class SubtreePlan extends CliCommand {
     return znode;
   }
 
-  /** Prints the number of creates, updates and deletes. */
+  /** Prints the changes, and the number of creates, updates and deletes. */
   void printSummary() {
     if (!cli.isJson()) {
+      printListed();
       int hidden = count() - MAX_LISTED_CHANGES;
       if (hidden > 0) {
         printer().line("… and %d more".formatted(hidden));
       }
       printer()
           .line("%d to create, %d to change, %d to delete".formatted(created, changed, deleted));
+    }
+  }
+
+  private void printListed() {
+    Set<String> secret =
+        reveal.isSet
+            ? Set.of()
+            : Secrets.match(
+                client(),
+                listed.stream()
+                    .filter(line -> !line.values.isEmpty())
+                    .map(ListedChange::path)
+                    .toList());
+    for (ListedChange line : listed) {
+      printer()
+          .line(
+              formatChange(printer(), line.change, line.path)
+                  + (secret.contains(line.path) ? Secrets.PLACEHOLDER : line.values));
     }
   }
 
@@ -102,7 +149,7 @@ abstract class SubtreePlan extends CliCommand {
       document.put("path", znode);
       printer().json(document);
     } else if (count() <= MAX_LISTED_CHANGES) {
-      printer().line(formatChange(printer(), change, znode) + text);
+      listed.add(new ListedChange(change, znode, text));
     }
   }
 

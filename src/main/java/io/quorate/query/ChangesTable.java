@@ -1,6 +1,7 @@
 package io.quorate.query;
 
 import static io.quorate.query.value.SqlType.BIGINT;
+import static io.quorate.query.value.SqlType.BOOLEAN;
 import static io.quorate.query.value.SqlType.TEXT;
 import static io.quorate.query.value.SqlType.TIMESTAMP;
 
@@ -40,7 +41,9 @@ final class ChangesTable implements Relation {
           "text_after",
           TEXT,
           "by",
-          TEXT);
+          TEXT,
+          "secret",
+          BOOLEAN);
 
   private final QuerySource source;
   private final State state;
@@ -151,10 +154,11 @@ final class ChangesTable implements Relation {
       case 4 -> after == null ? null : (Object) (long) after.version();
       case 5 -> before == null ? null : (Object) (long) before.dataLength();
       case 6 -> after == null ? null : (Object) (long) after.dataLength();
-      case 7 -> before == null ? null : ZnodeRow.text(before, budget);
-      case 8 -> after == null ? null : ZnodeRow.text(after, budget);
-      default ->
+      case 7 -> before == null ? null : ZnodeRow.text(source, change.path(), before, budget);
+      case 8 -> after == null ? null : ZnodeRow.text(source, change.path(), after, budget);
+      case 9 ->
           entry.changedBy() == null ? null : entry.changedBy().displayName(source.identities());
+      default -> state.rules().isSecret(change.path());
     };
   }
 }

@@ -1,6 +1,7 @@
 package io.quorate.query;
 
 import static io.quorate.query.value.SqlType.BIGINT;
+import static io.quorate.query.value.SqlType.BOOLEAN;
 import static io.quorate.query.value.SqlType.TEXT;
 
 import io.quorate.query.syntax.QueryException;
@@ -34,13 +35,17 @@ final class KeysTable implements Relation {
           "modified",
           BIGINT,
           "lease",
-          BIGINT);
+          BIGINT,
+          "secret",
+          BOOLEAN);
 
+  private final QuerySource source;
   private final KeySpace keys;
   private final KeyPermissions permissions;
   private final QueryBudget budget;
 
   KeysTable(QuerySource source, QueryBudget budget) {
+    this.source = source;
     this.keys = source.state().keys();
     this.permissions = KeyPermissions.of(source.state(), source.identities());
     this.budget = budget;
@@ -103,11 +108,12 @@ final class KeysTable implements Relation {
   private @Nullable Object value(int column, KeyValue key) {
     return switch (column) {
       case 0 -> text(key.key());
-      case 1 -> text(key.value());
+      case 1 -> source.mask().hides(source.state(), key) ? null : text(key.value());
       case 2 -> key.version();
       case 3 -> key.createRevision();
       case 4 -> key.modRevision();
-      default -> key.lease();
+      case 5 -> key.lease();
+      default -> source.state().rules().isSecret(key.key());
     };
   }
 

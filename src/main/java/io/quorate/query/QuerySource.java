@@ -1,5 +1,6 @@
 package io.quorate.query;
 
+import io.quorate.security.auth.SecretMask;
 import io.quorate.state.State;
 import io.quorate.state.tree.Identity;
 import java.time.Instant;
@@ -10,9 +11,12 @@ import org.jspecify.annotations.Nullable;
  * The data that a query runs against.
  *
  * @param identities the client's identities; rows that they may not read are invisible
+ * @param mask selects the values that read as null. The tables apply it, so no expression can
+ *     observe a masked value
  * @param now the value of {@code now()} in the query
  */
-public record QuerySource(State state, List<Identity> identities, Instant now, Cluster cluster) {
+public record QuerySource(
+    State state, List<Identity> identities, SecretMask mask, Instant now, Cluster cluster) {
 
   /**
    * Runtime data that is not part of the replicated state. Each method throws if the client is not

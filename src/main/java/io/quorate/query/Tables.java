@@ -153,7 +153,7 @@ final class Tables {
 
     @Override
     public boolean forEach(List<Filter> filters, Sink sink) {
-      var row = new ZnodeRow(budget);
+      var row = new ZnodeRow(source, budget);
       return Tables.this.forEach(
           filters,
           ZnodeRow::indexOf,

@@ -2,6 +2,7 @@ package io.quorate.query;
 
 import static io.quorate.query.value.SqlType.BIGINT;
 import static io.quorate.query.value.SqlType.BINARY;
+import static io.quorate.query.value.SqlType.BOOLEAN;
 import static io.quorate.query.value.SqlType.JSON;
 import static io.quorate.query.value.SqlType.TEXT;
 import static io.quorate.query.value.SqlType.TIMESTAMP;
@@ -63,8 +64,11 @@ final class ZnodeRow implements Relation.Row {
           "ttl_ms",
           BIGINT,
           "content_type",
-          TEXT);
+          TEXT,
+          "secret",
+          BOOLEAN);
 
+  private final QuerySource source;
   private final QueryBudget budget;
   private ZPath path = ZPath.ROOT;
   private @Nullable Znode node;
@@ -74,7 +78,8 @@ final class ZnodeRow implements Relation.Row {
 
   private boolean isDecoded;
 
-  ZnodeRow(QueryBudget budget) {
+  ZnodeRow(QuerySource source, QueryBudget budget) {
+    this.source = source;
     this.budget = budget;
   }
 
@@ -103,7 +108,7 @@ final class ZnodeRow implements Relation.Row {
       case 1 -> path.isRoot() ? null : path.parent().toString();
       case 2 -> path.name();
       case 3 -> (long) path.depth();
-      case 4 -> znode.data().orElse(null);
+      case 4 -> data(source, path, znode);
       case 5 -> text(znode);
       case 6 -> json(znode);
       case 7 -> (long) znode.dataLength();
@@ -119,21 +124,26 @@ final class ZnodeRow implements Relation.Row {
       case 17 -> (long) znode.numChildren();
       case 18 -> znode.lifetime() instanceof Lifetime.Ttl ttl ? ttl.ttlMs() : null;
       case 19 -> znode.contentType().orElse(null);
+      case 20 -> source.state().rules().isSecret(path);
       default -> throw new IllegalArgumentException("column " + column);
     };
   }
 
   private @Nullable String text(Znode znode) {
     if (!isDecoded) {
-      text = text(znode, budget);
+      text = text(source, path, znode, budget);
       isDecoded = true;
     }
     return text;
   }
 
-  /** Decodes the data of {@code node}. Returns null if it has no data or the data is not UTF-8. */
-  static @Nullable String text(Znode node, QueryBudget budget) {
-    Bytes data = node.data().orElse(null);
+  private static @Nullable Bytes data(QuerySource source, ZPath path, Znode node) {
+    return source.mask().hides(source.state(), path, node) ? null : node.data().orElse(null);
+  }
+
+  /** Decodes the data of {@code node}. Returns null if the data is absent, masked or not UTF-8. */
+  static @Nullable String text(QuerySource source, ZPath path, Znode node, QueryBudget budget) {
+    Bytes data = data(source, path, node);
     if (data == null) {
       return null;
     }

@@ -2,6 +2,7 @@ package io.quorate.query;
 
 import io.quorate.query.Query.Result;
 import io.quorate.query.syntax.QueryException;
+import io.quorate.security.auth.SecretMask;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
 import io.quorate.state.LeaderStamp;
@@ -85,7 +86,7 @@ final class QueryFixture {
 
   Result execute(
       List<Identity> identities, QueryLimits limits, String sql, @Nullable Object... parameters) {
-    var source = new QuerySource(state, identities, NOW, CLUSTER);
+    var source = new QuerySource(state, identities, SecretMask.ALL, NOW, CLUSTER);
     var result = new CompletableFuture<Result>();
     Thread thread =
         new Thread(

@@ -160,7 +160,8 @@ class QueryTest {
     }
 
     assertThat(fixture.rows("SELECT * FROM keys WHERE key LIKE 'app/%'"))
-        .containsExactly("[app/1, of app/1, 1, 4, 4, 0]", "[app/2, of app/2, 1, 3, 3, 0]");
+        .containsExactly(
+            "[app/1, of app/1, 1, 4, 4, 0, false]", "[app/2, of app/2, 1, 3, 3, 0, false]");
     assertThat(fixture.rows("SELECT value FROM keys WHERE key = 'b'")).containsExactly("[of b]");
 
     EtcdAccounts.user("app", Permission.Type.READ, "app/", "app0").forEach(fixture::apply);

@@ -13,10 +13,11 @@ import tools.jackson.databind.JsonNode;
  * A znode as read from the cluster by {@code SubtreeReader}.
  *
  * @param path the absolute path
- * @param data empty if the client lacks read permission
+ * @param data empty if the client lacks read permission or the value is masked
  * @param etag entity tag of the data, without quotes
  * @param attributes those of {@link #ATTRIBUTES} that were requested and are present
  * @param isReadable whether the client has read permission; if not, only the path is known
+ * @param maskedBytes the size of a secret value that the server left out; otherwise 0
  */
 public record RemoteZnode(
     String path,
@@ -24,7 +25,8 @@ public record RemoteZnode(
     String etag,
     boolean isEphemeral,
     Map<String, JsonNode> attributes,
-    boolean isReadable) {
+    boolean isReadable,
+    int maskedBytes) {
   /**
    * The fields that describe a znode besides its data, in a tree response and in an export line.
    */
@@ -75,6 +77,10 @@ public record RemoteZnode(
 
   public static String parentPath(String path) {
     return path.substring(0, Math.max(1, path.lastIndexOf('/')));
+  }
+
+  public boolean isMasked() {
+    return maskedBytes > 0;
   }
 
   public String name() {

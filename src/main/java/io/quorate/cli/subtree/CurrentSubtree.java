@@ -1,8 +1,10 @@
 package io.quorate.cli.subtree;
 
 import io.quorate.cli.client.CliClient;
+import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.RemoteZnode;
+import io.quorate.cli.client.Secrets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
@@ -27,8 +29,8 @@ public final class CurrentSubtree {
   /**
    * The current state of one znode.
    *
-   * @param data null if only the hash is stored
-   * @param hash null if the data is stored
+   * @param data null if only the hash is stored, or the value is masked
+   * @param hash null if the data is stored, or the value is masked
    * @param contentType null if the znode has none
    */
   public record CurrentZnode(
@@ -41,7 +43,17 @@ public final class CurrentSubtree {
       int sequence,
       boolean isEphemeral,
       boolean isReadable) {
-    public boolean hasData(byte[] other) {
+    /** Whether the listing left out the value because it is a secret. */
+    public boolean isMasked() {
+      return data == null && hash == null;
+    }
+
+    /** Compares the value with {@code other}. A masked value of the same size is read for that. */
+    public boolean hasData(CliClient client, byte[] other) {
+      if (isMasked()) {
+        return size == other.length
+            && Arrays.equals(client.send(Request.znode("GET", path)).body(), other);
+      }
       return data == null
           ? Arrays.equals(hash, CurrentSubtree.hash(other))
           : Arrays.equals(data, other);
@@ -55,7 +67,11 @@ public final class CurrentSubtree {
    * @return an empty subtree if the znode does not exist
    */
   public static CurrentSubtree read(
-      CliClient client, String path, SubtreeReader.Detail detail, Predicate<String> filter) {
+      CliClient client,
+      String path,
+      SubtreeReader.Detail detail,
+      Secrets secrets,
+      Predicate<String> filter) {
     var subtree = new CurrentSubtree();
     try {
       SubtreeReader.walk(
@@ -63,6 +79,7 @@ public final class CurrentSubtree {
           path,
           SubtreeReader.UNLIMITED_DEPTH,
           detail,
+          secrets,
           node -> {
             if (filter.test(node.path())) {
               subtree.add(node);
@@ -84,9 +101,9 @@ public final class CurrentSubtree {
         node.path(),
         new CurrentZnode(
             node.path(),
-            storesData ? data : null,
+            storesData && !node.isMasked() ? data : null,
             storesData ? null : hash(data),
-            data.length,
+            node.isMasked() ? node.maskedBytes() : data.length,
             node.etag(),
             node.contentType(),
             node.sequence(),

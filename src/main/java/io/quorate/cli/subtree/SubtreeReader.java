@@ -6,11 +6,13 @@ import io.quorate.cli.client.CliClient.Response;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.RemoteZnode;
+import io.quorate.cli.client.Secrets;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -46,12 +48,15 @@ public final class SubtreeReader {
 
   private final CliClient client;
   private final Detail detail;
+  private final Secrets secrets;
   private final Consumer<RemoteZnode> consumer;
 
   /** Zxid of the first response, at which all further requests read. Empty until then. */
   private String zxid = "";
 
-  private SubtreeReader(CliClient client, Detail detail, Consumer<RemoteZnode> consumer) {
+  private SubtreeReader(
+      CliClient client, Detail detail, Secrets secrets, Consumer<RemoteZnode> consumer) {
+    this.secrets = secrets;
     this.client = client;
     this.detail = detail;
     this.consumer = consumer;
@@ -65,13 +70,19 @@ public final class SubtreeReader {
    *     already have been delivered
    */
   public static void walk(
-      CliClient client, String path, int depth, Detail detail, Consumer<RemoteZnode> consumer) {
-    new SubtreeReader(client, detail, consumer).read(RemoteZnode.normalizePath(path), depth);
+      CliClient client,
+      String path,
+      int depth,
+      Detail detail,
+      Secrets secrets,
+      Consumer<RemoteZnode> consumer) {
+    new SubtreeReader(client, detail, secrets, consumer)
+        .read(RemoteZnode.normalizePath(path), depth);
   }
 
   private void read(String path, int depth) {
     try {
-      Response response = client.stream(treeRequest(path, depth));
+      Response response = get(path, treeOptions(depth), client::stream);
       try (InputStream body = response.raw().stream();
           JsonParser json = CliJson.MAPPER.createParser(body)) {
         zxid = response.header("Quorate-Zxid");
@@ -91,7 +102,7 @@ public final class SubtreeReader {
     }
   }
 
-  private Request treeRequest(String path, int depth) {
+  private List<String> treeOptions(int depth) {
     var options = new ArrayList<>(List.of("view", "tree"));
     if (detail != Detail.VALUES) {
       options.addAll(List.of("include", "acl"));
@@ -99,14 +110,19 @@ public final class SubtreeReader {
     if (depth != UNLIMITED_DEPTH) {
       options.addAll(List.of("depth", "" + depth));
     }
-    return request(path, options);
+    return options;
   }
 
-  private Request request(String path, List<String> options) {
+  private Response get(String path, List<String> options, Function<Request, Response> transport) {
     if (!zxid.isEmpty()) {
       options.addAll(List.of("at", zxid));
     }
-    return Request.znode("GET", path, options.toArray(String[]::new));
+    String target = CliClient.target("/znodes", path, options.toArray(String[]::new));
+    Function<String, Response> sender = full -> transport.apply(Request.of("GET", full));
+    // The server masks by default, except that a listing with ACLs must choose explicitly.
+    return secrets == Secrets.MASKED && detail == Detail.VALUES
+        ? sender.apply(target)
+        : secrets.send(target, sender);
   }
 
   /**
@@ -151,7 +167,8 @@ public final class SubtreeReader {
         "0x" + Long.toHexString(stat.path("mzxid").asLong(0)),
         stat.path("ephemeralOwner").asLong(0) != 0,
         RemoteZnode.attributes(document),
-        !document.path("code").asString("").equals("NOAUTH"));
+        !document.path("code").asString("").equals("NOAUTH"),
+        Secrets.isMasked(document) ? stat.path("dataLength").asInt(0) : 0);
   }
 
   /** Reads the znode alone, then pages through its children and reads the subtree of each. */
@@ -166,7 +183,7 @@ public final class SubtreeReader {
       if (!after.isEmpty()) {
         options.addAll(List.of("after", after));
       }
-      JsonNode page = client.send(request(path, options)).json();
+      JsonNode page = get(path, options, client::send).json();
       for (JsonNode child : page.path("children")) {
         after = child.path("name").asString("");
         String childPath = RemoteZnode.childPath(path, after);

@@ -8,7 +8,10 @@ import io.quorate.state.Submission;
 import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.KeyError;
 import io.quorate.state.mvcc.KeyOutcome;
+import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.Txn;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import java.util.List;
@@ -102,6 +105,13 @@ public final class AuditLog {
       Protocol protocol, List<Identity> identities, String operation, String path, String outcome) {
     if (level != AuditLevel.OFF && (level != AuditLevel.REFUSED || isDenial(outcome))) {
       sink.add(new Event(protocol, identities, 0, operation, path, 0, outcome));
+    }
+  }
+
+  /** Logs that the value of a secret znode or key was revealed, at every level except off. */
+  public void logReveal(Protocol protocol, List<Identity> identities, String name) {
+    if (level != AuditLevel.OFF) {
+      sink.add(new Event(protocol, identities, 0, "Reveal", name, 0, OK));
     }
   }
 
@@ -278,6 +288,10 @@ public final class AuditLog {
   }
 
   private static String path(Command command) {
+    if (command instanceof Command.OfRules rules
+        && rules.scope() instanceof RuleScope.KeyPrefix(Bytes prefix)) {
+      return KeyNames.format(KeyRange.ofPrefix(prefix));
+    }
     ZPath path = command.path();
     return path == null ? "" : path.toString();
   }

@@ -8,6 +8,7 @@ import io.quorate.cli.MockMember;
 import io.quorate.cli.MockMember.MockResponse;
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.ConnectionSettings;
+import io.quorate.cli.client.Secrets;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
@@ -52,6 +53,7 @@ class SubtreeReaderTest {
           "/big/",
           SubtreeReader.UNLIMITED_DEPTH,
           SubtreeReader.Detail.VALUES,
+          Secrets.MASKED,
           node -> found.put(node.path(), new String(node.data(), StandardCharsets.UTF_8)));
 
       assertThat(found)

@@ -62,6 +62,7 @@ final class KeySchemas {
       @Schema(description = LEASE) String lease,
       String value,
       @Schema(description = BINARY) String valueBase64,
+      @Schema(description = "true if reveal=false left a secret value out.") boolean secret,
       @Schema(description = "The cluster's current revision.") long revision,
       long leaseTtlSeconds,
       @Schema(

@@ -46,6 +46,12 @@ interface KeysApi {
   @Api.Param(name = "key", description = KEY)
   @Api.Param(name = "keyBase64", description = KEY_BASE64)
   @Api.Param(name = "revision", description = "Revision to read at. Default: the current revision.")
+  @Api.Param(
+      name = "reveal",
+      description =
+          "For a secret: false masks the value, and true audits the read. Default: the value is"
+              + " returned as for any other key.",
+      type = "boolean")
   @Api.ConsistencyParams
   @Api.Returns(description = "The key.", json = KeySchemas.KeyEntry.class)
   Response entry(HttpServletRequest request);

@@ -4,6 +4,7 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.access.SecretMasks;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.JsonFields;
@@ -49,17 +50,20 @@ class KeysController implements KeysApi {
   private final BodyReader bodyReader;
   private final StateReader stateReader;
   private final KvStore kvStore;
+  private final SecretMasks masks;
   private final boolean hasOperators;
 
   KeysController(
       HttpAuthenticator httpAuthenticator,
       BodyReader bodyReader,
       StateReader stateReader,
+      SecretMasks masks,
       QuorateServer server,
       MemberConfiguration configuration) {
     this.httpAuthenticator = httpAuthenticator;
     this.bodyReader = bodyReader;
     this.stateReader = stateReader;
+    this.masks = masks;
     this.kvStore = server.keys();
     this.hasOperators = configuration.auth().hasOperators();
   }
@@ -86,7 +90,9 @@ class KeysController implements KeysApi {
 
   @Override
   public Response entry(HttpServletRequest request) {
-    KeyOptions options = KeyOptions.of(request, "key", "keyBase64", "revision", "consistency");
+    KeyOptions options =
+        KeyOptions.of(
+            request, "key", "keyBase64", "revision", "consistency", SecretMasks.PARAMETER);
     Bytes key = options.key();
     long revision = options.revision();
     State state = authorizeRead(options, KeyRange.of(key), "this key");
@@ -96,12 +102,20 @@ class KeysController implements KeysApi {
             .find(key, revision)
             .orElseThrow(
                 () -> new Problem(404, "NONODE", "the key does not exist").atZxid(state.zxid()));
+    boolean isMasked =
+        masks
+            .forPlainRead(options.target(), httpAuthenticator.authenticate(request))
+            .hides(state, keyValue);
     long remainingSeconds = revision == 0 ? remainingSeconds(options, state, keyValue.lease()) : -1;
     return ok(state)
         .json(
             keyValue.size(),
             () -> {
               Map<String, Object> document = documents.entry(keyValue);
+              if (isMasked) {
+                document.keySet().removeAll(Set.of("value", "valueBase64"));
+                document.put("secret", true);
+              }
               if (remainingSeconds >= 0) {
                 document.put("leaseRemainingSeconds", remainingSeconds);
               }

@@ -8,11 +8,21 @@ import io.swagger.v3.oas.annotations.media.ExampleObject;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import org.springframework.web.bind.annotation.PostMapping;
 
 /** Routes and OpenAPI description of {@code /query}. */
 @Tag(name = "queries")
 interface QueryApi {
+  /** {@code ?reveal=} on a query. */
+  @Api.Param(
+      name = "reveal",
+      description = "true includes secret values, and audits each. Default: they are null.",
+      type = "boolean")
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface Reveal {}
+
   @PostMapping("/query")
   @Operation(
       operationId = "query",
@@ -22,6 +32,7 @@ interface QueryApi {
               + " against the state at a single zxid. Rows that the caller may not read are"
               + " omitted; sessions and members are for operators only. A condition on path limits"
               + " the scan to that part of the tree.")
+  @Reveal
   @Api.ConsistencyParams
   @Api.Accepts(
       description = "The SQL text, or a JSON object with the SQL and its parameters.",
@@ -38,6 +49,7 @@ interface QueryApi {
 
   @PostMapping("/query/csv")
   @Operation(operationId = "queryCsv", summary = "Run a SQL query and return CSV")
+  @Reveal
   @Api.ConsistencyParams
   @Api.Accepts(required = true, json = QuerySchemas.Query.class)
   @Api.Returns(

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.query;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.access.SecretMasks;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.JsonFields;
@@ -12,6 +13,7 @@ import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.query.Query;
 import io.quorate.query.Query.Result;
 import io.quorate.query.QuerySource;
+import io.quorate.security.auth.SecretMask;
 import io.quorate.state.State;
 import jakarta.servlet.http.HttpServletRequest;
 import java.nio.charset.StandardCharsets;
@@ -36,18 +38,21 @@ class QueryController implements QueryApi {
   private final StateReader stateReader;
   private final QueryExecutor executor;
   private final ClusterTables clusterTables;
+  private final SecretMasks masks;
 
   QueryController(
       HttpAuthenticator httpAuthenticator,
       BodyReader bodyReader,
       StateReader stateReader,
       QueryExecutor executor,
-      ClusterTables clusterTables) {
+      ClusterTables clusterTables,
+      SecretMasks masks) {
     this.httpAuthenticator = httpAuthenticator;
     this.bodyReader = bodyReader;
     this.stateReader = stateReader;
     this.executor = executor;
     this.clusterTables = clusterTables;
+    this.masks = masks;
   }
 
   @Override
@@ -61,21 +66,27 @@ class QueryController implements QueryApi {
   }
 
   private Response run(HttpServletRequest request, boolean isCsv) {
-    RequestTarget target = RequestTarget.of(request, List.of("consistency"));
+    RequestTarget target = RequestTarget.of(request, List.of("consistency", SecretMasks.PARAMETER));
     Query query = parseQuery(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
+    SecretMask mask = masks.forListing(target, caller);
     // Read the state only after acquiring a permit, so that a queued request does not pin a state.
     return executor.runWithPermit(
-        () -> execute(query, stateReader.state(request, target), caller, request, isCsv));
+        () -> execute(query, stateReader.state(request, target), caller, mask, request, isCsv));
   }
 
   private Response execute(
-      Query query, State state, HttpCaller caller, HttpServletRequest request, boolean isCsv) {
+      Query query,
+      State state,
+      HttpCaller caller,
+      SecretMask mask,
+      HttpServletRequest request,
+      boolean isCsv) {
     Result result =
         executor.execute(
             query,
             new QuerySource(
-                state, caller.identities(), Instant.now(), clusterTables.forCaller(request)),
+                state, caller.identities(), mask, Instant.now(), clusterTables.forCaller(request)),
             caller);
     Response response = Response.of(200).zxid(state.zxid());
     if (!isCsv) {

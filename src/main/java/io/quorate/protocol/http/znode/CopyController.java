@@ -68,6 +68,9 @@ class CopyController implements CopyApi {
     var planner = new CopyPlanner(state, from, to, caller, defaultAcls.parents(true, caller));
     List<Command.Op> operations = isMove ? planner.moveOperations() : planner.copyOperations();
     Map<String, Object> document = document(planner, state);
+    if (planner.unmasked() > 0) {
+      document.put("unmasked", planner.unmasked());
+    }
     if (isDryRun) {
       return Response.of(200).zxid(state.zxid()).json(document);
     }

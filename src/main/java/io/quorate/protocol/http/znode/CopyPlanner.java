@@ -3,6 +3,7 @@ package io.quorate.protocol.http.znode;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
+import io.quorate.security.auth.SecretMask;
 import io.quorate.state.Command;
 import io.quorate.state.Policies;
 import io.quorate.state.Precondition;
@@ -37,6 +38,7 @@ final class CopyPlanner {
   private long aclChars;
 
   private int ephemerals;
+  private int unmasked;
 
   /** Path of one skipped ephemeral znode, for the error message. */
   private String ephemeralPath = "";
@@ -101,6 +103,9 @@ final class CopyPlanner {
           MAX_ZNODES);
     }
     ZPath copy = ZPath.of(to + path.toString().substring(from.toString().length()));
+    if (SecretMask.ALL.hides(state, path, node) && !state.rules().isSecret(copy)) {
+      unmasked++;
+    }
     creations.add(
         new Command.Create(
             copy.parent(),
@@ -159,6 +164,11 @@ final class CopyPlanner {
 
   int ephemerals() {
     return ephemerals;
+  }
+
+  /** Returns the number of secret values that no rule masks at the destination. */
+  int unmasked() {
+    return unmasked;
   }
 
   /** Returns the paths of the policies that apply to a source znode but not to its copy. */

@@ -18,6 +18,7 @@ interface DiffApi {
       required = true,
       example = "0x0")
   @Api.Param(name = "to", description = "zxid of the newer state. Default: the current zxid.")
+  @ZnodeApi.Reveal
   @Api.ZnodePath
   @Api.ConsistencyParams
   @Api.Returns(description = "The differences, sorted by path.", json = ZnodeSchemas.Diff.class)

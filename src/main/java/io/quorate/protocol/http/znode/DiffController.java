@@ -1,11 +1,13 @@
 package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.access.SecretMasks;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.security.auth.SecretMask;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.State;
@@ -21,7 +23,8 @@ import org.springframework.stereotype.Controller;
 /** Serves {@code GET /diff}: the differences in a subtree between two zxids. */
 @Controller
 class DiffController implements DiffApi {
-  private static final List<String> PARAMS = List.of("path", "from", "to", "consistency");
+  private static final List<String> PARAMS =
+      List.of("path", "from", "to", "consistency", SecretMasks.PARAMETER);
 
   private static final int MAX_CHANGES = 100_000;
 
@@ -31,12 +34,17 @@ class DiffController implements DiffApi {
   private final HttpAuthenticator httpAuthenticator;
   private final StateReader stateReader;
   private final PinnedStates pinnedStates;
+  private final SecretMasks masks;
 
   DiffController(
-      HttpAuthenticator httpAuthenticator, StateReader stateReader, PinnedStates pinnedStates) {
+      HttpAuthenticator httpAuthenticator,
+      StateReader stateReader,
+      PinnedStates pinnedStates,
+      SecretMasks masks) {
     this.httpAuthenticator = httpAuthenticator;
     this.stateReader = stateReader;
     this.pinnedStates = pinnedStates;
+    this.masks = masks;
   }
 
   @Override
@@ -51,10 +59,17 @@ class DiffController implements DiffApi {
                 () -> Problem.badArguments("\"from\" is required and must be a zxid, e.g. 0x1f"));
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.state(request, target);
-    return diff(state, path, from, target.zxid("to").orElse(state.zxid()), caller);
+    return diff(
+        state,
+        path,
+        from,
+        target.zxid("to").orElse(state.zxid()),
+        caller,
+        masks.forListing(target, caller));
   }
 
-  private Response diff(State state, ZPath root, long from, long to, HttpCaller caller) {
+  private Response diff(
+      State state, ZPath root, long from, long to, HttpCaller caller, SecretMask mask) {
     if (from > to) {
       throw Problem.badArguments("\"from\" must not be greater than \"to\"");
     }
@@ -87,7 +102,7 @@ class DiffController implements DiffApi {
         () -> {
           var changed = new TreeSet<ZPath>();
           forEachChange(older, newer, root, caller, changed::add);
-          return new DiffDocument(pinnedStates, older, newer, root, List.copyOf(changed));
+          return new DiffDocument(pinnedStates, older, newer, root, List.copyOf(changed), mask);
         });
   }
 

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.security.auth.SecretMask;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.tree.ZPath;
@@ -18,6 +19,7 @@ import tools.jackson.core.JsonGenerator;
 final class DiffDocument extends StreamedDocument {
   private final ZPath root;
   private final List<ZPath> changed;
+  private final SecretMask mask;
   private int next = -1;
 
   /**
@@ -26,10 +28,16 @@ final class DiffDocument extends StreamedDocument {
    * @param changed the paths that differ, sorted
    */
   DiffDocument(
-      PinnedStates states, ReadView older, ReadView newer, ZPath root, List<ZPath> changed) {
+      PinnedStates states,
+      ReadView older,
+      ReadView newer,
+      ZPath root,
+      List<ZPath> changed,
+      SecretMask mask) {
     super(states, older, newer);
     this.root = root;
     this.changed = changed;
+    this.mask = mask;
   }
 
   @Override
@@ -50,20 +58,21 @@ final class DiffDocument extends StreamedDocument {
       return false;
     }
     ZPath path = changed.get(next++);
-    json.writePOJO(change(path, older.tree().find(path), newer.tree().find(path)));
+    json.writePOJO(change(path, older, newer));
     return true;
   }
 
-  private static Map<String, Object> change(
-      ZPath path, @Nullable Znode before, @Nullable Znode after) {
+  private Map<String, Object> change(ZPath path, ReadView older, ReadView newer) {
+    Znode before = older.tree().find(path);
+    Znode after = newer.tree().find(path);
     var change = new LinkedHashMap<String, Object>();
     change.put("path", path.toString());
     change.put("change", changeKind(before, after));
     if (before != null) {
-      change.put("before", describe(before));
+      change.put("before", describe(older, path, before));
     }
     if (after != null) {
-      change.put("after", describe(after));
+      change.put("after", describe(newer, path, after));
     }
     return change;
   }
@@ -84,9 +93,9 @@ final class DiffDocument extends StreamedDocument {
     return before.aversion() != after.aversion() ? "acl" : "children";
   }
 
-  private static Map<String, Object> describe(Znode node) {
+  private Map<String, Object> describe(ReadView view, ZPath path, Znode node) {
     var document = new LinkedHashMap<String, Object>();
-    Json.putData(document, node);
+    ZnodeViews.putValue(document, view, path, node, mask);
     document.put("stat", Json.stat(node.stat()));
     return document;
   }

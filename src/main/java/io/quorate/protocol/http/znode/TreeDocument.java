@@ -2,6 +2,7 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.security.auth.SecretMask;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.tree.Lifetime;
@@ -24,6 +25,7 @@ final class TreeDocument extends StreamedDocument {
   private final int depth;
   private final Set<String> include;
   private final HttpCaller caller;
+  private final SecretMask mask;
 
   /** Stack of the znodes whose children are being written, deepest first. */
   private final ArrayDeque<Frame> stack = new ArrayDeque<>();
@@ -53,12 +55,14 @@ final class TreeDocument extends StreamedDocument {
       ZPath root,
       int depth,
       Set<String> include,
-      HttpCaller caller) {
+      HttpCaller caller,
+      SecretMask mask) {
     super(states, view);
     this.root = root;
     this.depth = depth;
     this.include = include;
     this.caller = caller;
+    this.mask = mask;
   }
 
   @Override
@@ -99,8 +103,15 @@ final class TreeDocument extends StreamedDocument {
       return;
     }
     var content = new LinkedHashMap<String, Object>();
-    ZnodeViews.putData(content, node);
-    content.forEach((name, value) -> json.writeStringProperty(name, (String) value));
+    ZnodeViews.putData(content, view, path, node, mask);
+    content.forEach(
+        (name, value) -> {
+          if (value instanceof Boolean flag) {
+            json.writeBooleanProperty(name, flag);
+          } else {
+            json.writeStringProperty(name, (String) value);
+          }
+        });
     json.writePOJOProperty("stat", Json.stat(node.stat()));
     if (include.contains("acl")) {
       json.writePOJOProperty("acl", ZnodeViews.visibleAcl(view, path, node, caller));

@@ -34,6 +34,14 @@ interface ZnodeApi {
   @Retention(RetentionPolicy.RUNTIME)
   @interface Read {}
 
+  /** {@code ?reveal=} on a listing. */
+  @Api.Param(
+      name = "reveal",
+      description = "true includes secret values, and audits each. Default: they are masked.",
+      type = "boolean")
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface Reveal {}
+
   /** The pagination parameters of a child listing. */
   @Api.Param(
       name = "limit",
@@ -177,6 +185,7 @@ interface ZnodeApi {
   @Api.Param(
       name = "include",
       description = "Comma-separated list of stat, data and acl. Default: stat,data.")
+  @Reveal
   @Page
   @Read
   @Api.Returns(
@@ -186,6 +195,12 @@ interface ZnodeApi {
 
   @GetMapping("/node")
   @Operation(operationId = "readNode", summary = "Read the value and the metadata of a znode")
+  @Api.Param(
+      name = "reveal",
+      description =
+          "For a secret: false masks the value, and true audits the read. Default: the value is"
+              + " returned as for any other znode.",
+      type = "boolean")
   @Read
   @Api.Returns(description = "The znode.", json = ZnodeSchemas.Node.class)
   Response node(HttpServletRequest request);
@@ -205,6 +220,7 @@ interface ZnodeApi {
   @Api.Param(
       name = "include",
       description = "acl adds the ACL, mode, ttl and sequence of each znode.")
+  @Reveal
   @Read
   @Api.Returns(description = "The subtree.", json = ZnodeSchemas.Tree.class)
   Response tree(HttpServletRequest request);

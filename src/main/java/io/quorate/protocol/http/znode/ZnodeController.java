@@ -15,7 +15,17 @@ import org.springframework.stereotype.Controller;
 @Controller
 class ZnodeController implements ZnodeApi {
   private static final List<String> READ_PARAMS =
-      List.of("path", "view", "limit", "after", "page", "include", "depth", "at", "consistency");
+      List.of(
+          "path",
+          "view",
+          "limit",
+          "after",
+          "page",
+          "include",
+          "depth",
+          "at",
+          "consistency",
+          "reveal");
   private static final List<String> PUT_PARAMS =
       List.of("path", "view", "version", "parents", "mode", "ttl", "acl", LockoutGuard.PARAMETER);
   private static final List<String> PUT_TEXT_PARAMS =
@@ -61,7 +71,7 @@ class ZnodeController implements ZnodeApi {
 
   @Override
   public Response getText(HttpServletRequest request) {
-    return reads.read(request, viewTarget(request, "text", "at"));
+    return reads.read(request, viewTarget(request, "text", "at", "reveal"));
   }
 
   @Override
@@ -78,13 +88,13 @@ class ZnodeController implements ZnodeApi {
   public Response childDetails(HttpServletRequest request) {
     return reads.read(
         request,
-        viewTarget(request, "children", "at", "limit", "after", "page", "include")
+        viewTarget(request, "children", "at", "limit", "after", "page", "include", "reveal")
             .withDefault("include", "stat,data"));
   }
 
   @Override
   public Response node(HttpServletRequest request) {
-    return reads.read(request, viewTarget(request, "node", "at"));
+    return reads.read(request, viewTarget(request, "node", "at", "reveal"));
   }
 
   @Override
@@ -94,7 +104,7 @@ class ZnodeController implements ZnodeApi {
 
   @Override
   public Response tree(HttpServletRequest request) {
-    return reads.read(request, viewTarget(request, "tree", "at", "depth", "include"));
+    return reads.read(request, viewTarget(request, "tree", "at", "depth", "include", "reveal"));
   }
 
   @Override

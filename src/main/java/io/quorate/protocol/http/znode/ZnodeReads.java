@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.access.SecretMasks;
 import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.HttpCaller;
@@ -9,6 +10,7 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.security.auth.SecretMask;
 import io.quorate.server.Coordinator;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
@@ -50,6 +52,7 @@ final class ZnodeReads {
   private final LongPoll longPoll;
   private final PinnedStates pinnedStates;
   private final ActivityTracker activity;
+  private final SecretMasks masks;
 
   ZnodeReads(
       HttpAuthenticator httpAuthenticator,
@@ -57,13 +60,15 @@ final class ZnodeReads {
       PagedListings listings,
       LongPoll longPoll,
       PinnedStates pinnedStates,
-      Coordinator coordinator) {
+      Coordinator coordinator,
+      SecretMasks masks) {
     this.httpAuthenticator = httpAuthenticator;
     this.stateReader = stateReader;
     this.listings = listings;
     this.longPoll = longPoll;
     this.pinnedStates = pinnedStates;
     this.activity = coordinator.activity();
+    this.masks = masks;
   }
 
   Response read(HttpServletRequest request, RequestTarget target) {
@@ -189,12 +194,51 @@ final class ZnodeReads {
       return switch (view) {
         case "stat" -> ZnodeViews.stat(readView, node);
         case "acl" -> conditional(ZnodeViews.acl(readView, node, isAdmin), NO_MTIME);
-        case "node" -> ZnodeViews.node(readView, path, node);
-        case "tree" -> ZnodeViews.tree(pinnedStates, readView, path, depth(), include, caller);
+        case "node" -> ZnodeViews.node(readView, path, node, masks.forPlainRead(target, caller));
+        case "tree" ->
+            ZnodeViews.tree(
+                pinnedStates,
+                readView,
+                path,
+                depth(),
+                include,
+                caller,
+                listingMask(readView, depth()));
         case "children" -> conditional(firstPage(readView, node), NO_MTIME);
-        case "text" -> conditional(ZnodeViews.text(readView, path, node), node.mtime());
-        default -> conditional(ZnodeViews.data(readView, node), node.mtime());
+        case "text" ->
+            conditional(
+                ZnodeViews.text(readView, path, requireUnmasked(readView, node)), node.mtime());
+        default ->
+            conditional(ZnodeViews.data(readView, requireUnmasked(readView, node)), node.mtime());
       };
+    }
+
+    /** Returns {@code node} for a response whose body is the value, which cannot be masked. */
+    private Znode requireUnmasked(ReadView readView, Znode node) {
+      if (masks.forPlainRead(target, caller).hides(readView.currentState(), path, node)) {
+        throw Problem.badArguments(
+                path + " is secret, and a raw value cannot be masked; use view=node")
+            .with("secret", true);
+      }
+      return node;
+    }
+
+    /**
+     * Returns the mask for a listing of {@code depth} levels. Clients request values together with
+     * ACLs in order to copy them, and one that does not know of masking would copy secrets as empty
+     * values. Such a request must therefore choose explicitly.
+     */
+    private SecretMask listingMask(ReadView readView, int depth) {
+      boolean isCopy = include.contains("acl") && (view.equals("tree") || include.contains("data"));
+      if (isCopy
+          && target.parameter(SecretMasks.PARAMETER) == null
+          && ZnodeViews.hasSecrets(readView, path, depth, caller)) {
+        throw Problem.badArguments(
+                "%s contains secrets, which a copy would lose; add reveal=true to include them or reveal=false to mask them, or upgrade the CLI"
+                    .formatted(path))
+            .with("secret", true);
+      }
+      return masks.forListing(target, caller);
     }
 
     private int depth() {
@@ -236,7 +280,9 @@ final class ZnodeReads {
 
     private Response firstPage(ReadView readView, Znode node) {
       String after = target.parameter("after");
-      ZnodeViews.Page page = ZnodeViews.page(readView, path, node, after, limit(), include, caller);
+      ZnodeViews.Page page =
+          ZnodeViews.page(
+              readView, path, node, after, limit(), include, caller, listingMask(readView, 1));
       String token =
           page.lastName() == null
               ? null
@@ -255,7 +301,15 @@ final class ZnodeReads {
       Znode node = ReadViews.require(readView, path);
       ReadViews.requireRead(readView, caller, path, node);
       ZnodeViews.Page page =
-          ZnodeViews.page(readView, path, node, cursor.after(), limit(), include, caller);
+          ZnodeViews.page(
+              readView,
+              path,
+              node,
+              cursor.after(),
+              limit(),
+              include,
+              caller,
+              listingMask(readView, 1));
       return pageResponse(
           readView,
           page,
@@ -280,7 +334,7 @@ final class ZnodeReads {
 
     private String nextPageUrl(String token) {
       var link = new StringBuilder(RequestTarget.location(path)).append("?view=children");
-      for (String name : Arrays.asList("limit", "include", "consistency")) {
+      for (String name : Arrays.asList("limit", "include", "consistency", SecretMasks.PARAMETER)) {
         String value = target.parameter(name);
         if (value != null) {
           link.append('&').append(name).append('=').append(RequestTarget.encode(value));

@@ -41,6 +41,9 @@ final class ZnodeSchemas {
           + "{\"op\":\"create\",\"path\":\"/app\",\"code\":\"NODEEXISTS\"}],"
           + "\"outcome\":\"not-applied\"}";
 
+  private static final String MASKED =
+      "true if the value is a secret and was left out; otherwise absent.";
+
   private ZnodeSchemas() {}
 
   @Api.Sample(name = "stat", value = STAT_EXAMPLE)
@@ -81,6 +84,7 @@ final class ZnodeSchemas {
       String path,
       @Schema(description = "The data, if it is valid UTF-8.") String data,
       @Schema(description = "The data in Base64, if it is not valid UTF-8.") String dataBase64,
+      @Schema(description = MASKED) boolean secret,
       String contentType,
       Stat stat) {}
 
@@ -154,6 +158,7 @@ final class ZnodeSchemas {
           String code,
       String data,
       String dataBase64,
+      @Schema(description = MASKED) boolean secret,
       String contentType,
       Stat stat,
       @Schema(description = "Present only with include=acl, as are mode, ttl and sequence.")
@@ -174,6 +179,7 @@ final class ZnodeSchemas {
       String name,
       String data,
       String dataBase64,
+      @Schema(description = MASKED) boolean secret,
       String contentType,
       Stat stat,
       @Schema(description = "Present only with include=acl, as are mode and ttl.")
@@ -339,7 +345,8 @@ final class ZnodeSchemas {
       @Schema(allowableValues = {"not-applied", "unknown"}) String outcome) {}
 
   @Schema(name = "Side", description = "A znode before or after a change.")
-  record Side(String data, String dataBase64, Stat stat) {}
+  record Side(
+      String data, String dataBase64, @Schema(description = MASKED) boolean secret, Stat stat) {}
 
   @Schema(name = "Difference")
   record Difference(
@@ -392,5 +399,10 @@ final class ZnodeSchemas {
               description =
                   "Paths of the policies that apply to the source but not to the destination.")
           List<String> policies,
+      @Schema(
+              description =
+                  "Number of secret values that no rule masks at the destination; absent if 0, and"
+                      + " in the response to an idempotent retry.")
+          int unmasked,
       String zxid) {}
 }

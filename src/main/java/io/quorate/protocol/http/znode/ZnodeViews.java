@@ -5,6 +5,7 @@ import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.security.auth.AclView;
+import io.quorate.security.auth.SecretMask;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.Precondition.Etags;
@@ -84,7 +85,7 @@ final class ZnodeViews {
     return data(view, node).bytes(data, "text/plain;charset=UTF-8");
   }
 
-  static Response node(ReadView view, ZPath path, Znode node) {
+  static Response node(ReadView view, ZPath path, Znode node, SecretMask mask) {
     return Response.of(200)
         .zxid(view.zxid())
         .json(
@@ -92,7 +93,7 @@ final class ZnodeViews {
             () -> {
               var document = new LinkedHashMap<String, Object>();
               document.put("path", path.toString());
-              putData(document, node);
+              putData(document, view, path, node, mask);
               document.put("stat", Json.stat(node.stat()));
               return document;
             });
@@ -138,7 +139,8 @@ final class ZnodeViews {
       @Nullable String after,
       int limit,
       Set<String> include,
-      HttpCaller caller) {
+      HttpCaller caller,
+      SecretMask mask) {
     ZnodeTree.ChildCursor children =
         after == null ? view.tree().children(path) : view.tree().childrenAfter(path, after);
     var entries = new ArrayList<Child>();
@@ -167,7 +169,7 @@ final class ZnodeViews {
                       child ->
                           include.isEmpty()
                               ? child.name
-                              : describe(view, path, child, include, caller))
+                              : describe(view, path, child, include, caller, mask))
                   .toList());
           return document;
         },
@@ -179,7 +181,12 @@ final class ZnodeViews {
   }
 
   private static Map<String, Object> describe(
-      ReadView view, ZPath parent, Child child, Set<String> include, HttpCaller caller) {
+      ReadView view,
+      ZPath parent,
+      Child child,
+      Set<String> include,
+      HttpCaller caller,
+      SecretMask mask) {
     var document = new LinkedHashMap<String, Object>();
     Znode node = child.node;
     document.put("name", child.name);
@@ -188,7 +195,7 @@ final class ZnodeViews {
       return document;
     }
     if (include.contains("data")) {
-      putData(document, node);
+      putData(document, view, parent.child(child.name), node, mask);
     }
     if (include.contains("stat")) {
       document.put("stat", Json.stat(node.stat()));
@@ -213,9 +220,47 @@ final class ZnodeViews {
     return Json.acl(isAdmin ? node.acl() : AclView.masked(node.acl()));
   }
 
-  static void putData(Map<String, Object> document, Znode node) {
-    Json.putData(document, node);
+  /** Adds the value and the content type. */
+  static void putData(
+      Map<String, Object> document, ReadView view, ZPath path, Znode node, SecretMask mask) {
+    putValue(document, view, path, node, mask);
     node.contentType().ifPresent(type -> document.put("contentType", type));
+  }
+
+  /** Adds the value, or {@code "secret":true} if it is masked. */
+  static void putValue(
+      Map<String, Object> document, ReadView view, ZPath path, Znode node, SecretMask mask) {
+    if (mask.hides(view.currentState(), path, node)) {
+      document.put("secret", true);
+    } else {
+      Json.putData(document, node);
+    }
+  }
+
+  /**
+   * Whether a masked listing of {@code depth} levels below {@code root} would leave a value out.
+   */
+  static boolean hasSecrets(ReadView view, ZPath root, int depth, HttpCaller caller) {
+    if (!view.currentState().rules().hasSecrets()) {
+      return false;
+    }
+    boolean[] found = {false};
+    ZnodeTree.Visitor search =
+        (path, node) -> {
+          found[0] =
+              path.depth() - root.depth() <= depth
+                  && SecretMask.ALL.hides(view.currentState(), path, node)
+                  && view.canRead(caller.identities(), path, node);
+          return !found[0];
+        };
+    if (search.visit(root, ReadViews.require(view, root))) {
+      if (depth == 1) {
+        view.tree().forEachChild(root, null, search);
+      } else if (depth > 1) {
+        view.tree().forEachBelow(root, null, search);
+      }
+    }
+    return found[0];
   }
 
   /**
@@ -231,7 +276,8 @@ final class ZnodeViews {
       ZPath root,
       int depth,
       Set<String> include,
-      HttpCaller caller) {
+      HttpCaller caller,
+      SecretMask mask) {
     if (countZnodes(view.tree(), root, depth) > MAX_TREE_ZNODES) {
       throw Problem.tooLarge(
               "the subtree has more than "
@@ -247,7 +293,8 @@ final class ZnodeViews {
           .with("path", root.toString());
     }
     return Response.of(200).zxid(view.zxid()).stream(
-        "application/json", new TreeDocument(pinnedStates, view, root, depth, include, caller));
+        "application/json",
+        new TreeDocument(pinnedStates, view, root, depth, include, caller, mask));
   }
 
   /** Returns the number of levels below {@code root} that the request covers. */

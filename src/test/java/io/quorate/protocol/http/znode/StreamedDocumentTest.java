@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.security.auth.SecretMask;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
 import io.quorate.server.limit.ClientMemoryBudget;
@@ -105,7 +106,8 @@ class StreamedDocumentTest {
         ZPath.ROOT,
         Integer.MAX_VALUE,
         Set.of(),
-        new HttpCaller(List.of(), false));
+        new HttpCaller(List.of(), false),
+        SecretMask.ALL);
   }
 
   private void rewrite() {

@@ -1,0 +1,66 @@
+package io.quorate.cli.client;
+
+import io.quorate.cli.client.CliClient.Request;
+import io.quorate.cli.client.CliClient.Response;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import tools.jackson.databind.JsonNode;
+
+/** Whether a command requests secret values from the server, which audits each that it reveals. */
+public enum Secrets {
+  MASKED,
+  REVEALED;
+
+  /** Printed after a path or key instead of its value. */
+  public static final String PLACEHOLDER = " (secret)";
+
+  /** Whether the server left the value out of {@code document}. */
+  public static boolean isMasked(JsonNode document) {
+    return document.path("secret").asBoolean(false);
+  }
+
+  /**
+   * Sends a request with the {@code reveal} parameter. Repeats it without the parameter for a
+   * member of an earlier release, whose cluster has no rules.
+   *
+   * @param target the URL-encoded path and query
+   * @param sender sends the request for a target, and throws if the response is an error
+   */
+  public Response send(String target, Function<String, Response> sender) {
+    try {
+      return sender.apply(
+          target + (target.contains("?") ? "&" : "?") + "reveal=" + (this == REVEALED));
+    } catch (CliException e) {
+      if (!String.valueOf(e.getMessage()).contains("unknown query parameter \"reveal\"")) {
+        throw e;
+      }
+      return sender.apply(target);
+    }
+  }
+
+  /** Reads the JSON document at {@code target}. */
+  public JsonNode read(CliClient client, String target) {
+    return send(target, withParameter -> client.send(Request.of("GET", withParameter))).json();
+  }
+
+  /**
+   * Returns those of {@code paths} that a rule marks as secret, whether or not the znodes exist.
+   *
+   * @param paths at most 1,000
+   */
+  public static Set<String> match(CliClient client, List<String> paths) {
+    var secret = new HashSet<String>();
+    if (!paths.isEmpty()) {
+      Response response =
+          client.sendUnchecked(
+              Request.of("POST", "/secrets/match").readOnly().json(Map.of("paths", paths)));
+      if (response.status() != 404) { // an earlier release has neither the route nor rules
+        response.requireSuccess().json().path("secret").forEach(p -> secret.add(p.asString("")));
+      }
+    }
+    return secret;
+  }
+}
