@@ -4,11 +4,17 @@ import io.quorate.backup.ArchiveReader;
 import io.quorate.backup.BackupFile;
 import io.quorate.cli.Cli;
 import io.quorate.cli.OfflineCommands;
+import io.quorate.cli.client.ControlCharacters;
+import io.quorate.config.BucketUrl;
 import io.quorate.member.NewClusterDirectory;
 import io.quorate.member.QuorumLossRecovery;
+import io.quorate.migration.etcd.snapshot.EtcdImport;
+import io.quorate.migration.etcd.snapshot.EtcdSnapshot;
+import io.quorate.migration.etcd.snapshot.InvalidSnapshotException;
 import io.quorate.migration.zookeeper.ZooKeeperDataDirectory;
 import io.quorate.state.State;
 import io.quorate.state.codec.CorruptSnapshotException;
+import io.quorate.state.mvcc.KeySpace;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,6 +26,7 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +64,9 @@ final class CommandLineMain implements OfflineCommands {
 
   @Override
   public String restore(Path backup, Path dataDir, int id) throws IOException {
+    if (EtcdSnapshot.isEtcdFormat(backup)) {
+      return restoreFromEtcd(backup, dataDir, id);
+    }
     BackupFile.Contents contents;
     try (InputStream in = new BufferedInputStream(Files.newInputStream(backup), BUFFER_BYTES)) {
       contents = BackupFile.read(in);
@@ -69,9 +79,45 @@ final class CommandLineMain implements OfflineCommands {
     return createDataDirectory(dataDir, id, contents.state());
   }
 
+  private static String restoreFromEtcd(Path snapshot, Path dataDir, int id) throws IOException {
+    NewClusterDirectory.requireEmpty(dataDir);
+    EtcdImport imported;
+    try {
+      imported = EtcdImport.read(snapshot, Runtime.getRuntime().maxMemory());
+    } catch (InvalidSnapshotException e) {
+      throw new IOException(snapshot + ": " + e.getMessage() + "; nothing was written", e);
+    }
+    NewClusterDirectory.createKeepingRevisions(dataDir, id, imported.state());
+    for (String warning : imported.warnings()) {
+      System.err.println("quorate: " + ControlCharacters.escapeLine(warning));
+    }
+    KeySpace keys = imported.state().keys();
+    return ("%s holds %d etcd keys, %d leases and %d users, up to revision %d; authentication is"
+            + " %s. Start a member on it, with at least -Xmx%dm: --quorate.data-dir=%s")
+        .formatted(
+            dataDir,
+            keys.keys().size(),
+            keys.leases().size(),
+            keys.accounts().userNames().size(),
+            keys.revision(),
+            keys.accounts().settings(),
+            imported.heapMegabytes(),
+            dataDir);
+  }
+
   @Override
   public String restoreFromArchive(
       String archive, @Nullable String targetText, Path dataDir, int id) throws IOException {
+    Optional<Path> etcdDatabase =
+        BucketUrl.isBucketUrl(archive)
+            ? Optional.empty()
+            : EtcdImport.findDatabase(Path.of(archive));
+    if (etcdDatabase.isPresent()) {
+      if (targetText != null) {
+        throw new IOException("--to requires an archive, but " + archive + " is etcd's directory");
+      }
+      return restoreFromEtcd(etcdDatabase.get(), dataDir, id);
+    }
     ArchiveReader.RecoveryTarget target =
         targetText == null ? ArchiveReader.RecoveryTarget.NEWEST : parseRecoveryTarget(targetText);
     ArchiveReader.RecoveredState recovered =
@@ -118,6 +164,11 @@ final class CommandLineMain implements OfflineCommands {
 
   @Override
   public String migrate(Path data, @Nullable Path logs, Path dataDir, int id) throws IOException {
+    if (EtcdSnapshot.isEtcdFormat(data) || EtcdImport.findDatabase(data).isPresent()) {
+      throw new IOException(
+          "%s holds etcd's data, not ZooKeeper's; use: quorate restore %s --quorate.data-dir=%s"
+              .formatted(data, data, dataDir));
+    }
     State state;
     try {
       state = ZooKeeperDataDirectory.read(data, logs);

@@ -4,6 +4,7 @@ import io.quorate.cli.SubtreePlan.DesiredState;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.ProcessArguments;
 import io.quorate.cli.client.RemoteZnode;
+import io.quorate.migration.etcd.snapshot.EtcdSnapshot;
 import io.quorate.storage.files.TextFile;
 import java.io.Closeable;
 import java.io.IOException;
@@ -99,6 +100,11 @@ final class ExportFile implements Closeable {
    */
   static ExportFile open(String name, String rootPath) throws IOException {
     Path path = name.equals("-") ? null : ProcessArguments.path(name);
+    if (path != null && EtcdSnapshot.isEtcdFormat(path)) {
+      throw CliException.failed(
+          "%s is an etcd snapshot; create a cluster from it: quorate restore %s --quorate.data-dir=DIRECTORY"
+              .formatted(name, name));
+    }
     ExportFile file =
         path != null && Files.isRegularFile(path)
             ? new ExportFile(name, path, false, rootPath)

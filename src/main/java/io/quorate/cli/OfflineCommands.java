@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** Operations on the data directory of a member that is not running. */
 public interface OfflineCommands {
   /**
-   * Creates the data directory of a new single-member cluster from a backup.
+   * Creates the data directory of a new single-member cluster from a backup or an etcd snapshot.
    *
    * @param id ID of the new member
    * @return a summary of the new cluster's state, for the user

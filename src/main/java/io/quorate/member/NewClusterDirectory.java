@@ -66,11 +66,23 @@ public final class NewClusterDirectory {
    * @throws IOException with a user-facing message, if the directory is not empty or not writable
    */
   public static void create(Path dataDir, int id, State source) throws IOException {
+    initialize(dataDir, id, initialState(source, Clock.SYSTEM.wallMs()));
+  }
+
+  /**
+   * Like {@link #create}, but keeps the revisions and the history of the keys, so that the clients
+   * of a stopped etcd cluster can resume their watches.
+   */
+  public static void createKeepingRevisions(Path dataDir, int id, State source) throws IOException {
+    initialize(dataDir, id, initialState(source, Clock.SYSTEM.wallMs()).withKeys(source.keys()));
+  }
+
+  private static void initialize(Path dataDir, int id, State initial) throws IOException {
     requireEmpty(dataDir);
     Files.createDirectories(dataDir);
     try {
       markUnfinished(dataDir, "Delete " + dataDir + " and restore the backup again.");
-      bootstrap(dataDir, id, initialState(source, Clock.SYSTEM.wallMs()));
+      bootstrap(dataDir, id, initial);
     } catch (FileSystemException e) {
       throw e;
     } catch (IOException | CheckpointFailedException e) {
@@ -94,7 +106,8 @@ public final class NewClusterDirectory {
     DirectorySync.force(dataDir);
   }
 
-  private static void requireEmpty(Path dataDir) throws IOException {
+  /** Throws, with a user-facing message, if the directory holds data. */
+  public static void requireEmpty(Path dataDir) throws IOException {
     if (Files.exists(dataDir)) {
       try (Stream<Path> entries = Files.list(dataDir)) {
         Optional<Path> existing =
@@ -200,6 +213,7 @@ public final class NewClusterDirectory {
               replicator,
               store,
               restored)) {
+        server.setRevisionRetention(initial.keys().retention()); // the default could compact
         server.start();
         server
             .coordinator()

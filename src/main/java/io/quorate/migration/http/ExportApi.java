@@ -14,24 +14,40 @@ interface ExportApi {
   @GetMapping("/export")
   @Operation(
       operationId = "export",
-      summary = "Export the state in ZooKeeper's format",
+      summary = "Export the state in ZooKeeper's or etcd's format",
       description =
-          "Returns a tar archive from which a ZooKeeper ensemble can start: unpack it in the"
-              + " dataDir of every server. The Quorate-Zxid header gives the zxid of the export."
+          "With format=zookeeper, returns a tar archive from which a ZooKeeper ensemble can start:"
+              + " unpack it in the dataDir of every server. With format=etcd, returns the keys,"
+              + " leases, users and roles as a snapshot for etcdutl snapshot restore. The"
+              + " Quorate-Zxid header gives the zxid of the export."
               + " Does not block writes. Operators only.")
-  @Api.Param(name = "format", required = true, example = "zookeeper", oneOf = "zookeeper")
-  @Api.Returns(description = "The tar archive.", file = "application/x-tar", name = "an archive")
+  @Api.Param(
+      name = "format",
+      required = true,
+      example = "zookeeper",
+      oneOf = {"zookeeper", "etcd"})
+  @Api.Returns(
+      description = "The tar archive, or with format=etcd the snapshot (application/octet-stream).",
+      file = "application/x-tar",
+      name = "an archive")
   Response export(HttpServletRequest request);
 
   @PostMapping("/export")
   @Operation(
       operationId = "leave",
-      summary = "Migrate back to ZooKeeper",
+      summary = "Migrate back to ZooKeeper or etcd",
       description =
-          "Makes this cluster read-only and returns the same archive as GET /export, so that the"
+          "Makes this cluster read-only and returns the same file as GET /export, so that the"
               + " export contains every write. DELETE /migration makes the cluster writable again."
               + " Operators only.")
-  @Api.Param(name = "format", required = true, example = "zookeeper", oneOf = "zookeeper")
-  @Api.Returns(description = "The tar archive.", file = "application/x-tar", name = "an archive")
+  @Api.Param(
+      name = "format",
+      required = true,
+      example = "zookeeper",
+      oneOf = {"zookeeper", "etcd"})
+  @Api.Returns(
+      description = "The tar archive, or with format=etcd the snapshot (application/octet-stream).",
+      file = "application/x-tar",
+      name = "an archive")
   Response leave(HttpServletRequest request);
 }

@@ -4,6 +4,8 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.backup.BackupService;
 import io.quorate.backup.BackupService.Backup;
+import io.quorate.migration.etcd.snapshot.EtcdExport;
+import io.quorate.migration.etcd.snapshot.EtcdSnapshotWriter;
 import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.migration.zookeeper.ZooKeeperExport;
 import io.quorate.protocol.http.access.HttpAuthenticator;
@@ -14,20 +16,30 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.server.WriteResult;
+import io.quorate.state.ClusterSettings;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
+import io.quorate.state.mvcc.auth.Accounts;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Optional;
 import org.springframework.stereotype.Controller;
 
 /**
- * Handles {@code /export}: serves the state as a tar archive from which an unmodified ZooKeeper can
- * start.
+ * Handles {@code /export}: serves the state as a file from which an unmodified ZooKeeper or etcd
+ * can start.
  */
 @Controller
 class ExportController implements ExportApi {
+  private static final int INITIAL_ZNODES = State.initial(ClusterSettings.DEFAULT).tree().size();
+
+  private enum Format {
+    ZOOKEEPER,
+    ETCD
+  }
+
   private final HttpAuthenticator authenticator;
   private final StateReader stateReader;
   private final OperatorAuthorizer operators;
@@ -49,55 +61,106 @@ class ExportController implements ExportApi {
 
   @Override
   public Response export(HttpServletRequest request) {
-    validateRequest(request);
+    Format format = validateRequest(request);
     State state = stateReader.linearizableState();
     operators.require(request, "exports the cluster", state);
-    return archiveResponse(state);
+    return respond(format, state);
   }
 
   @Override
   public Response leave(HttpServletRequest request) {
-    validateRequest(request);
+    Format format = validateRequest(request);
+    if (format == Format.ETCD) {
+      State state = stateReader.linearizableState();
+      requireExportable(state);
+      requireRootPassword(state.keys().accounts());
+    }
     WriteResult result = await(migrations.leave());
     if (result.outcome() instanceof Outcome.Rejected rejected) {
       throw Problems.of(rejected, authenticator.authenticate(request), result.state().settings());
     }
-    return archiveResponse(result.state());
+    return respond(format, result.state());
   }
 
-  private void validateRequest(HttpServletRequest request) {
+  private Format validateRequest(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request, List.of("format"));
     operators.require(request, "exports the cluster");
     if (request.getMethod().equals("HEAD")) {
       throw Problem.badArguments(
           "HEAD is not supported, because each request creates a new archive; use GET");
     }
-    if (!"zookeeper".equals(target.parameter("format"))) {
-      throw Problem.badArguments("\"format\" must be zookeeper");
+    return switch (String.valueOf(target.parameter("format"))) {
+      case "zookeeper" -> Format.ZOOKEEPER;
+      case "etcd" -> Format.ETCD;
+      default -> throw Problem.badArguments("\"format\" must be zookeeper or etcd");
+    };
+  }
+
+  private static void requireExportable(State state) {
+    Optional<String> obstacle = EtcdExport.findObstacle(state);
+    if (obstacle.isPresent()) {
+      throw Problem.badArguments(obstacle.get());
     }
   }
 
-  private Response archiveResponse(State state) {
-    Backup archive;
-    try {
-      archive = backups.create(state, out -> ZooKeeperExport.write(state, out));
-    } catch (IOException e) {
-      throw new UncheckedIOException("failed to write the export archive to the data directory", e);
+  /** Without its password, root could not administer the restored etcd. */
+  private static void requireRootPassword(Accounts accounts) {
+    if (accounts.enabled()
+        && EtcdSnapshotWriter.usersWithoutBcrypt(accounts).contains(Accounts.ROOT)) {
+      throw new Problem(
+          409,
+          "CONFLICT",
+          "etcd cannot verify the PBKDF2 password of root; first set one of at most 72 bytes with"
+              + " etcdctl user passwd root. The cluster is still writable");
     }
+  }
+
+  private Response respond(Format format, State state) {
+    try {
+      return switch (format) {
+        case ZOOKEEPER -> zooKeeperArchive(state);
+        case ETCD -> etcdSnapshot(state);
+      };
+    } catch (IOException e) {
+      throw new UncheckedIOException("failed to write the export to the data directory", e);
+    }
+  }
+
+  private Response zooKeeperArchive(State state) throws IOException {
+    Backup archive = backups.create(state, out -> ZooKeeperExport.write(state, out));
     Response response = Response.of(200);
     if (state.keys().keys().size() > 0) {
       response.header("Quorate-Keys", "not exported");
     }
+    String name = "zookeeper-" + Long.toHexString(archive.zxid()) + ".tar";
+    return download(response, archive, name, "application/x-tar");
+  }
+
+  private Response etcdSnapshot(State state) throws IOException {
+    requireExportable(state);
+    long revision = state.keys().revision();
+    Response response = Response.of(200).header("Quorate-Revision", Long.toString(revision));
+    if (state.tree().size() > INITIAL_ZNODES) {
+      response.header("Quorate-Znodes", "not exported");
+    }
+    int omitted = EtcdSnapshotWriter.usersWithoutBcrypt(state.keys().accounts()).size();
+    if (omitted > 0) {
+      response.header("Quorate-Passwords-Omitted", Integer.toString(omitted));
+    }
+    String name = "snapshot-" + revision + ".db";
+    return download(response, EtcdExport.create(state, backups), name, "application/octet-stream");
+  }
+
+  private static Response download(Response response, Backup file, String name, String type) {
     return response
-        .zxid(archive.zxid())
-        .header(
-            "Content-Disposition",
-            "attachment; filename=\"zookeeper-" + Long.toHexString(archive.zxid()) + ".tar\"")
+        .zxid(file.zxid())
+        .header("Quorate-Backup-Bytes", Long.toString(file.sizeBytes()))
+        .header("Content-Disposition", "attachment; filename=\"" + name + "\"")
         .stream(
-            "application/x-tar",
+            type,
             out -> {
-              try (archive) {
-                archive.writeTo(out);
+              try (file) {
+                file.writeTo(out);
               }
             });
   }

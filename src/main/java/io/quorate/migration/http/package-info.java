@@ -1,6 +1,6 @@
 /**
  * The HTTP API for migration from and to ZooKeeper: {@code /migration} replicates an ensemble and
- * cuts over from it, and {@code /export} exports the state in ZooKeeper's format.
+ * cuts over from it, and {@code /export} exports the state in ZooKeeper's or etcd's format.
  */
 @NullMarked
 package io.quorate.migration.http;

@@ -50,6 +50,20 @@ final class AccountsReader {
     }
   }
 
+  /** Unlike the constructor, applies no limits: a cluster may hold more than it would import. */
+  static List<String> usersWithUnmatchablePassword(BoltReader database) throws IOException {
+    var names = new ArrayList<String>();
+    database.forEach(
+        Buckets.USERS,
+        entry -> {
+          Bytes hash = EtcdSnapshot.parse(entry.value(), Buckets.USERS).bytes(2);
+          if (hash.equals(Buckets.UNMATCHABLE_PASSWORD.hash())) {
+            names.add(new String(entry.key().backingArray(), UTF_8));
+          }
+        });
+    return names;
+  }
+
   Accounts accounts() {
     return accounts;
   }

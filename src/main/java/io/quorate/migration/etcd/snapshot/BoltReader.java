@@ -78,15 +78,10 @@ final class BoltReader {
         .visitPage(meta.rootPage, 0);
   }
 
-  /** Returns whether the file has a bbolt meta page, valid or not. */
+  /** Returns whether the file starts like a bbolt file. */
   static boolean hasMagic(FileChannel file) throws IOException {
-    for (int offset = 0; offset <= MAX_PAGE_BYTES; offset = nextMetaOffset(offset)) {
-      if (offset + META_BYTES <= file.size()
-          && readFully(file, offset, META_BYTES).getInt(PAGE_HEADER_BYTES) == BoltFormat.MAGIC) {
-        return true;
-      }
-    }
-    return false;
+    return file.size() >= PAGE_HEADER_BYTES + Integer.BYTES
+        && readFully(file, PAGE_HEADER_BYTES, Integer.BYTES).getInt() == BoltFormat.MAGIC;
   }
 
   /** The offset of page 1 depends on the page size, which a corrupt page 0 does not reveal. */

@@ -46,6 +46,8 @@ public final class EtcdSnapshot implements Closeable {
   private final RowLayout rowLayout;
   private final long revision;
   private final long firstRevision;
+  private final long keyCount;
+  private final long currentBytes;
   private final long dataBytes;
   private final long maxRevisionBytes;
   private long compactRevision;
@@ -75,6 +77,8 @@ public final class EtcdSnapshot implements Closeable {
       throw corrupt("revision " + revision + " is out of range");
     }
     rowLayout = rows.layout();
+    keyCount = rows.keyCount();
+    currentBytes = rows.currentBytes();
     dataBytes = rows.dataBytes();
     maxRevisionBytes = rows.maxRevisionBytes();
     firstRevision = Math.max(compactRevision, rows.lastRepeatedKeyRevision() + 1);
@@ -100,13 +104,31 @@ public final class EtcdSnapshot implements Closeable {
     }
   }
 
-  /** Returns whether {@code path} is a regular file in etcd's format, sound or not. */
-  public static boolean isEtcdFormat(Path path) throws IOException {
+  /** Returns whether {@code path} is a readable, regular file in etcd's format, sound or not. */
+  public static boolean isEtcdFormat(Path path) {
     if (!Files.isRegularFile(path)) {
       return false;
     }
     try (FileChannel file = FileChannel.open(path)) {
       return BoltReader.hasMagic(file);
+    } catch (IOException e) {
+      return false; // the caller reports the error when it reads the file in its own format
+    }
+  }
+
+  /**
+   * Verifies the checksum of a file that {@link EtcdSnapshotWriter} wrote, without reading its
+   * keys.
+   *
+   * @return the users whose passwords could not be exported
+   */
+  public static List<String> verifyExport(Path path) throws IOException {
+    try (FileChannel file = FileChannel.open(path)) {
+      var database = new BoltReader(file);
+      if (!database.hasTrailer()) {
+        throw corrupt("its SHA-256 is missing");
+      }
+      return AccountsReader.usersWithUnmatchablePassword(database);
     }
   }
 
@@ -149,7 +171,7 @@ public final class EtcdSnapshot implements Closeable {
     leases.add(new Lease(id, ttl, remaining > 0 ? Math.min(remaining, ttl) : ttl));
   }
 
-  private static ProtobufMessage parse(Bytes message, String bucket) throws IOException {
+  static ProtobufMessage parse(Bytes message, String bucket) throws IOException {
     try {
       return ProtobufMessage.parse(message, bucket);
     } catch (MalformedException e) {
@@ -199,6 +221,20 @@ public final class EtcdSnapshot implements Closeable {
     return rowLayout;
   }
 
+  /** Returns the oldest revision whose events are imported. */
+  long firstRevision() {
+    return firstRevision;
+  }
+
+  long keyCount() {
+    return keyCount;
+  }
+
+  /** Returns the size of the keys and values at the newest revision. */
+  long currentBytes() {
+    return currentBytes;
+  }
+
   /** Returns the size of all keys and values, including old versions. */
   public long dataBytes() {
     return dataBytes;
@@ -223,7 +259,12 @@ public final class EtcdSnapshot implements Closeable {
 
   /** Loads the key space with all of its history. Its retention is unlimited. */
   public KeySpace load() throws IOException {
-    KeySpace empty = KeySpace.EMPTY.apply(new KeyCommand.SetRetention(UNLIMITED)).after();
+    return load(UNLIMITED);
+  }
+
+  /** Loads the key space, and never holds more history than {@code retention} allows. */
+  KeySpace load(RevisionRetention retention) throws IOException {
+    KeySpace empty = KeySpace.EMPTY.apply(new KeyCommand.SetRetention(retention)).after();
     var applier = new KeyStepApplier(empty, ApplyContext.LEVEL_4);
     boolean isUncompacted = compactRevision == 0 && firstRevision == 1;
     forEachStep(

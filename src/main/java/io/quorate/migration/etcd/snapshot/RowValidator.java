@@ -22,10 +22,12 @@ final class RowValidator {
   private long revisionBytes;
   private long maxRevisionBytes;
   private long dataBytes;
+  private long currentBytes;
+  private long keyCount;
   private long lastRepeatedKeyRevision;
 
   /** The last row of a key; {@code version} is 0 for a tombstone. */
-  private record Version(long revision, long createRevision, long version) {}
+  private record Version(long revision, long createRevision, long version, long bytes) {}
 
   RowValidator(long compactRevision) {
     this.compactRevision = compactRevision;
@@ -62,9 +64,18 @@ final class RowValidator {
   private void acceptChange(Row row, boolean isHistory) throws InvalidSnapshotException {
     KeyValue key = row.keyValue();
     Version previous =
-        latest.put(key.key(), new Version(revision, key.createRevision(), key.version()));
+        latest.put(
+            key.key(), new Version(revision, key.createRevision(), key.version(), key.size()));
     if (isHistory && !follows(row, previous)) {
       throw inconsistent(revision, "does not follow the previous version of its key");
+    }
+    if (previous != null && previous.version != 0) {
+      keyCount--;
+      currentBytes -= previous.bytes;
+    }
+    if (!row.isTombstone()) {
+      keyCount++;
+      currentBytes += key.size();
     }
     if (revision >= compactRevision) {
       if (previous != null && previous.revision == revision) {
@@ -107,6 +118,14 @@ final class RowValidator {
 
   RowLayout layout() {
     return layout.build();
+  }
+
+  long keyCount() {
+    return keyCount;
+  }
+
+  long currentBytes() {
+    return currentBytes;
   }
 
   long dataBytes() {

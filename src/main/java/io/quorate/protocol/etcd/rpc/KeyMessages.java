@@ -287,7 +287,11 @@ public final class KeyMessages {
                       .setModRevision(deleted.revision()));
     }
     if (previous == Txn.Previous.INCLUDE) {
-      source.previous().ifPresent(previousKv -> event.setPrevKv(keyValue(previousKv)));
+      // Version 0 stands for a value that etcd had compacted before its snapshot was imported.
+      source
+          .previous()
+          .filter(previousKv -> previousKv.version() != 0)
+          .ifPresent(previousKv -> event.setPrevKv(keyValue(previousKv)));
     }
     return event.build();
   }

@@ -53,6 +53,15 @@ final class ApiHeaders {
         "Present if the cluster has etcd keys, which the export does not include.",
         "not exported");
     defineString(
+        "Quorate-Znodes",
+        "With format=etcd: present if the cluster has znodes, which the export does not include.",
+        "not exported");
+    defineInteger("Quorate-Revision", "With format=etcd: the revision of the snapshot.", 42);
+    defineInteger(
+        "Quorate-Passwords-Omitted",
+        "With format=etcd: the number of users whose PBKDF2 passwords etcd cannot verify, if any.",
+        1);
+    defineString(
         "Quorate-Truncated", "true if the result has more rows than the CSV contains.", "true");
     defineString(
         "Idempotency-Replayed",
@@ -131,7 +140,14 @@ final class ApiHeaders {
       case "listChildren", "listChildDetails" -> add(response, "Link");
       case "addOrTake" -> add(response, "Quorate-Item");
       case "backup" -> add(response, "Quorate-Backup-Bytes");
-      case "export", "leave" -> add(response, "Quorate-Keys");
+      case "export", "leave" ->
+          add(
+              response,
+              "Quorate-Backup-Bytes",
+              "Quorate-Keys",
+              "Quorate-Znodes",
+              "Quorate-Revision",
+              "Quorate-Passwords-Omitted");
       case "queryCsv" -> add(response, "Quorate-Truncated");
       default -> {}
     }
