@@ -171,7 +171,8 @@ public final class NewClusterDirectory {
             source.settings(),
             source.level(),
             source.policies())
-        .withKeys(keys);
+        .withKeys(keys)
+        .withRules(source.rules());
   }
 
   /** Returns a revision above any that a lost cluster may have assigned after {@code known}. */

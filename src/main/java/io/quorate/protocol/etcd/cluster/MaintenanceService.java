@@ -31,6 +31,7 @@ import io.quorate.protocol.etcd.rpc.RpcMethod;
 import io.quorate.server.cluster.ClusterAdmin.MemberView;
 import io.quorate.server.cluster.ClusterAdmin.Role;
 import io.quorate.server.kv.KvStore;
+import io.quorate.server.limit.HeapBudget.KeyUsage;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -70,15 +71,17 @@ public final class MaintenanceService {
     MemberView self = ClusterService.findMember(cluster.view().members(), raftStatus.memberId());
     // Until the member has caught up, its revision may be older than one that it has already
     // served.
-    KvStore.Status status = store.isCaughtUp() ? store.status() : new KvStore.Status(0, 0, 0, 0, 0);
+    long revision = store.isCaughtUp() ? store.status().revision() : 0;
+    KeyUsage usage = cluster.keyUsage();
     var response =
         StatusResponse.newBuilder()
-            .setHeader(responseHeaders.header(status.revision()))
+            .setHeader(responseHeaders.header(revision))
             .setVersion(EtcdVersions.SERVER)
             .setStorageVersion(EtcdVersions.CLUSTER)
-            // etcdctl divides by the size, and JSON omits zero values.
-            .setDbSize(Math.max(1, status.sizeBytes()))
-            .setDbSizeInUse(Math.max(1, status.currentBytes()))
+            // Equal sizes: there is no fragmentation for a defragmentation to reclaim.
+            .setDbSize(usage.usedBytes())
+            .setDbSizeInUse(usage.usedBytes())
+            .setDbSizeQuota(usage.quotaBytes())
             .setLeader(raftStatus.leaderId())
             .setRaftTerm(raftStatus.term())
             .setRaftIndex(Math.max(self.committed(), self.applied()))
