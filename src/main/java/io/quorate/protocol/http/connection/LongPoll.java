@@ -177,11 +177,16 @@ public final class LongPoll implements SmartLifecycle {
   /**
    * Only enqueues the request: this runs on the apply thread, and thousands of requests may wait
    * for one event.
+   *
+   * <p>Waking starts once the event's state is published. A request woken earlier would wait for
+   * that state, and the apply thread would then resume all such requests ahead of the writer.
    */
   private void enqueueWakeup(Waiter waiter) {
     wakeQueue.add(waiter);
     if (wakeScheduled.compareAndSet(false, true)) {
-      executor.execute(this::drainWakeQueue);
+      coordinator
+          .whenZxid(waiter.zxid)
+          .whenCompleteAsync((state, failure) -> drainWakeQueue(), executor);
     }
   }
 
