@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
@@ -91,7 +92,12 @@ final class SubtreeCommands {
     }
   }
 
-  @Command(name = "export", description = "Export a subtree as JSON Lines, one znode per line.")
+  @Command(
+      name = "export",
+      description = {
+        "Export a subtree as JSON Lines, one znode per line.",
+        "With --etcd, export the etcd keys as a snapshot that etcd can restore."
+      })
   static final class Export extends CliCommand {
     private static final String OPEN_ACL =
         "[{\"scheme\":\"world\",\"id\":\"anyone\","
@@ -100,14 +106,21 @@ final class SubtreeCommands {
     private static final Pattern MASKED_DIGEST = Pattern.compile("\"digest\",\"id\":\"[^\"]*:x\"");
     private static final int BUFFER_BYTES = 1 << 16;
 
-    @Parameters(index = "0", paramLabel = "PATH", description = "Root of the subtree.")
-    String path;
+    @Parameters(
+        index = "0",
+        arity = "0..1",
+        paramLabel = "PATH",
+        description = "Root of the subtree.")
+    String path = "";
 
     @Parameters(
         index = "1",
+        arity = "0..1",
         paramLabel = "FILE",
         description = "Output file, or - for standard output.")
-    String file;
+    String file = "";
+
+    @Mixin EtcdExportOptions etcd = new EtcdExportOptions();
 
     private @Nullable OutputStream out;
     private int count;
@@ -116,6 +129,9 @@ final class SubtreeCommands {
 
     @Override
     public Integer call() {
+      if (etcd.runIfRequested(this, path, file)) {
+        return Cli.EXIT_OK;
+      }
       path = RemoteZnode.normalizePath(path);
       EtcdKeySupport.warnIfKeysSkipped(this, path, "exported", "\"quorate backup\" includes them");
       try {
