@@ -11,6 +11,9 @@ import ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy;
 import ch.qos.logback.core.util.FileSize;
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.state.tree.Identity;
+import io.quorate.storage.encryption.EncryptedLines;
+import io.quorate.storage.encryption.Encryption;
+import io.quorate.storage.encryption.EncryptionKey;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,6 +41,8 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <p>A dedicated thread writes each event within 20 ms. Requests never block on it: if the thread
  * falls behind, or the write-ahead log is short of disk space, events are dropped and counted.
+ *
+ * <p>With encryption at rest, each line is encrypted, and a change of key starts a new file.
  */
 final class AuditLogWriter implements AuditLog.Sink, AutoCloseable {
   private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(AuditLogWriter.class);
@@ -56,6 +61,8 @@ final class AuditLogWriter implements AuditLog.Sink, AutoCloseable {
   private final AtomicLong dropped = new AtomicLong();
   private final BooleanSupplier hasDiskSpace;
   private final Logger logger = new LoggerContext().getLogger("audit");
+  private final Encryption encryption;
+  private final AuditFiles files;
   private final Thread writer;
   private volatile boolean closed;
 
@@ -66,6 +73,12 @@ final class AuditLogWriter implements AuditLog.Sink, AutoCloseable {
   private @Nullable Path file;
 
   private @Nullable Object fileKey;
+
+  /** The key of the active file. Confined to the writer thread. */
+  private @Nullable EncryptionKey key;
+
+  /** The ID of that key while a file is open, otherwise null. Guarded by {@link #files}. */
+  private @Nullable Long openKeyId;
 
   private record TimedEvent(long timeMs, AuditLog.Event event) {}
 
@@ -80,7 +93,18 @@ final class AuditLogWriter implements AuditLog.Sink, AutoCloseable {
    * @param hasDiskSpace whether free disk space exceeds the reserve of the write-ahead log
    */
   AuditLogWriter(Path dataDir, int days, long maxTotalBytes, BooleanSupplier hasDiskSpace) {
+    this(dataDir, days, maxTotalBytes, hasDiskSpace, Encryption.NONE);
+  }
+
+  AuditLogWriter(
+      Path dataDir,
+      int days,
+      long maxTotalBytes,
+      BooleanSupplier hasDiskSpace,
+      Encryption encryption) {
     this.directory = dataDir.resolve("audit");
+    this.encryption = encryption;
+    this.files = new AuditFiles(directory);
     this.days = days;
     this.maxTotalBytes = maxTotalBytes;
     this.hasDiskSpace = hasDiskSpace;
@@ -110,21 +134,44 @@ final class AuditLogWriter implements AuditLog.Sink, AutoCloseable {
     return dropped.get();
   }
 
+  /**
+   * Rewrites the files that are not under the write key. The key file must not be reloaded during
+   * this call.
+   *
+   * @return false if the active file has not been closed yet; call again shortly
+   */
+  boolean reencrypt() throws IOException {
+    if (!hasDiskSpace.getAsBoolean()) {
+      throw new IOException("no free space to rewrite the audit log; free up disk space");
+    }
+    synchronized (files) {
+      if (openKeyId != null && openKeyId != encryption.writeKeyId()) {
+        return false;
+      }
+    }
+    files.reencrypt(encryption);
+    return true;
+  }
+
   private void writeLoop() {
     RollingFileAppender<ILoggingEvent> appender = null;
     boolean startsBatch = false;
     try {
       while (!closed || !queue.isEmpty()) {
         TimedEvent queued = queue.poll(100, TimeUnit.MILLISECONDS);
+        if (appender != null && EncryptionKey.idOf(key) != encryption.writeKeyId()) {
+          closeAppender(appender);
+          appender = null;
+        }
         if (queued != null) {
           if (startsBatch
               && appender != null
               && wasRotatedExternally(appender)) { // checked once per batch
-            appender.stop();
+            closeAppender(appender);
             appender = null;
           }
           appender = appender == null ? openAppender() : appender;
-          String text = Json.MAPPER.writeValueAsString(toJson(queued));
+          String text = EncryptedLines.encrypt(Json.MAPPER.writeValueAsString(toJson(queued)), key);
           var loggingEvent = new LoggingEvent("", logger, Level.INFO, text, null, null);
           loggingEvent.setMDCPropertyMap(Map.of());
           appender.doAppend(loggingEvent);
@@ -141,15 +188,27 @@ final class AuditLogWriter implements AuditLog.Sink, AutoCloseable {
       LOG.error("Audit log disabled because its directory is unusable: directory={}", directory, e);
       failed = true;
     } finally {
-      if (appender != null) {
-        appender.stop();
-      }
+      closeAppender(appender);
+    }
+  }
+
+  private void closeAppender(@Nullable RollingFileAppender<ILoggingEvent> appender) {
+    if (appender != null) {
+      appender.stop();
+    }
+    synchronized (files) {
+      openKeyId = null;
     }
   }
 
   /** Called for the first event, by which time this member has locked the data directory. */
   private RollingFileAppender<ILoggingEvent> openAppender() throws IOException {
     OwnerOnlyFiles.ensureDirectory(directory);
+    synchronized (files) {
+      key = encryption.writeKey();
+      openKeyId = EncryptionKey.idOf(key);
+    }
+    files.prepareToAppend(EncryptionKey.idOf(key));
     LoggerContext context = logger.getLoggerContext();
     var encoder = new PatternLayoutEncoder();
     encoder.setContext(context);

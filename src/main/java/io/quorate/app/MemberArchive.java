@@ -10,6 +10,7 @@ import io.quorate.config.MemberConfiguration;
 import io.quorate.consensus.Replicator;
 import io.quorate.server.Clock;
 import io.quorate.server.QuorateServer;
+import io.quorate.storage.encryption.Encryption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -24,7 +25,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 final class MemberArchive implements HealthIndicator, MeterBinder, AutoCloseable {
   private final Optional<Archive> archive;
 
-  MemberArchive(MemberConfiguration member, Replicator replicator) {
+  MemberArchive(MemberConfiguration member, Replicator replicator, Encryption encryption) {
     archive =
         member
             .archive()
@@ -36,7 +37,8 @@ final class MemberArchive implements HealthIndicator, MeterBinder, AutoCloseable
                             archive.backupInterval(),
                             archive.retention(),
                             member.dataDir(),
-                            member.id()),
+                            member.id(),
+                            encryption),
                         () -> replicator.membership().clusterId(),
                         Clock.SYSTEM));
   }
@@ -48,6 +50,11 @@ final class MemberArchive implements HealthIndicator, MeterBinder, AutoCloseable
           server.setEntryListener(present.entryListener());
           present.start();
         });
+  }
+
+  /** Returns empty if archiving is disabled. */
+  Optional<ArchiveStatus> status() {
+    return archive.map(Archive::status);
   }
 
   @Override
@@ -69,7 +76,7 @@ final class MemberArchive implements HealthIndicator, MeterBinder, AutoCloseable
 
   @Override
   public void bindTo(MeterRegistry registry) {
-    archive.map(Archive::status).ifPresent(status -> bind(status, registry));
+    status().ifPresent(status -> bind(status, registry));
   }
 
   private static void bind(ArchiveStatus status, MeterRegistry registry) {

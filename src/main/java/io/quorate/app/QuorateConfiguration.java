@@ -18,6 +18,7 @@ import io.quorate.server.limit.RateLimiter;
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.server.session.SessionService;
 import io.quorate.server.watch.WatchTable;
+import io.quorate.storage.encryption.Encryption;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -67,6 +68,16 @@ class QuorateConfiguration {
   }
 
   @Bean
+  Encryption encryption(RunningMember running) {
+    return running.encryption();
+  }
+
+  @Bean(destroyMethod = "")
+  KeyRotation keyRotation(RunningMember running) {
+    return running.keyRotation();
+  }
+
+  @Bean
   Authenticator authenticator(RunningMember running) {
     return running.authenticator();
   }
@@ -107,8 +118,10 @@ class QuorateConfiguration {
       MemberConfiguration member,
       Coordinator coordinator,
       SessionService sessions,
+      Encryption encryption,
       TlsCredentials tls) {
-    return new EnsembleFollower(coordinator, sessions, member.dataDir(), tls.credentials());
+    return new EnsembleFollower(
+        coordinator, sessions, member.dataDir(), encryption, tls.credentials());
   }
 
   @Bean
@@ -134,8 +147,9 @@ class QuorateConfiguration {
 
   /** Depends on the replicator, because the data directory exists only once that has locked it. */
   @Bean
-  BackupService backups(MemberConfiguration configuration, Replicator lockHolder) {
-    return new BackupService(configuration.dataDir());
+  BackupService backups(
+      MemberConfiguration configuration, Encryption encryption, Replicator lockHolder) {
+    return new BackupService(configuration.dataDir(), encryption);
   }
 
   @Bean(destroyMethod = "")

@@ -4,6 +4,7 @@ import io.quorate.config.AuditConfiguration;
 import io.quorate.config.AuthConfiguration;
 import io.quorate.config.ClusterConfiguration;
 import io.quorate.config.ClusterConfiguration.FollowFrom;
+import io.quorate.config.EncryptionConfiguration;
 import io.quorate.config.LimitsConfiguration;
 import io.quorate.config.MemberAddress;
 import io.quorate.config.MemberConfiguration;
@@ -28,6 +29,8 @@ import io.quorate.state.ClusterSettings;
 import io.quorate.state.codec.CorruptCheckpointException;
 import io.quorate.state.tree.Identity;
 import io.quorate.storage.checkpoint.CheckpointUnreadableException;
+import io.quorate.storage.encryption.Encryption;
+import io.quorate.storage.encryption.KeyException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -61,12 +64,15 @@ final class RunningMember implements AutoCloseable {
   private final AuditLog audit;
   private final Member member;
   private final MemberArchive archive;
+  private final Encryption encryption;
+  private final KeyRotation keyRotation;
 
   /**
    * @throws StartupException if the data directory, a file or a port is unusable
    */
   RunningMember(MemberConfiguration configuration) {
     this.configuration = configuration;
+    encryption = configuration.encryption().map(RunningMember::loadKeys).orElse(Encryption.NONE);
     tls = new TlsCredentials(configuration);
     authenticator = authenticator(configuration.auth());
     rateLimiter = rateLimiter(configuration.limits());
@@ -77,13 +83,17 @@ final class RunningMember implements AutoCloseable {
             configuration.dataDir(),
             auditConfiguration.days(),
             auditConfiguration.bytes(),
-            this::hasDiskSpace);
+            this::hasDiskSpace,
+            encryption);
     audit = new AuditLog(auditConfiguration.level(), auditWriter);
     member = open(configuration);
-    archive = new MemberArchive(configuration, member.replicator());
+    archive = new MemberArchive(configuration, member.replicator(), encryption);
     archive.attachTo(member.server());
+    keyRotation =
+        new KeyRotation(encryption, configuration.dataDir(), member, auditWriter, archive.status());
     try {
       member.start();
+      keyRotation.start();
     } catch (UncheckedIOException e) {
       close();
       throw new StartupException(
@@ -93,6 +103,18 @@ final class RunningMember implements AutoCloseable {
               + " disable).",
           e);
     }
+  }
+
+  private static Encryption loadKeys(EncryptionConfiguration settings) {
+    try {
+      return Encryption.load(settings.keyFile(), settings.decrypt());
+    } catch (KeyException e) {
+      throw keyError(e);
+    }
+  }
+
+  private static StartupException keyError(KeyException cause) {
+    return new StartupException(cause.getMessage() + " Nothing on disk was changed.", null, cause);
   }
 
   private static Authenticator authenticator(AuthConfiguration auth) {
@@ -159,7 +181,10 @@ final class RunningMember implements AutoCloseable {
               saslAuthenticator(configuration.auth()),
               audit,
               rateLimiter,
-              zooKeeperOptions(configuration)));
+              zooKeeperOptions(configuration)),
+          encryption);
+    } catch (KeyException e) {
+      throw keyError(e);
     } catch (FileSystemException e) {
       String reason = e.getReason() == null ? e.getClass().getSimpleName() : e.getReason();
       throw new StartupException(
@@ -335,12 +360,21 @@ final class RunningMember implements AutoCloseable {
     return archive;
   }
 
+  Encryption encryption() {
+    return encryption;
+  }
+
+  KeyRotation keyRotation() {
+    return keyRotation;
+  }
+
   Member member() {
     return member;
   }
 
   @Override
   public void close() {
+    keyRotation.close();
     member.close();
     archive.close();
     auditWriter.close();

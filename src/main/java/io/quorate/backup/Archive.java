@@ -3,6 +3,7 @@ package io.quorate.backup;
 import io.quorate.config.BucketUrl;
 import io.quorate.server.AppliedEntryListener;
 import io.quorate.server.Clock;
+import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -71,9 +72,15 @@ public final class Archive implements AutoCloseable {
    * @param backupInterval the time between two backups
    * @param retention how far back point-in-time recovery is possible
    * @param dataDir the member's data directory
+   * @param encryption the keys for the archive's files
    */
   public record Options(
-      String location, Duration backupInterval, Duration retention, Path dataDir, int member) {}
+      String location,
+      Duration backupInterval,
+      Duration retention,
+      Path dataDir,
+      int member,
+      Encryption encryption) {}
 
   /**
    * @param clusterId supplies an empty string until the member has joined a cluster
@@ -148,12 +155,21 @@ public final class Archive implements AutoCloseable {
   }
 
   private ArchiveWriter open(String cluster) throws IOException {
-    ArchiveStore store = location.open(cluster, options.member(), options.dataDir());
+    var store =
+        new EncryptedArchiveStore(
+            location.open(cluster, options.member(), options.dataDir()), options.encryption());
     try {
       var maintenance =
           new ArchiveMaintenance(store, cluster, options.retention(), status, throttle);
       return new ArchiveWriter(
-          pending, store, maintenance, options.backupInterval(), clock, status, background);
+          pending,
+          store,
+          maintenance,
+          throttle,
+          options.backupInterval(),
+          clock,
+          status,
+          background);
     } catch (IOException | RuntimeException e) {
       store.close();
       throw e;

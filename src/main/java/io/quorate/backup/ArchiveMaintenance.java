@@ -3,6 +3,7 @@ package io.quorate.backup;
 import io.quorate.backup.ChangesFile.ChangeRecord;
 import io.quorate.state.State;
 import io.quorate.state.codec.CorruptSnapshotException;
+import io.quorate.storage.encryption.KeyException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -141,6 +142,13 @@ final class ArchiveMaintenance {
         verifyChanges(next);
       }
       return Optional.empty();
+    } catch (KeyException e) {
+      return reportedCorrupt.add(next)
+          ? Optional.of(
+              new Damage(
+                  next.span(),
+                  next.name() + " needs an encryption key that is not in the key file"))
+          : Optional.empty();
     } catch (CorruptSnapshotException e) {
       if (!reportedCorrupt.add(next)) {
         return Optional.empty();
@@ -227,6 +235,9 @@ final class ArchiveMaintenance {
         }
       }
       return Optional.of(new Tail(span, point, last, backup.time()));
+    } catch (KeyException e) {
+      LOG.warn("Cannot resume the archive; a new backup starts automatically. {}", e.getMessage());
+      return Optional.empty();
     } catch (CorruptSnapshotException | NoSuchFileException | FileNotFoundException e) {
       LOG.warn(
           "Cannot resume the archive because its newest changes file is corrupt or missing:"

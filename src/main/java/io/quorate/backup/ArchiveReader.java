@@ -6,6 +6,7 @@ import io.quorate.server.LogReplay;
 import io.quorate.state.State;
 import io.quorate.state.codec.CorruptEntryException;
 import io.quorate.state.codec.CorruptSnapshotException;
+import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
@@ -82,8 +83,21 @@ public final class ArchiveReader {
    */
   public static RecoveredState recover(
       String archive, RecoveryTarget target, Consumer<String> warnings) throws IOException {
+    return recover(archive, target, Encryption.NONE, warnings);
+  }
+
+  /**
+   * Recovers from an archive that may be encrypted. A missing key is an error, not a reason to fall
+   * back to an older state.
+   */
+  public static RecoveredState recover(
+      String archive, RecoveryTarget target, Encryption encryption, Consumer<String> warnings)
+      throws IOException {
     try (ArchiveLocation location = parseLocation(archive)) {
-      List<ArchiveStore> stores = storesOfSingleCluster(location);
+      List<ArchiveStore> stores =
+          storesOfSingleCluster(location).stream()
+              .<ArchiveStore>map(store -> new EncryptedArchiveStore(store, encryption))
+              .toList();
       var reader = new ArchiveReader(target, warnings);
       for (ArchiveStore store : stores) {
         reader.addCandidate(store, null);

@@ -3,6 +3,7 @@ package io.quorate.backup;
 import io.quorate.server.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ public final class ArchiveStatus {
   private volatile @Nullable Instant newestBackup;
   private volatile @Nullable Instant oldestBackup;
   private volatile @Nullable String problem;
+  private volatile @Nullable Map<String, Long> keyIds;
 
   ArchiveStatus(Clock clock) {
     this.clock = clock;
@@ -43,6 +45,18 @@ public final class ArchiveStatus {
     sizeBytes = bytes;
     oldestBackup = oldest;
     newestBackup = newest;
+  }
+
+  void updateKeyIds(Map<String, Long> byFile) {
+    keyIds = Map.copyOf(byFile);
+  }
+
+  /**
+   * Returns the ID of each file's encryption key, by location. Empty until the archive has been
+   * listed, and if the member has no key file.
+   */
+  public Optional<Map<String, Long>> keyIds() {
+    return Optional.ofNullable(keyIds);
   }
 
   /**

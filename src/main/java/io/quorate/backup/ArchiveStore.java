@@ -7,8 +7,8 @@ import java.io.OutputStream;
 import java.util.SortedMap;
 
 /**
- * Storage for the files of one member's archive. Each file is written once, sequentially.
- * Thread-safe.
+ * Storage for the files of one member's archive. Each file is written sequentially, and is written
+ * again only to re-encrypt it. Thread-safe.
  */
 interface ArchiveStore extends Closeable {
 
@@ -18,7 +18,14 @@ interface ArchiveStore extends Closeable {
   /** Opens a buffered stream over a file. */
   InputStream read(ArchiveFileName file) throws IOException;
 
-  /** Writes a file atomically and durably. */
+  /** Returns the first {@code length} bytes of a file, or all of a shorter one. */
+  default byte[] readHead(ArchiveFileName file, int length) throws IOException {
+    try (InputStream in = read(file)) {
+      return in.readNBytes(length);
+    }
+  }
+
+  /** Writes a file atomically and durably, replacing any file of the same name. */
   void write(ArchiveFileName file, Contents contents) throws IOException;
 
   /** Creates an append-only file, replacing any file of the same name. */

@@ -9,6 +9,7 @@ import io.quorate.server.Clock;
 import io.quorate.server.CommittedEntry;
 import io.quorate.state.State;
 import io.quorate.state.history.History;
+import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +48,8 @@ final class ArchiveWriter {
   private final PendingChanges pending;
   private final ArchiveStore store;
   private final ArchiveMaintenance maintenance;
+  private final Encryption encryption;
+  private final ArchiveReencryptor reencryptor;
   private final Duration backupInterval;
   private final Clock clock;
   private final ArchiveStatus status;
@@ -64,6 +68,7 @@ final class ArchiveWriter {
   private @Nullable RecoveryPoint durablePoint;
 
   private ArchiveStore.@Nullable AppendableFile file;
+  private @Nullable ArchiveFileName fileName;
   private boolean hasBackup;
   private @Nullable Job job;
   private long backoffMs = MIN_BACKOFF.toMillis();
@@ -72,8 +77,16 @@ final class ArchiveWriter {
   private long nextCheckMs;
   private @Nullable String backupProblem;
 
+  /** The write key at the last flush. The changes file is closed when it differs. */
+  private long keyId;
+
+  /** Whether the last re-encryption job left work for another. Written by that job. */
+  private volatile boolean reencryptionDue;
+
+  private long nextReencryptionMs;
+
   /**
-   * A background backup or verification job.
+   * A background backup, verification or re-encryption job.
    *
    * @param result the damage that a verification found, if any
    */
@@ -81,8 +94,9 @@ final class ArchiveWriter {
 
   ArchiveWriter(
       PendingChanges pending,
-      ArchiveStore store,
+      EncryptedArchiveStore store,
       ArchiveMaintenance maintenance,
+      ArchiveThrottle throttle,
       Duration backupInterval,
       Clock clock,
       ArchiveStatus status,
@@ -91,6 +105,9 @@ final class ArchiveWriter {
     this.pending = pending;
     this.store = store;
     this.maintenance = maintenance;
+    this.encryption = store.encryption();
+    this.reencryptor = new ArchiveReencryptor(store, status, throttle);
+    this.keyId = encryption.writeKeyId();
     this.backupInterval = backupInterval;
     this.clock = clock;
     this.status = status;
@@ -98,6 +115,7 @@ final class ArchiveWriter {
     replayStartMs = clock.monotonicMs();
     lastBackupMs = replayStartMs - backupInterval.toMillis();
     nextBackupMs = replayStartMs;
+    nextReencryptionMs = replayStartMs;
     nextCheckMs = replayStartMs + VERIFY_INTERVAL.toMillis();
     previousTail = maintenance.readTail().orElse(null);
     newestSpan = maintenance.newestSpan();
@@ -134,6 +152,11 @@ final class ArchiveWriter {
           Instant.ofEpochMilli(durablePoint.timeMs()));
       endSpan(now);
     }
+    if (keyId != encryption.writeKeyId()) {
+      keyId = encryption.writeKeyId();
+      nextReencryptionMs = now;
+      closeFile();
+    }
     if (job == null && now >= nextCheckMs && now < nextBackupMs) {
       nextCheckMs = now + VERIFY_INTERVAL.toMillis();
       startJob(false, maintenance::check);
@@ -154,6 +177,30 @@ final class ArchiveWriter {
     if (span != NO_SPAN && hasBackup) {
       status.markCaughtUp(now);
     }
+    if (job == null && encryption.hasKeyFile() && (reencryptionDue || now >= nextReencryptionMs)) {
+      startReencryption(batch.state(), now);
+    }
+  }
+
+  private void startReencryption(State state, long now) {
+    reencryptionDue = false;
+    nextReencryptionMs = now + VERIFY_INTERVAL.toMillis();
+    long targetKeyId = keyId;
+    int currentSpan = span;
+    long durableIndex = durablePoint == null ? 0 : durablePoint.index();
+    ArchiveFileName openFile = file == null ? null : fileName;
+    // A new changes file is named after the durable point, and replaces a file of that name.
+    Predicate<ArchiveFileName> isInUse =
+        name ->
+            name.equals(openFile)
+                || (!name.isBackup() && name.span() == currentSpan && name.index() >= durableIndex);
+    long reservedBytes = BackupService.walReserveBytes(state);
+    startJob(
+        false,
+        () -> {
+          reencryptionDue = reencryptor.run(targetKeyId, isInUse, reservedBytes);
+          return Optional.empty();
+        });
   }
 
   /**
@@ -203,7 +250,8 @@ final class ArchiveWriter {
               + " disk space or reduce quorate.archive.keep");
     }
     if (file == null) {
-      file = store.createAppendable(ArchiveFileName.of(span, startPoint, Kind.CHANGES));
+      fileName = ArchiveFileName.of(span, startPoint, Kind.CHANGES);
+      file = store.createAppendable(fileName);
       file.append(ChangesFile.encodeHeader(startPoint));
     }
     for (CommittedEntry entry : batch.entries()) {

@@ -4,6 +4,11 @@ import io.quorate.server.NotAppliedException;
 import io.quorate.server.NotAppliedException.Reason;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.KeySpace;
+import io.quorate.storage.encryption.DecryptingInputStream;
+import io.quorate.storage.encryption.EncryptingOutputStream;
+import io.quorate.storage.encryption.Encryption;
+import io.quorate.storage.encryption.EncryptionKey;
+import io.quorate.storage.encryption.FileCipher;
 import io.quorate.storage.files.DiskSpace;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.BufferedInputStream;
@@ -18,11 +23,15 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates backups for clients to download. The state is first written to an unlinked temporary file
  * in the data directory, which takes seconds, and then verified. A slow client therefore pins disk
  * space rather than an old tree on the heap, and receives a verified backup.
+ *
+ * <p>With encryption at rest, the temporary file is encrypted. A backup is served as it is stored;
+ * an export for another system is decrypted while it is served.
  *
  * <p>Only one backup is written at a time. Thread-safe; calls block.
  */
@@ -39,12 +48,18 @@ public final class BackupService {
   private static final int BUFFER_BYTES = 256 << 10;
 
   private final Path directory;
+  private final Encryption encryption;
   private final Semaphore writePermit = new Semaphore(1);
 
   /**
    * @param directory an existing directory on the disk to use for temporary backup files
    */
   public BackupService(Path directory) {
+    this(directory, Encryption.NONE);
+  }
+
+  public BackupService(Path directory, Encryption encryption) {
+    this.encryption = encryption;
     this.directory = directory;
   }
 
@@ -54,9 +69,9 @@ public final class BackupService {
    * @throws NotAppliedException if another backup is being written, or disk space is low
    */
   public Backup create(State state, String clusterId) throws IOException {
-    Backup backup = create(state, out -> BackupFile.write(state, clusterId, out));
+    Backup backup = create(state, out -> BackupFile.write(state, clusterId, out), false);
     try {
-      BackupFile.verify(backup.openStream());
+      BackupFile.verify(backup.openPlaintext());
       return backup;
     } catch (IOException | RuntimeException | Error e) {
       backup.close();
@@ -79,13 +94,17 @@ public final class BackupService {
    * @throws NotAppliedException if another file is being written, or disk space is low
    */
   public Backup create(State state, Content content) throws IOException {
+    return create(state, content, true);
+  }
+
+  private Backup create(State state, Content content, boolean servesPlaintext) throws IOException {
     if (!writePermit.tryAcquire()) {
       throw new NotAppliedException(
           Reason.OVERLOADED, "another backup is being written on this member; retry shortly");
     }
     try {
       requireFreeSpace(state);
-      return writeTempFile(state, content);
+      return writeTempFile(state, content, servesPlaintext);
     } finally {
       writePermit.release();
     }
@@ -129,7 +148,8 @@ public final class BackupService {
     return Files.isDirectory(directory) ? directory : Path.of(System.getProperty("java.io.tmpdir"));
   }
 
-  private Backup writeTempFile(State state, Content content) throws IOException {
+  private Backup writeTempFile(State state, Content content, boolean servesPlaintext)
+      throws IOException {
     Path path = tempDirectory().resolve("backup-" + UUID.randomUUID());
     // The file is unlinked immediately and freed on close, so a crash leaves nothing behind.
     FileChannel file =
@@ -141,9 +161,17 @@ public final class BackupService {
             StandardOpenOption.DELETE_ON_CLOSE);
     try {
       var out = new BufferedOutputStream(Channels.newOutputStream(file), BUFFER_BYTES);
-      content.writeTo(out);
+      EncryptionKey key = encryption.writeKey();
+      FileCipher cipher = key == null ? null : FileCipher.create(key);
+      if (cipher == null) {
+        content.writeTo(out);
+      } else {
+        var encrypting = new EncryptingOutputStream(cipher, out);
+        content.writeTo(encrypting);
+        encrypting.finish();
+      }
       out.flush();
-      return new Backup(file, state.zxid(), file.size());
+      return new Backup(file, state.zxid(), cipher, servesPlaintext);
     } catch (IOException | RuntimeException | Error e) {
       file.close();
       throw e;
@@ -155,11 +183,20 @@ public final class BackupService {
     private final FileChannel file;
     private final long zxid;
     private final long sizeBytes;
+    private final @Nullable FileCipher cipher;
+    private final boolean servesPlaintext;
 
-    private Backup(FileChannel file, long zxid, long sizeBytes) {
+    private Backup(
+        FileChannel file, long zxid, @Nullable FileCipher cipher, boolean servesPlaintext)
+        throws IOException {
       this.file = file;
       this.zxid = zxid;
-      this.sizeBytes = sizeBytes;
+      this.cipher = cipher;
+      this.servesPlaintext = servesPlaintext;
+      this.sizeBytes =
+          cipher != null && servesPlaintext
+              ? EncryptingOutputStream.plaintextBytes(file.size())
+              : file.size();
     }
 
     /** Returns the last write that the backup contains. */
@@ -177,7 +214,15 @@ public final class BackupService {
 
     /** Returns a stream over the whole backup. Closing the stream does not close the backup. */
     public InputStream openStream() throws IOException {
-      file.position(0);
+      return servesPlaintext ? openPlaintext() : openAt(0);
+    }
+
+    private InputStream openPlaintext() throws IOException {
+      return cipher == null ? openAt(0) : DecryptingInputStream.openAt(cipher, 0, this::openAt);
+    }
+
+    private InputStream openAt(long position) throws IOException {
+      file.position(position);
       return new BufferedInputStream(Channels.newInputStream(file), BUFFER_BYTES);
     }
 

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Objects cannot be appended to, and an object that is written twice may end up with the older
  * content. An appendable file is therefore a folder of write-once objects: {@code
  * FILE/ATTEMPT-BEGIN-END} holds the bytes from BEGIN to END. Each sync replaces the last part with
- * a longer one that starts at the same offset, until the part reaches {@link #PART_BYTES}.
+ * a longer one that starts at the same offset, until the part reaches {@link #PART_BYTES}. When
+ * such a file is re-encrypted, one whole object supersedes its folder.
  */
 final class S3ArchiveStore implements ArchiveStore {
   /** A trade-off: larger parts re-upload more bytes per sync, smaller ones create more objects. */
@@ -92,6 +93,9 @@ final class S3ArchiveStore implements ArchiveStore {
 
   /** One object: a part of an appendable file, or a complete file. */
   private record Part(String key, int attempt, long begin, long end) {
+    /** The attempt of a complete file, which supersedes all others. */
+    static final int WHOLE = Integer.MAX_VALUE;
+
     static Optional<Part> parse(ObjectInfo item, String name) {
       Matcher numbers = PART.matcher(name);
       return numbers.matches()
@@ -116,7 +120,7 @@ final class S3ArchiveStore implements ArchiveStore {
       if (file != null) {
         Optional<Part> part =
             slash < 0
-                ? Optional.of(new Part(item.key(), 0, 0, item.sizeBytes()))
+                ? Optional.of(new Part(item.key(), Part.WHOLE, 0, item.sizeBytes()))
                 : Part.parse(item, name.substring(slash + 1));
         part.ifPresent(found -> parts.computeIfAbsent(file, key -> new ArrayList<>()).add(found));
       }
@@ -150,22 +154,46 @@ final class S3ArchiveStore implements ArchiveStore {
   public SortedMap<ArchiveFileName, Long> list() throws IOException {
     requireOwner();
     var sizes = new TreeMap<ArchiveFileName, Long>();
-    listParts(url.prefix())
-        .forEach(
-            (file, parts) -> {
-              List<Part> contiguous = contiguousParts(parts);
-              sizes.put(file, contiguous.isEmpty() ? 0 : contiguous.getLast().end);
-            });
+    for (var file : listParts(url.prefix()).entrySet()) {
+      List<Part> contiguous = contiguousParts(file.getValue());
+      sizes.put(file.getKey(), contiguous.isEmpty() ? 0 : contiguous.getLast().end);
+      if (owner != null) {
+        deleteReplacedParts(file.getValue()); // left by a crash during write()
+      }
+    }
     return Collections.unmodifiableSortedMap(sizes);
+  }
+
+  /** Deletes the parts of a file that a whole object has replaced. */
+  private void deleteReplacedParts(List<Part> parts) throws IOException {
+    if (parts.stream().anyMatch(part -> part.attempt == Part.WHOLE)) {
+      for (Part part : parts) {
+        if (part.attempt != Part.WHOLE) {
+          bucket.delete(part.key);
+        }
+      }
+    }
   }
 
   @Override
   public InputStream read(ArchiveFileName file) throws IOException {
+    return new PartsStream(bucket, partsOf(file));
+  }
+
+  @Override
+  public byte[] readHead(ArchiveFileName file, int length) throws IOException {
+    List<Part> parts = partsOf(file);
+    return parts.isEmpty() || parts.getFirst().end == 0
+        ? new byte[0]
+        : bucket.get(parts.getFirst().key, 0, (int) Math.min(length, parts.getFirst().end));
+  }
+
+  private List<Part> partsOf(ArchiveFileName file) throws IOException {
     List<Part> parts = listParts(url.prefix() + file.name()).get(file);
     if (parts == null) {
       throw new NoSuchFileException(url + "/" + file.name());
     }
-    return new PartsStream(bucket, contiguousParts(parts));
+    return contiguousParts(parts);
   }
 
   /** Reads parts with ranged requests, so that a slow reader does not hold a connection open. */
@@ -228,13 +256,20 @@ final class S3ArchiveStore implements ArchiveStore {
   public void write(ArchiveFileName file, Contents contents) throws IOException {
     requireOwner();
     bucket.upload(url.prefix() + file.name(), contents);
+    if (!file.isBackup()) {
+      deleteReplacedParts(listParts(url.prefix() + file.name()).getOrDefault(file, List.of()));
+    }
   }
 
   @Override
   public AppendableFile createAppendable(ArchiveFileName file) throws IOException {
     requireOwner();
     String folder = url.prefix() + file.name() + "/";
-    List<Part> previousParts = listParts(folder).getOrDefault(file, List.of());
+    List<Part> previousParts = listParts(url.prefix() + file.name()).getOrDefault(file, List.of());
+    if (previousParts.stream().anyMatch(part -> part.attempt == Part.WHOLE)) {
+      delete(file);
+      previousParts = List.of();
+    }
     int attempt = 1 + previousParts.stream().mapToInt(Part::attempt).max().orElse(0);
     return new AppendableS3File(folder + attempt, previousParts);
   }

@@ -52,6 +52,8 @@ final class DoctorCommand extends CliCommand {
   private static final Pattern LOOPBACK =
       Pattern.compile("(localhost|127\\.[0-9.]+|\\[::1]|\\[0:0:0:0:0:0:0:1])(:\\d+)?");
 
+  private final DoctorEncryptionChecks encryptionChecks =
+      new DoctorEncryptionChecks(this, this::report);
   private int findings;
   private int skipped;
 
@@ -65,6 +67,7 @@ final class DoctorCommand extends CliCommand {
   public Integer call() {
     checkMembers();
     client().servers().forEach(this::checkServer);
+    encryptionChecks.checkCluster();
     checkHugePages();
     if (isExposed) {
       runCheck("the ACL of /", this::checkRootAcl);
@@ -196,6 +199,7 @@ final class DoctorCommand extends CliCommand {
   }
 
   private void checkMetrics(String metrics, URI server) {
+    encryptionChecks.checkServer(server, metrics);
     double fsync = metric(metrics, "quorate_log_fsync_seconds_max", 0);
     if (fsync > MAX_FSYNC_SECONDS) {
       report(
@@ -211,7 +215,7 @@ final class DoctorCommand extends CliCommand {
     }
   }
 
-  private static double metric(String metrics, String name, double defaultValue) {
+  static double metric(String metrics, String name, double defaultValue) {
     Matcher sample = Pattern.compile("(?m)^" + name + "(?:\\{.*})? (\\S+)$").matcher(metrics);
     return sample.find() && !sample.group(1).equals("NaN")
         ? Double.parseDouble(sample.group(1))

@@ -16,6 +16,7 @@ import io.quorate.state.ClusterSettings;
 import io.quorate.state.codec.CorruptCheckpointException;
 import io.quorate.storage.checkpoint.CheckpointStore;
 import io.quorate.storage.checkpoint.mvstore.MvCheckpointStore;
+import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -108,10 +109,22 @@ public final class Member implements AutoCloseable {
    * @throws CorruptCheckpointException if the checkpoint is corrupt
    */
   public static Member open(Options options) throws IOException, CorruptCheckpointException {
-    Replicator replicator = MicroRaftReplicator.open(options.consensus());
+    return open(options, Encryption.NONE);
+  }
+
+  /**
+   * Like {@link #open(Options)}, with the keys for encryption at rest.
+   *
+   * @throws io.quorate.storage.encryption.KeyException if a key is missing or wrong; nothing on
+   *     disk has changed
+   */
+  public static Member open(Options options, Encryption encryption)
+      throws IOException, CorruptCheckpointException {
+    DataDirectoryKeys.requireKeys(options.consensus().dataDir(), encryption);
+    Replicator replicator = MicroRaftReplicator.open(options.consensus(), encryption);
     CheckpointStore store = null;
     try {
-      store = openStore(options.consensus().dataDir());
+      store = openStore(options.consensus().dataDir(), encryption);
       return new Member(options, replicator, store);
     } catch (IOException | CorruptCheckpointException | RuntimeException e) {
       if (store != null) {
@@ -124,7 +137,12 @@ public final class Member implements AutoCloseable {
 
   /** Opens the checkpoint store of a data directory that this process has locked. */
   public static CheckpointStore openStore(Path dataDir) {
-    return MvCheckpointStore.open(dataDir.resolve("checkpoint"), MvCheckpointStore.Limits.DEFAULT);
+    return openStore(dataDir, Encryption.NONE);
+  }
+
+  static CheckpointStore openStore(Path dataDir, Encryption encryption) {
+    return MvCheckpointStore.open(
+        dataDir.resolve("checkpoint"), MvCheckpointStore.Limits.DEFAULT, encryption);
   }
 
   /**
@@ -139,6 +157,10 @@ public final class Member implements AutoCloseable {
 
   public Replicator replicator() {
     return replicator;
+  }
+
+  public CheckpointStore checkpointStore() {
+    return store;
   }
 
   public QuorateServer server() {

@@ -10,6 +10,7 @@ import io.quorate.state.ClusterSettings;
 import io.quorate.state.State;
 import io.quorate.state.codec.CorruptCheckpointException;
 import io.quorate.storage.checkpoint.CheckpointStore;
+import io.quorate.storage.encryption.Encryption;
 import io.quorate.storage.files.DirectorySync;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.IOException;
@@ -32,12 +33,21 @@ import java.util.stream.Stream;
  */
 public final class QuorumLossRecovery {
   private static final String RECOVERED_DIR = "recovered";
-  private static final String BACKUP_DIR = "before-recovery";
+  static final String BACKUP_DIR = "before-recovery";
   private static final Duration REPLAY_TIMEOUT = Duration.ofHours(1);
 
   private final Path dataDir;
+  private final Encryption encryption;
 
   public QuorumLossRecovery(Path dataDir) {
+    this(dataDir, Encryption.NONE);
+  }
+
+  /**
+   * @param encryption reads the old files and encrypts the new ones
+   */
+  public QuorumLossRecovery(Path dataDir, Encryption encryption) {
+    this.encryption = encryption;
     this.dataDir = dataDir;
   }
 
@@ -57,7 +67,8 @@ public final class QuorumLossRecovery {
             dataDir.resolve(name) + " remains from an earlier recovery; move it elsewhere first");
       }
     }
-    QuorumLossReplicator survivor = QuorumLossReplicator.open(dataDir);
+    DataDirectoryKeys.requireKeys(dataDir, encryption);
+    QuorumLossReplicator survivor = QuorumLossReplicator.open(dataDir, encryption);
     int id = survivor.id();
     State state = replayLog(survivor);
     String summary =
@@ -80,7 +91,7 @@ public final class QuorumLossRecovery {
   /** Replays the surviving member's entire log on top of its checkpoint. */
   private State replayLog(QuorumLossReplicator survivor) throws IOException {
     var failure = new AtomicReference<Throwable>();
-    try (CheckpointStore store = Member.openStore(dataDir);
+    try (CheckpointStore store = Member.openStore(dataDir, encryption);
         var server =
             new QuorateServer(
                 new QuorateServer.Options(

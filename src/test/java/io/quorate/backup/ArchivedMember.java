@@ -15,6 +15,7 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Digest;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
+import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -51,9 +52,12 @@ final class ArchivedMember implements AutoCloseable {
   /** If not null, background tasks are queued here instead of being run. */
   @Nullable Queue<Runnable> deferredTasks;
 
+  /** Takes effect at the next restart. */
+  Encryption encryption = Encryption.NONE;
+
   private State perWriteState = State.initial(ClusterSettings.DEFAULT);
   private PendingChanges pending;
-  private ArchiveStore store;
+  private EncryptedArchiveStore store;
   private ArchiveWriter writer;
 
   static final class TestClock implements Clock {
@@ -128,12 +132,19 @@ final class ArchivedMember implements AutoCloseable {
   private void startArchiving(int entries) throws IOException {
     pending = new PendingChanges(pendingBytes);
     pending.onStateReplaced(states.get(entries), entries);
-    store = location.open("a-cluster", 1, dataDir);
+    store = new EncryptedArchiveStore(location.open("a-cluster", 1, dataDir), encryption);
     var maintenance =
         new ArchiveMaintenance(store, "a-cluster", RETENTION, status, new ArchiveThrottle());
     writer =
         new ArchiveWriter(
-            pending, store, maintenance, BACKUP_INTERVAL, clock, status, this::runInBackground);
+            pending,
+            store,
+            maintenance,
+            new ArchiveThrottle(),
+            BACKUP_INTERVAL,
+            clock,
+            status,
+            this::runInBackground);
   }
 
   private void runInBackground(Runnable task) {
@@ -212,7 +223,7 @@ final class ArchivedMember implements AutoCloseable {
   }
 
   State restore(ArchiveReader.RecoveryTarget target) throws IOException {
-    return ArchiveReader.recover(archive, target, note -> {}).state();
+    return ArchiveReader.recover(archive, target, encryption, note -> {}).state();
   }
 
   @Override

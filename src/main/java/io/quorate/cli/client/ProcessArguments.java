@@ -75,7 +75,7 @@ public final class ProcessArguments {
   }
 
   /** Returns the environment, decoded as UTF-8 if there is no locale. */
-  static Map<String, String> environment() {
+  public static Map<String, String> environment() {
     if (HAS_LOCALE) {
       return System.getenv();
     }

@@ -18,6 +18,7 @@ import io.quorate.consensus.wal.DirectoryIdentity;
 import io.quorate.consensus.wal.DirectoryLock;
 import io.quorate.consensus.wal.Disk;
 import io.quorate.consensus.wal.FileDisk;
+import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -58,10 +59,16 @@ public final class MicroRaftReplicator implements Replicator {
    *     writable
    */
   public static MicroRaftReplicator open(ConsensusConfig config) throws IOException {
+    return open(config, Encryption.NONE);
+  }
+
+  /** Like {@link #open(ConsensusConfig)}, with the keys for the log and the snapshots. */
+  public static MicroRaftReplicator open(ConsensusConfig config, Encryption encryption)
+      throws IOException {
     List<AutoCloseable> resources = new ArrayList<>();
     try {
       resources.add(DirectoryLock.acquire(config.dataDir()));
-      Disk disk = new FileDisk(config.dataDir().resolve("log"));
+      Disk disk = new FileDisk(config.dataDir().resolve("log"), encryption);
       DirectoryIdentity.check(config.dataDir().resolve("log"), config.address().isPresent());
       ExecutorService background =
           Executors.newSingleThreadExecutor(

@@ -17,6 +17,7 @@ import io.quorate.consensus.wal.Disk;
 import io.quorate.consensus.wal.FileDisk;
 import io.quorate.consensus.wal.LogMetrics;
 import io.quorate.consensus.wal.WriteAheadLog;
+import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,10 +45,11 @@ public final class QuorumLossReplicator implements Replicator {
   private final SnapshotFiles snapshotFiles;
   private final CompletableFuture<Long> replayed = new CompletableFuture<>();
 
-  private QuorumLossReplicator(ConsensusConfig config, DirectoryLock lock) throws IOException {
+  private QuorumLossReplicator(ConsensusConfig config, DirectoryLock lock, Encryption encryption)
+      throws IOException {
     this.config = config;
     this.lock = lock;
-    Disk disk = new FileDisk(config.dataDir().resolve("log"));
+    Disk disk = new FileDisk(config.dataDir().resolve("log"), encryption);
     Consumer<Throwable> onFailure = replayed::completeExceptionally;
     store =
         new DiskRaftStore(
@@ -73,7 +75,7 @@ public final class QuorumLossReplicator implements Replicator {
    * @throws IOException with a message for the operator if the directory does not belong to a
    *     member, is in use or is corrupt
    */
-  public static QuorumLossReplicator open(Path dataDir) throws IOException {
+  public static QuorumLossReplicator open(Path dataDir, Encryption encryption) throws IOException {
     Files.newDirectoryStream(dataDir).close(); // fails if missing or owned by another user
     Path logDir = dataDir.resolve("log");
     var identity =
@@ -86,7 +88,7 @@ public final class QuorumLossReplicator implements Replicator {
     DirectoryLock lock = DirectoryLock.acquire(dataDir);
     try {
       return new QuorumLossReplicator(
-          ConsensusConfig.builder(identity.get().self().id(), dataDir).build(), lock);
+          ConsensusConfig.builder(identity.get().self().id(), dataDir).build(), lock, encryption);
     } catch (IOException | RuntimeException e) {
       lock.close();
       throw e;

@@ -1,5 +1,6 @@
 package io.quorate.consensus.wal;
 
+import io.quorate.storage.encryption.Encryption;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -45,6 +46,11 @@ public interface Disk {
 
   /** Returns the path of a file, for use in messages. */
   String describe(String name);
+
+  /** Returns the keys with which users of this disk encrypt log entries and snapshots. */
+  default Encryption encryption() {
+    return Encryption.NONE;
+  }
 
   /** A file open for positional reads and writes. */
   interface DiskFile extends Closeable {

@@ -1,5 +1,6 @@
 package io.quorate.consensus.wal;
 
+import io.quorate.storage.encryption.Encryption;
 import io.quorate.storage.files.DirectorySync;
 import io.quorate.storage.files.DiskSpace;
 import io.quorate.storage.files.OwnerOnlyFiles;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FileDisk implements Disk {
   private final Path directory;
+  private final Encryption encryption;
 
   /**
    * The direct I/O buffer of the file being appended to; null if writes go through the page cache.
@@ -27,6 +29,11 @@ public final class FileDisk implements Disk {
   private final @Nullable ByteBuffer directIoBuffer;
 
   public FileDisk(Path directory) throws IOException {
+    this(directory, Encryption.NONE);
+  }
+
+  public FileDisk(Path directory, Encryption encryption) throws IOException {
+    this.encryption = encryption;
     this.directory = directory.toAbsolutePath().normalize();
     if (!Files.isDirectory(this.directory)) {
       OwnerOnlyFiles.ensureDirectory(this.directory);
@@ -101,6 +108,11 @@ public final class FileDisk implements Disk {
   @Override
   public String describe(String name) {
     return directory.resolve(name).toString();
+  }
+
+  @Override
+  public Encryption encryption() {
+    return encryption;
   }
 
   private record ChannelFile(FileChannel channel) implements DiskFile {

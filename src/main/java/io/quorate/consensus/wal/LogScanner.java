@@ -3,7 +3,6 @@ package io.quorate.consensus.wal;
 import static io.quorate.consensus.wal.RecordFormat.CLOSED;
 import static io.quorate.consensus.wal.RecordFormat.END;
 import static io.quorate.consensus.wal.RecordFormat.ENTRY;
-import static io.quorate.consensus.wal.RecordFormat.MAGIC;
 import static io.quorate.consensus.wal.RecordFormat.RECORD_HEADER_BYTES;
 import static io.quorate.consensus.wal.RecordFormat.RESET;
 import static io.quorate.consensus.wal.RecordFormat.SEGMENT_HEADER_BYTES;
@@ -11,6 +10,7 @@ import static io.quorate.consensus.wal.RecordFormat.TRUNCATE;
 import static io.quorate.consensus.wal.RecordFormat.VERSION;
 import static io.quorate.consensus.wal.RecordFormat.padded;
 
+import io.quorate.storage.encryption.EncryptionKey;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -138,14 +138,12 @@ final class LogScanner {
     if (bytes.remaining() < SEGMENT_HEADER_BYTES) { // zero-filled and synced before its rename
       throw corruptionError(disk, segment, 0, "it has only " + bytes.remaining() + " bytes");
     }
-    boolean headerValid =
-        bytes.getLong(0) == MAGIC
-            && bytes.getInt(SEGMENT_HEADER_BYTES - 8) == format.headerCrcOf(bytes);
-    if (headerValid && bytes.getLong(8) != VERSION) {
+    boolean headerValid = format.isValidHeader(bytes);
+    if (headerValid && bytes.getInt(12) != VERSION) {
       throw new CorruptLogException(
           disk.describe(segment.fileName())
               + " was written by another version of Quorate (format "
-              + bytes.getLong(8)
+              + bytes.getInt(12)
               + "; this version reads "
               + VERSION
               + "). Start that version.");
@@ -155,6 +153,10 @@ final class LogScanner {
       lastIndex = bytes.getLong(24);
     }
     if (headerValid && bytes.getLong(16) == nextSequence) {
+      long keyId = RecordFormat.keyIdOf(bytes);
+      if (keyId != EncryptionKey.PLAIN_TEXT) {
+        segment.key = disk.encryption().key(keyId, disk.describe(segment.fileName()));
+      }
       return true;
     }
     // The header never became durable, or is the stale header of a recycled file. In both cases, no

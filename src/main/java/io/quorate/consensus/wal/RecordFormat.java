@@ -11,8 +11,9 @@ import java.util.zip.CRC32C;
  * length and all following fields (4), sequence number (8), last durable sequence number (8), index
  * (8), term (4), type (4), payload.
  *
- * <p>A segment starts with a 40-byte header: magic (8), version (8), sequence number of its first
- * record (8), last index before the segment (8), CRC32C (4), padding (4).
+ * <p>A segment starts with a 40-byte header: magic (8), encryption key ID (4), version (4),
+ * sequence number of its first record (8), last index before the segment (8), CRC32C (4), padding
+ * (4). The key ID is 0 in a plain segment; see {@link SegmentEncryption}.
  *
  * <p>Not thread-safe.
  */
@@ -36,10 +37,24 @@ final class RecordFormat {
   }
 
   /** Encodes a segment header. */
-  ByteBuffer segmentHeader(long firstSequence, long previousIndex) {
+  ByteBuffer segmentHeader(long firstSequence, long previousIndex, long keyId) {
     ByteBuffer header = ByteBuffer.allocate(SEGMENT_HEADER_BYTES);
-    header.putLong(MAGIC).putLong(VERSION).putLong(firstSequence).putLong(previousIndex);
+    header.putLong(MAGIC).putInt((int) keyId).putInt(VERSION);
+    header.putLong(firstSequence).putLong(previousIndex);
     return header.putInt(headerCrcOf(header)).putInt(0).flip();
+  }
+
+  boolean isValidHeader(ByteBuffer segment) {
+    return segment.getLong(0) == MAGIC
+        && segment.getInt(SEGMENT_HEADER_BYTES - 8) == headerCrcOf(segment);
+  }
+
+  /**
+   * Returns the key ID in a segment's header. Releases without encryption read it as the high half
+   * of the version, so they reject an encrypted segment.
+   */
+  static long keyIdOf(ByteBuffer segment) {
+    return Integer.toUnsignedLong(segment.getInt(8));
   }
 
   /** Writes a complete record, including padding, at the position of {@code out}. */

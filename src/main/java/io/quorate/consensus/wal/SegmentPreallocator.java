@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -132,6 +133,18 @@ final class SegmentPreallocator {
       filling = true;
     }
     background.execute(this::fill);
+  }
+
+  /** Deletes the spares whose old records are not under key {@code keyId}. */
+  synchronized void deleteStaleSpares(long keyId) throws IOException {
+    for (String name : List.copyOf(spares)) {
+      if (!closed && SegmentEncryption.isStale(disk, name, keyId)) {
+        spares.remove(name);
+        spareReady = !spares.isEmpty();
+        disk.delete(name);
+        disk.syncDirectory();
+      }
+    }
   }
 
   SpaceStatus spaceStatus() {

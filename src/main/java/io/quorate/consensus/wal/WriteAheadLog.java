@@ -9,6 +9,8 @@ import static io.quorate.consensus.wal.RecordFormat.SEGMENT_HEADER_BYTES;
 import static io.quorate.consensus.wal.RecordFormat.TRUNCATE;
 import static io.quorate.consensus.wal.RecordFormat.padded;
 
+import io.quorate.storage.encryption.DecryptionException;
+import io.quorate.storage.encryption.EncryptionKey;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,7 +33,10 @@ import org.jspecify.annotations.Nullable;
  * log is opened. Spare segments are either zero-filled or hold records with lower sequence numbers,
  * which cannot be mistaken for new ones.
  *
- * <p>Confined to one thread, except where noted.
+ * <p>If the disk has a key, entries are encrypted; see {@link SegmentEncryption}.
+ *
+ * <p>Confined to one thread, except where noted. The methods that use the files are synchronized
+ * only against {@link LogReencryptor}.
  */
 public final class WriteAheadLog implements Closeable {
   static final int BUFFER_BYTES = 512 * 1024;
@@ -51,6 +56,7 @@ public final class WriteAheadLog implements Closeable {
   private final LogMetrics metrics;
   private final TailListener tailListener;
   private final SegmentPreallocator preallocator;
+  private final @Nullable LogReencryptor reencryptor;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
   private final RecordFormat format = new RecordFormat();
   private final List<Segment> segments = new ArrayList<>();
@@ -69,6 +75,10 @@ public final class WriteAheadLog implements Closeable {
   private long lastIndex;
   private long unsyncedBytes;
   private boolean failed;
+  private boolean closed;
+
+  /** The encryption key of the active segment and of the next one; null for plain text. */
+  private @Nullable EncryptionKey key;
 
   /** Notified before a torn tail is truncated, so that it can record the loss durably first. */
   @FunctionalInterface
@@ -112,6 +122,11 @@ public final class WriteAheadLog implements Closeable {
     this.preallocator =
         new SegmentPreallocator(
             disk, options.segmentBytes(), options.spares(), options.reserveBytes(), background);
+    this.key = disk.encryption().writeKey();
+    this.reencryptor =
+        disk.encryption().hasKeyFile()
+            ? new LogReencryptor(this, disk, preallocator, background)
+            : null;
     for (String name : disk.list().stream().sorted().toList()) {
       if (name.endsWith(Segment.SUFFIX)) {
         segments.add(Segment.fromFileName(name));
@@ -171,10 +186,12 @@ public final class WriteAheadLog implements Closeable {
    *
    * @return the entry's location, for {@link #read}
    */
-  public long append(long index, int term, byte[] payload) throws IOException {
+  public synchronized long append(long index, int term, byte[] plaintext) throws IOException {
     if (index != lastIndex + 1) {
       throw new IllegalStateException("index " + index + " does not follow " + lastIndex);
     }
+    switchKey();
+    byte[] payload = SegmentEncryption.encrypt(key, index, term, plaintext);
     if (RecordFormat.containsRecordLikeData(
         ByteBuffer.wrap(payload), 0, payload.length, nextSequence)) {
       announceRecordLikePayload(padded(RECORD_HEADER_BYTES + payload.length));
@@ -191,15 +208,16 @@ public final class WriteAheadLog implements Closeable {
    *
    * @throws CorruptLogException if the entry is not readable at that location
    */
-  public byte[] read(long location, long index) throws IOException {
+  public synchronized byte[] read(long location, long index) throws IOException {
     byte[][] payload = new byte[1][];
     runOrFail(
         () -> payload[0] = payloadAt(location >>> Integer.SIZE, location & 0xffff_ffffL, index));
     return payload[0];
   }
 
-  private byte[] payloadAt(long segmentNumber, long offset, long index) throws IOException {
+  private byte[] payloadAt(long segmentNumber, long originalOffset, long index) throws IOException {
     Segment segment = segments.get((int) (segmentNumber - segments.get(0).number));
+    long offset = segment.currentOffset(originalOffset);
     boolean active = segment == activeSegment();
     if (active) {
       writeBuffer();
@@ -219,7 +237,12 @@ public final class WriteAheadLog implements Closeable {
       byte[] payload = new byte[bytes - RECORD_HEADER_BYTES];
       source.read(ByteBuffer.wrap(payload), offset + RECORD_HEADER_BYTES);
       if (format.crcOf(header, payload) == header.getInt(4)) {
-        return payload;
+        try {
+          return SegmentEncryption.decrypt(segment.key, index, header.getInt(32), payload);
+        } catch (DecryptionException e) {
+          throw LogScanner.corruptionError(
+              disk, segment, offset, "entry " + index + " failed authentication");
+        }
       }
     }
     throw LogScanner.corruptionError(disk, segment, offset, "entry " + index + " is unreadable");
@@ -234,7 +257,7 @@ public final class WriteAheadLog implements Closeable {
   }
 
   /** Truncates all entries from {@code index} on. Durable after {@link #flush}. */
-  public void truncateFrom(long index) throws IOException {
+  public synchronized void truncateFrom(long index) throws IOException {
     write(TRUNCATE, index, 0, EMPTY_PAYLOAD);
     lastIndex = Math.min(lastIndex, index - 1);
   }
@@ -242,14 +265,14 @@ public final class WriteAheadLog implements Closeable {
   /**
    * Discards all entries and continues the log after {@code index}. Durable after {@link #flush}.
    */
-  public void reset(long index, int term) throws IOException {
+  public synchronized void reset(long index, int term) throws IOException {
     write(RESET, index, term, EMPTY_PAYLOAD);
     lastIndex = index;
     activeSegment().highestIndex = Math.max(activeSegment().highestIndex, index);
   }
 
   /** Makes all records durable with one fsync. Does nothing if they already are. */
-  public void flush() throws IOException {
+  public synchronized void flush() throws IOException {
     if (durableSequence == nextSequence - 1) {
       return;
     }
@@ -269,7 +292,7 @@ public final class WriteAheadLog implements Closeable {
    * Discards the segments that hold no entry above {@code index}. The active segment is always
    * retained.
    */
-  public void discardUntil(long index) throws IOException {
+  public synchronized void discardUntil(long index) throws IOException {
     runOrFail(
         () -> {
           closeReadFile();
@@ -278,6 +301,7 @@ public final class WriteAheadLog implements Closeable {
           while (segments.size() > 1 && segments.get(0).highestIndex <= index) {
             String name = segments.get(0).fileName();
             if (segments.get(0).hasRecordLikeData
+                || isStale(segments.get(0))
                 || sizeOf(name) != options.segmentBytes()
                 || !preallocator.recycle(name)) {
               disk.delete(name);
@@ -292,7 +316,7 @@ public final class WriteAheadLog implements Closeable {
   }
 
   /** Returns the total size of the segments, excluding spares. */
-  public long sizeBytes() throws IOException {
+  public synchronized long sizeBytes() throws IOException {
     long total = 0;
     for (Segment segment : segments) {
       total += sizeOf(segment.fileName());
@@ -335,9 +359,15 @@ public final class WriteAheadLog implements Closeable {
     preallocator.setAppendsSuspended(suspended);
   }
 
-  /** Rechecks free space and preallocates missing spares in the background. */
+  /**
+   * Rechecks free space, preallocates missing spares and re-encrypts one stale segment, all in the
+   * background. To be called every second.
+   */
   public void checkDiskSpace() {
     preallocator.refill();
+    if (reencryptor != null) {
+      reencryptor.scheduleStep();
+    }
   }
 
   /**
@@ -345,7 +375,8 @@ public final class WriteAheadLog implements Closeable {
    * later corruption is not mistaken for a torn tail.
    */
   @Override
-  public void close() throws IOException {
+  public synchronized void close() throws IOException {
+    closed = true;
     preallocator.close();
     try {
       if (!failed) {
@@ -370,6 +401,52 @@ public final class WriteAheadLog implements Closeable {
   private long sizeOf(String name) throws IOException {
     try (Disk.DiskFile f = disk.open(name)) {
       return f.size();
+    }
+  }
+
+  // ---- encryption keys
+
+  /**
+   * Continues in a new segment if the active one is not under the current write key.
+   *
+   * @return false if the log is closed or has failed
+   */
+  synchronized boolean switchKey() throws IOException {
+    if (closed || failed) {
+      return false;
+    }
+    EncryptionKey writeKey = disk.encryption().writeKey();
+    if (EncryptionKey.idOf(writeKey) != EncryptionKey.idOf(key)) {
+      key = writeKey;
+      runOrFail(() -> roll(0));
+    }
+    return true;
+  }
+
+  synchronized @Nullable EncryptionKey key() {
+    return key;
+  }
+
+  private boolean isStale(Segment segment) {
+    return EncryptionKey.idOf(segment.key) != EncryptionKey.idOf(key);
+  }
+
+  /** Prefers the newest, because a checkpoint may soon discard the older ones. */
+  synchronized @Nullable Segment newestStaleSegment() {
+    return segments.reversed().stream().filter(this::isStale).findFirst().orElse(null);
+  }
+
+  synchronized boolean contains(Segment segment) {
+    return segments.contains(segment);
+  }
+
+  /** Replaces a sealed segment with its copy, unless it has been discarded in the meantime. */
+  synchronized void replace(Segment segment, SegmentRewriter.Copy copy) throws IOException {
+    if (!closed && !failed && contains(segment)) {
+      closeReadFile();
+      disk.rename(copy.fileName(), segment.fileName());
+      segment.onReplaced(copy);
+      disk.syncDirectory();
     }
   }
 
@@ -451,6 +528,12 @@ public final class WriteAheadLog implements Closeable {
     long sizeBytes =
         Math.max(options.segmentBytes(), neededBytes + SEGMENT_HEADER_BYTES + RECORD_HEADER_BYTES);
     @Nullable String spare = sizeBytes > options.segmentBytes() ? null : preallocator.take();
+    if (spare != null
+        && reencryptor != null
+        && SegmentEncryption.isStale(disk, spare, EncryptionKey.idOf(key))) {
+      disk.delete(spare);
+      spare = null;
+    }
     String sourceName = spare;
     if (sourceName == null) {
       sourceName = next.fileName() + ".tmp";
@@ -472,7 +555,8 @@ public final class WriteAheadLog implements Closeable {
   private void activateSegment(Segment segment, String sourceName) throws IOException {
     disk.rename(sourceName, segment.fileName());
     file = disk.openToAppend(segment.fileName());
-    file.write(format.segmentHeader(nextSequence, lastIndex), 0);
+    segment.key = key;
+    file.write(format.segmentHeader(nextSequence, lastIndex, EncryptionKey.idOf(key)), 0);
     file.force();
     disk.syncDirectory();
     fileBytes = file.size();
@@ -513,8 +597,14 @@ public final class WriteAheadLog implements Closeable {
     if (state == LogScanner.SegmentState.UNINITIALIZED) {
       // The segment header never became durable, so the segment holds no durable records.
       Segment newest = segments.removeLast();
-      activateSegment(newest, newest.fileName());
+      String sourceName = newest.fileName();
+      if (reencryptor != null) { // it may be a recycled file with records under another key
+        sourceName += ".tmp";
+        SegmentPreallocator.fill(disk, sourceName, options.segmentBytes());
+      }
+      activateSegment(newest, sourceName);
     } else {
+      key = activeSegment().key;
       resume(activeSegment(), scanner, state == LogScanner.SegmentState.SEALED);
     }
   }

@@ -11,6 +11,7 @@ import io.quorate.state.Migration;
 import io.quorate.state.Migration.DigestCheck;
 import io.quorate.state.Migration.Stage;
 import io.quorate.state.State;
+import io.quorate.storage.encryption.Encryption;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -61,6 +62,7 @@ public final class EnsembleFollower implements AutoCloseable {
   private final Coordinator coordinator;
   private final SessionService sessions;
   private final Path directory;
+  private final Encryption encryption;
   private final Optional<ReloadingCredentials> credentials;
   private final Thread thread = new Thread(this::run, "quorate-migration");
   private final Map<Long, CompletableFuture<Long>> probes = new ConcurrentHashMap<>();
@@ -110,6 +112,17 @@ public final class EnsembleFollower implements AutoCloseable {
       SessionService sessions,
       Path directory,
       Optional<ReloadingCredentials> credentials) {
+    this(coordinator, sessions, directory, Encryption.NONE, credentials);
+  }
+
+  /** Creates a follower that encrypts the transactions that it spools to disk. */
+  public EnsembleFollower(
+      Coordinator coordinator,
+      SessionService sessions,
+      Path directory,
+      Encryption encryption,
+      Optional<ReloadingCredentials> credentials) {
+    this.encryption = encryption;
     this.credentials = credentials;
     this.coordinator = coordinator;
     this.sessions = sessions;
@@ -239,7 +252,7 @@ public final class EnsembleFollower implements AutoCloseable {
     boolean fullSync =
         needsSnapshot || migration.stage() == Stage.COPYING || migration.pendingSnapshot() != null;
     long lastZxid = fullSync ? LearnerConnection.NO_ZXID : state.zxid();
-    try (var spool = new MessageSpool(directory);
+    try (var spool = new MessageSpool(directory, encryption);
         LearnerConnection learner =
             LearnerConnection.connectToLeader(state, lastEnsemble, tls(migration.source()))) {
       var proposer = new MigrationStepProposer(coordinator);

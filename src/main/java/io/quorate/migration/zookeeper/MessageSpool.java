@@ -1,5 +1,8 @@
 package io.quorate.migration.zookeeper;
 
+import io.quorate.storage.encryption.Encryption;
+import io.quorate.storage.encryption.EncryptionKey;
+import io.quorate.storage.encryption.FileCipher;
 import io.quorate.storage.files.DiskSpace;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,9 +30,11 @@ final class MessageSpool implements AutoCloseable {
   private static final int HEADER_BYTES = 1 + Long.BYTES + Integer.BYTES;
 
   private final Path directory;
+  private final Encryption encryption;
   private final ArrayDeque<EnsembleMessage> memory = new ArrayDeque<>();
   private int memoryBytes;
   private @Nullable FileChannel file;
+  private @Nullable FileCipher cipher;
   private int spilledCount;
   private long readPosition;
   private long writePosition;
@@ -42,7 +47,8 @@ final class MessageSpool implements AutoCloseable {
    *
    * @param directory where the spill file is created
    */
-  MessageSpool(Path directory) {
+  MessageSpool(Path directory, Encryption encryption) {
+    this.encryption = encryption;
     this.directory = directory;
   }
 
@@ -122,7 +128,13 @@ final class MessageSpool implements AutoCloseable {
               StandardOpenOption.DELETE_ON_CLOSE);
       file = channel;
     }
-    int size = message.bytes().length;
+    if (spilledCount == 0) { // the file is empty, so it can change its key
+      EncryptionKey key = encryption.writeKey();
+      cipher = key == null ? null : FileCipher.create(key);
+    }
+    byte[] stored =
+        cipher == null ? message.bytes() : cipher.encrypt(writePosition, message.bytes());
+    int size = stored.length;
     if (DiskSpace.usableBytes(directory) < RESERVE_BYTES + size) {
       throw new IOException(
           "not enough disk space in the data directory to spool the ensemble's messages; free some"
@@ -130,7 +142,7 @@ final class MessageSpool implements AutoCloseable {
     }
     ByteBuffer record = ByteBuffer.allocate(HEADER_BYTES + size);
     record.put((byte) message.kind().ordinal()).putLong(message.number()).putInt(size);
-    record.put(message.bytes()).flip();
+    record.put(stored).flip();
     while (record.hasRemaining()) {
       writePosition += channel.write(record, writePosition);
     }
@@ -142,10 +154,12 @@ final class MessageSpool implements AutoCloseable {
     if (channel == null) {
       throw new IllegalStateException("messages were spilled, but there is no spill file");
     }
+    long position = readPosition;
     ByteBuffer header = readFully(channel, HEADER_BYTES);
     EnsembleMessage.Kind kind = EnsembleMessage.Kind.values()[header.get()];
     long number = header.getLong();
-    byte[] bytes = readFully(channel, header.getInt()).array();
+    byte[] stored = readFully(channel, header.getInt()).array();
+    byte[] bytes = cipher == null ? stored : cipher.decrypt(position, stored);
     spilledCount--;
     if (spilledCount == 0) {
       channel.truncate(0);

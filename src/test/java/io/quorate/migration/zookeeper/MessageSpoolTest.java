@@ -3,6 +3,7 @@ package io.quorate.migration.zookeeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,7 @@ class MessageSpoolTest {
 
   @Test
   void messagesSpilledToDiskKeepTheirOrder() throws Exception {
-    try (var spool = new MessageSpool(dir)) {
+    try (var spool = new MessageSpool(dir, Encryption.NONE)) {
       var numbers = new ArrayList<Long>();
       for (long i = 0; i < 300; i++) { // 30 MB in total; 8 MB stay in memory
         spool.put(new EnsembleMessage(EnsembleMessage.Kind.TRANSACTION, i, new byte[100_000]));

@@ -67,8 +67,9 @@ final class DiskStreams {
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).flip();
     private long position;
 
-    Input(Disk.DiskFile file) {
+    Input(Disk.DiskFile file, long position) {
       this.file = file;
+      this.position = position;
     }
 
     @Override

@@ -6,10 +6,12 @@ import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.frame.SnapshotMetadata;
 import io.quorate.consensus.wal.AtomicFile;
 import io.quorate.consensus.wal.Disk;
+import io.quorate.storage.encryption.EncryptingOutputStream;
+import io.quorate.storage.encryption.EncryptionKey;
+import io.quorate.storage.encryption.FileCipher;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -44,13 +46,37 @@ public final class IncomingSnapshots {
     final long totalBytes;
     final PeerEndpoint from;
     final Disk.DiskFile file;
+    final DiskStreams.Output out;
+    final @Nullable EncryptingOutputStream encrypting;
     long offset;
 
-    Transfer(PeerEndpoint from, long index, long totalBytes, Disk.DiskFile file) {
+    Transfer(
+        PeerEndpoint from,
+        long index,
+        long totalBytes,
+        Disk.DiskFile file,
+        @Nullable EncryptionKey key)
+        throws IOException {
       this.from = from;
       this.index = index;
       this.totalBytes = totalBytes;
       this.file = file;
+      out = new DiskStreams.Output(file);
+      encrypting = key == null ? null : new EncryptingOutputStream(FileCipher.create(key), out);
+    }
+
+    /** Appends a chunk, and syncs the file after the last one. */
+    void append(byte[] chunk) throws IOException {
+      (encrypting == null ? out : encrypting).write(chunk);
+      out.flush();
+      offset += chunk.length;
+      if (offset == totalBytes) {
+        if (encrypting != null) {
+          encrypting.finish();
+        }
+        out.flush();
+        file.force();
+      }
     }
   }
 
@@ -125,7 +151,8 @@ public final class IncomingSnapshots {
 
   /** Opens a committed snapshot for reading. */
   public InputStream open(long index) throws IOException {
-    return new DiskStreams.Input(disk.open(snapshotFileName(index)));
+    String name = snapshotFileName(index);
+    return disk.encryption().read(new DiskStreams.Input(disk.open(name), 0), disk.describe(name));
   }
 
   /** Deletes the snapshots covered by a durable checkpoint at {@code index}. */
@@ -180,16 +207,17 @@ public final class IncomingSnapshots {
         }
         abort();
         transfer =
-            new Transfer(leader, chunk.index(), chunk.totalBytes(), disk.create(PARTIAL_FILE));
+            new Transfer(
+                leader,
+                chunk.index(),
+                chunk.totalBytes(),
+                disk.create(PARTIAL_FILE),
+                disk.encryption().writeKey());
         currentTransfer = transfer;
       }
       if (chunk.offset() == transfer.offset
           && transfer.offset + chunk.bytes().length <= transfer.totalBytes) {
-        transfer.file.write(ByteBuffer.wrap(chunk.bytes()), chunk.offset());
-        transfer.offset += chunk.bytes().length;
-        if (transfer.offset == transfer.totalBytes) {
-          transfer.file.force();
-        }
+        transfer.append(chunk.bytes());
       }
       send.accept(leader, new PeerFrame.SnapshotAck(transfer.index, transfer.offset));
     } catch (IOException e) {

@@ -6,6 +6,10 @@ import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.frame.SnapshotMetadata;
 import io.quorate.consensus.microraft.node.RaftExecutor;
 import io.quorate.consensus.wal.Disk;
+import io.quorate.storage.encryption.DecryptingInputStream;
+import io.quorate.storage.encryption.EncryptingOutputStream;
+import io.quorate.storage.encryption.EncryptionKey;
+import io.quorate.storage.encryption.FileCipher;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -46,13 +50,15 @@ public final class OutgoingSnapshots {
     final long index;
     final SnapshotMetadata meta;
     final String name;
+    final @Nullable FileCipher cipher;
     boolean ready;
     boolean offered;
     long totalBytes;
     long lastUsedNanos;
     Disk.@Nullable DiskFile file;
 
-    SnapshotFile(long index, SnapshotMetadata meta, String name) {
+    SnapshotFile(long index, SnapshotMetadata meta, String name, @Nullable EncryptionKey key) {
+      this.cipher = key == null ? null : FileCipher.create(key);
       this.index = index;
       this.meta = meta;
       this.name = name;
@@ -116,7 +122,9 @@ public final class OutgoingSnapshots {
    */
   public void create(long index, SnapshotMetadata meta, LogConsumer consumer) {
     discard();
-    SnapshotFile snapshotFile = new SnapshotFile(index, meta, FILE_PREFIX + "-" + nextFileNumber++);
+    SnapshotFile snapshotFile =
+        new SnapshotFile(
+            index, meta, FILE_PREFIX + "-" + nextFileNumber++, disk.encryption().writeKey());
     currentSnapshot = snapshotFile;
     consumer
         .snapshotAt(index)
@@ -134,9 +142,17 @@ public final class OutgoingSnapshots {
   private void write(SnapshotFile snapshotFile, LogConsumer.Snapshot snapshot) {
     try (snapshot;
         DiskStreams.Output file = new DiskStreams.Output(disk.create(snapshotFile.name))) {
-      snapshot.writeTo(file);
+      FileCipher cipher = snapshotFile.cipher;
+      if (cipher == null) {
+        snapshot.writeTo(file);
+      } else {
+        var encrypting = new EncryptingOutputStream(cipher, file);
+        snapshot.writeTo(encrypting);
+        encrypting.finish();
+      }
       file.flush();
-      long totalBytes = file.position();
+      long totalBytes =
+          cipher == null ? file.position() : EncryptingOutputStream.plaintextBytes(file.position());
       raftExecutor.execute(() -> onWritten(snapshotFile, totalBytes));
     } catch (IOException | RuntimeException e) {
       // Running out of disk space for a snapshot is not fatal: the peer retries.
@@ -234,12 +250,11 @@ public final class OutgoingSnapshots {
               && transfer.sentBytes - transfer.ackedBytes < WINDOW_BYTES)) {
         first = false;
         int size = (int) Math.min(CHUNK_BYTES, snapshotFile.totalBytes - transfer.sentBytes);
-        ByteBuffer chunk = ByteBuffer.allocate(size);
-        snapshotFile.file.read(chunk, transfer.sentBytes);
+        byte[] chunk = read(snapshotFile.file, snapshotFile.cipher, transfer.sentBytes, size);
         send.accept(
             peer,
             new PeerFrame.SnapshotData(
-                snapshotFile.index, snapshotFile.totalBytes, transfer.sentBytes, chunk.array()));
+                snapshotFile.index, snapshotFile.totalBytes, transfer.sentBytes, chunk));
         transfer.sentBytes += size;
         if (snapshotFile.totalBytes == 0) {
           return;
@@ -249,6 +264,19 @@ public final class OutgoingSnapshots {
       LOG.warn("Failed to read an outgoing snapshot: index={}", snapshotFile.index, e);
       abandon(snapshotFile);
     }
+  }
+
+  /** Returns plaintext, because the peer may have other keys or none. */
+  private static byte[] read(Disk.DiskFile file, @Nullable FileCipher cipher, long offset, int size)
+      throws IOException {
+    byte[] chunk = new byte[size];
+    if (cipher == null) {
+      file.read(ByteBuffer.wrap(chunk), offset);
+    } else {
+      DecryptingInputStream.openAt(cipher, offset, at -> new DiskStreams.Input(file, at))
+          .readNBytes(chunk, 0, size);
+    }
+    return chunk;
   }
 
   public void onAck(PeerEndpoint peer, PeerFrame.SnapshotAck ack) {

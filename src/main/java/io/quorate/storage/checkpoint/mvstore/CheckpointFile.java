@@ -1,13 +1,18 @@
 package io.quorate.storage.checkpoint.mvstore;
 
 import io.quorate.storage.checkpoint.CheckpointStore.Meta;
+import io.quorate.storage.encryption.Encryption;
+import io.quorate.storage.encryption.EncryptionKey;
+import io.quorate.storage.encryption.FileCipher;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,40 +75,70 @@ final class CheckpointFile implements AutoCloseable {
 
   private final Path path;
   private final CheckpointThrottle throttle;
+  private final @Nullable FileCipher cipher;
   private final MVStore store;
   private final Map<String, MVMap<byte[], byte[]>> openMaps = new HashMap<>();
   private final SortedMap<String, Totals> totals = new TreeMap<>();
   private @Nullable Meta meta;
 
-  private CheckpointFile(Path path, CheckpointThrottle throttle) {
+  private CheckpointFile(Path path, CheckpointThrottle throttle, @Nullable FileCipher cipher) {
     this.path = path;
     this.throttle = throttle;
-    this.store =
+    this.cipher = cipher;
+    MVStore.Builder builder =
         new MVStore.Builder()
-            .fileName(path.toString())
             .autoCommitDisabled()
             .autoCommitBufferSize(0)
             .autoCompactFillRate(0)
             .pageSplitSize(PAGE_BYTES)
-            .cacheSize(1) // in MB; keys are accessed in order, so pages are rarely reread
-            .open();
+            .cacheSize(1); // in MB; keys are accessed in order, so pages are rarely reread
+    this.store =
+        cipher == null
+            ? builder.fileName(path.toString()).open()
+            : EncryptedChannel.openStore(builder, path, cipher);
     store.setReuseSpace(false);
     store.setRetentionTime(Integer.MAX_VALUE);
     store.setVersionsToKeep(0);
   }
 
   static CheckpointFile create(Path path, CheckpointThrottle throttle) throws IOException {
+    return create(path, throttle, null);
+  }
+
+  /** Creates a file under {@code key}, or in plain text if it is null. */
+  static CheckpointFile create(Path path, CheckpointThrottle throttle, @Nullable EncryptionKey key)
+      throws IOException {
     Files.deleteIfExists(path);
-    OwnerOnlyFiles.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE).close();
-    return new CheckpointFile(path, throttle);
+    FileCipher cipher = key == null ? null : FileCipher.create(key);
+    try (FileChannel file =
+        OwnerOnlyFiles.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      if (cipher != null) {
+        Channels.newOutputStream(file)
+            .write(Arrays.copyOf(cipher.header(), EncryptedChannel.BLOCK_BYTES));
+      }
+    }
+    return new CheckpointFile(path, throttle, cipher);
+  }
+
+  /** Returns the cipher of an existing file, or null if it is in plain text. */
+  private static @Nullable FileCipher cipherOf(Path path, Encryption encryption)
+      throws IOException {
+    try (InputStream in = Files.newInputStream(path)) {
+      byte[] head = in.readNBytes(FileCipher.HEADER_BYTES);
+      return FileCipher.isEncrypted(head)
+          ? FileCipher.open(head, encryption, path.toString())
+          : null;
+    }
   }
 
   /**
    * Opens the checkpoint that was committed when the file had {@code lengthBytes} bytes, and
    * truncates anything after it.
    */
-  static CheckpointFile open(Path path, long lengthBytes, CheckpointThrottle throttle)
+  static CheckpointFile open(
+      Path path, long lengthBytes, CheckpointThrottle throttle, Encryption encryption)
       throws IOException {
+    FileCipher cipher = cipherOf(path, encryption);
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
       if (file.size() < lengthBytes) {
         throw new IOException("the file has " + file.size() + " bytes, expected " + lengthBytes);
@@ -113,7 +148,7 @@ final class CheckpointFile implements AutoCloseable {
         file.force(true);
       }
     }
-    var checkpoint = new CheckpointFile(path, throttle);
+    var checkpoint = new CheckpointFile(path, throttle, cipher);
     try {
       byte[] encodedMeta = checkpoint.map(META_MAP).get(META_KEY);
       if (encodedMeta == null) {
@@ -131,11 +166,13 @@ final class CheckpointFile implements AutoCloseable {
    * Returns the file's length after its last {@link #commit}, or 0 if it has none. Only a commit
    * writes the metadata page, so the commit ends where that page's chunk ends.
    */
-  static long committedBytes(Path path, CheckpointThrottle throttle) throws IOException {
+  static long committedBytes(Path path, CheckpointThrottle throttle, Encryption encryption)
+      throws IOException {
     if (Files.size(path) < HEADER_BYTES) {
       return 0;
     }
-    try (var file = new CheckpointFile(path, throttle)) {
+    FileCipher cipher = cipherOf(path, encryption);
+    try (var file = new CheckpointFile(path, throttle, cipher)) {
       if (!file.store.hasMap(META_MAP)) {
         return 0;
       }
@@ -146,8 +183,11 @@ final class CheckpointFile implements AutoCloseable {
         return Files.size(path); // the last chunk: only a later chunk records its location
       }
       Map<String, String> chunk = DataUtils.parseMap(chunkLayout);
-      return BLOCK_BYTES
-          * (DataUtils.parseHexLong(chunk.get("block")) + DataUtils.parseHexLong(chunk.get("len")));
+      long end =
+          BLOCK_BYTES
+              * (DataUtils.parseHexLong(chunk.get("block"))
+                  + DataUtils.parseHexLong(chunk.get("len")));
+      return cipher == null ? end : EncryptedChannel.physicalOffset(end);
     } catch (MVStoreException e) {
       if (e.getErrorCode() == DataUtils.ERROR_FILE_CORRUPT) {
         return 0; // a crash left the first chunk incomplete
@@ -158,6 +198,10 @@ final class CheckpointFile implements AutoCloseable {
 
   Path path() {
     return path;
+  }
+
+  long keyId() {
+    return cipher == null ? EncryptionKey.PLAIN_TEXT : cipher.keyId();
   }
 
   Meta meta() {

@@ -3,6 +3,8 @@ package io.quorate.storage.checkpoint.mvstore;
 import io.quorate.storage.checkpoint.CheckpointFailedException;
 import io.quorate.storage.checkpoint.CheckpointStore;
 import io.quorate.storage.checkpoint.CheckpointUnreadableException;
+import io.quorate.storage.encryption.Encryption;
+import io.quorate.storage.encryption.KeyException;
 import io.quorate.storage.files.DirectorySync;
 import io.quorate.storage.files.LockedFile;
 import io.quorate.storage.files.OwnerOnlyFiles;
@@ -41,6 +43,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The cost is space amplification: up to 2 times the live data, plus the changes of a save in
  * progress, plus a full checkpoint while a new file is being written.
  *
+ * <p>A file is under one encryption key or in plain text. If that is not the current write key, the
+ * next save or compaction moves the checkpoint to a new file.
+ *
  * <p>Thread-safe: state is guarded by {@code this}. A file lock keeps other processes out of the
  * directory.
  */
@@ -57,6 +62,7 @@ public final class MvCheckpointStore implements CheckpointStore {
   private final Limits limits;
   private final CheckpointThrottle throttle;
   private final LockedFile lock;
+  private final Encryption encryption;
   private @Nullable Marker marker;
   private @Nullable CheckpointFile currentFile;
 
@@ -76,7 +82,8 @@ public final class MvCheckpointStore implements CheckpointStore {
     public static final Limits DEFAULT = new Limits(24L << 20, 2L << 20);
   }
 
-  private MvCheckpointStore(Path directory, Limits limits, LockedFile lock) {
+  private MvCheckpointStore(Path directory, Limits limits, LockedFile lock, Encryption encryption) {
+    this.encryption = encryption;
     this.directory = directory;
     this.limits = limits;
     this.throttle = new CheckpointThrottle(limits.bytesPerSecond());
@@ -89,8 +96,13 @@ public final class MvCheckpointStore implements CheckpointStore {
    * @throws CheckpointUnreadableException if another process is using it, or its data is corrupt
    */
   public static MvCheckpointStore open(Path directory, Limits limits) {
+    return open(directory, limits, Encryption.NONE);
+  }
+
+  /** Like {@link #open(Path, Limits)}, with the keys for its files. */
+  public static MvCheckpointStore open(Path directory, Limits limits, Encryption encryption) {
     LockedFile lock = lock(directory);
-    var store = new MvCheckpointStore(directory, limits, lock);
+    var store = new MvCheckpointStore(directory, limits, lock, encryption);
     try {
       store.marker = store.readMarker();
       if (store.marker == null) {
@@ -135,6 +147,7 @@ public final class MvCheckpointStore implements CheckpointStore {
   @Override
   public synchronized void save(Base base, Function<Edit, Meta> changes) {
     try (var next = new NextCheckpoint(base)) {
+      next.moveToWriteKey();
       next.commit(changes.apply(next));
     } catch (IOException | MVStoreException | UnwritableException e) {
       throw new CheckpointFailedException(
@@ -203,7 +216,7 @@ public final class MvCheckpointStore implements CheckpointStore {
       Path file = file(current.generation);
       try {
         rollBackIfNeeded();
-        currentFile = CheckpointFile.open(file, current.lengthBytes, throttle);
+        currentFile = CheckpointFile.open(file, current.lengthBytes, throttle, encryption);
         if (currentFile.meta().index() != current.index) {
           throw new IOException(
               "the file covers index "
@@ -250,7 +263,7 @@ public final class MvCheckpointStore implements CheckpointStore {
     }
     try {
       CheckpointFile checkpoint = currentFile();
-      if (!needsCompaction(checkpoint)) {
+      if (!needsCompaction(checkpoint) && checkpoint.keyId() == encryption.writeKeyId()) {
         return;
       }
       Meta meta = checkpoint.meta();
@@ -268,6 +281,9 @@ public final class MvCheckpointStore implements CheckpointStore {
   }
 
   private static CheckpointUnreadableException unreadable(Path file, Exception cause) {
+    if (cause instanceof KeyException) {
+      return new CheckpointUnreadableException(String.valueOf(cause.getMessage()), cause);
+    }
     if (cause instanceof NoSuchFileException) {
       return new CheckpointUnreadableException(
           "The checkpoint %s is missing. %s".formatted(file, CheckpointUnreadableException.REBUILD),
@@ -347,10 +363,11 @@ public final class MvCheckpointStore implements CheckpointStore {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "checkpoint-*.mv")) {
       for (Path path : files) {
         Matcher name = FILE_NAME_PATTERN.matcher(path.getFileName().toString());
-        long lengthBytes = name.matches() ? CheckpointFile.committedBytes(path, throttle) : 0;
+        long lengthBytes =
+            name.matches() ? CheckpointFile.committedBytes(path, throttle, encryption) : 0;
         if (lengthBytes > 0) {
           long generation = Long.parseLong(name.group(1));
-          try (var file = CheckpointFile.open(path, lengthBytes, throttle)) {
+          try (var file = CheckpointFile.open(path, lengthBytes, throttle, encryption)) {
             if (found == null || found.generation < generation) {
               found = new Marker(generation, lengthBytes, file.meta().index());
             }
@@ -413,7 +430,18 @@ public final class MvCheckpointStore implements CheckpointStore {
     NextCheckpoint(Base base) throws IOException {
       rollBackIfNeeded();
       inNewFile = base == Base.EMPTY || marker == null;
-      target = inNewFile ? CheckpointFile.create(file(newGeneration), throttle) : currentFile();
+      target = inNewFile ? createFile() : currentFile();
+    }
+
+    private CheckpointFile createFile() throws IOException {
+      return CheckpointFile.create(file(newGeneration), throttle, encryption.writeKey());
+    }
+
+    /** Ensures that nothing is appended to a stale file. */
+    void moveToWriteKey() throws IOException {
+      if (!inNewFile && target.keyId() != encryption.writeKeyId()) {
+        moveToNewFile();
+      }
     }
 
     @Override
@@ -455,7 +483,7 @@ public final class MvCheckpointStore implements CheckpointStore {
 
     void moveToNewFile() throws IOException {
       CheckpointFile old = target;
-      target = CheckpointFile.create(file(newGeneration), throttle);
+      target = createFile();
       inNewFile = true;
       old.copyTo(target, limits.unsavedBytes());
       closeCurrentFile(); // discards the old file's uncommitted changes

@@ -1,0 +1,69 @@
+package io.quorate.cli;
+
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+
+/** The checks of {@code doctor} for encryption at rest, based on each member's metrics. */
+final class DoctorEncryptionChecks {
+  private final CliCommand output;
+  private final BiConsumer<String, String> report;
+  private final List<URI> plainServers = new ArrayList<>();
+  private boolean isAnyEncrypted;
+
+  /**
+   * @param report receives each finding and its remedy
+   */
+  DoctorEncryptionChecks(CliCommand output, BiConsumer<String, String> report) {
+    this.output = output;
+    this.report = report;
+  }
+
+  void checkServer(URI server, String metrics) {
+    long keyId = (long) DoctorCommand.metric(metrics, "quorate_encryption_key", -1);
+    if (keyId > 0) {
+      isAnyEncrypted = true;
+    } else {
+      plainServers.add(server);
+    }
+    if (keyId < 0) {
+      return;
+    }
+    if (DoctorCommand.metric(metrics, "quorate_encryption_reload_rejected", 0) > 0) {
+      report.accept(
+          server + " has rejected its encryption key file, and would not start with it",
+          "restore the previous key file; the member's log has the reason");
+    }
+    long stale = (long) DoctorCommand.metric(metrics, "quorate_encryption_stale_files", 0);
+    if (stale > 0) {
+      report.accept(
+          "%s has %d %s %s"
+              .formatted(
+                  server,
+                  stale,
+                  stale == 1 ? "file" : "files",
+                  keyId == 0 ? "still encrypted" : "in plain text or under an old key"),
+          "keep all keys until the member has rewritten its files; if the count does not fall, see"
+              + " its log");
+    } else {
+      output.print(
+          Map.of("server", server.toString(), "encryptionKey", keyId, "staleFiles", 0),
+          keyId == 0
+              ? server + " has no encrypted files left"
+              : "%s has encrypted all files with key %d".formatted(server, keyId));
+    }
+  }
+
+  /** Compares the members after each has been checked. */
+  void checkCluster() {
+    if (isAnyEncrypted) {
+      for (URI server : plainServers) {
+        report.accept(
+            server + " stores data in plain text, although other members encrypt it",
+            "restart it with quorate.encryption.key-file");
+      }
+    }
+  }
+}
