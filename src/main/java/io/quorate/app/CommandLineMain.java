@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class CommandLineMain implements OfflineCommands {
   private static final int BUFFER_BYTES = 1 << 20;
 
-  private CommandLineMain() {}
+  CommandLineMain() {}
 
   /**
    * Runs a CLI command instead of the server.
