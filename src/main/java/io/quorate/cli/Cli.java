@@ -308,7 +308,8 @@ public final class Cli {
             SubtreeCommands.Copy.class,
             SubtreeCommands.Move.class,
             SubtreeCommands.Export.class,
-            SubtreeCommands.Import.class));
+            SubtreeCommands.Import.class,
+            RuleCommand.class));
     groups.put(
         "Lock, leader election and queue commands:",
         byName(
@@ -329,7 +330,9 @@ public final class Cli {
             OperatorCommands.Backup.class,
             OperatorCommands.Recover.class,
             OperatorCommands.Migrate.class,
-            CertificateCommands.class));
+            CertificateCommands.class,
+            EncryptionCommands.Key.class,
+            EncryptionCommands.Decrypt.class));
     groups.put("Other commands:", byName(CompletionCommand.class, ManualPages.class));
     return groups;
   }

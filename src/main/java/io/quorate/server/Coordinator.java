@@ -7,6 +7,7 @@ import io.quorate.server.limit.HeapBudget;
 import io.quorate.server.monitoring.ActivityTracker;
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.server.monitoring.ServerMetrics;
+import io.quorate.server.rules.ValueValidator;
 import io.quorate.server.tracing.Tracer;
 import io.quorate.server.tracing.Tracers;
 import io.quorate.server.tracing.WriteTrace;
@@ -24,9 +25,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry point for the reads and writes of every protocol. Checks that a write can be admitted
- * and passes it to the {@link Batcher}; provides the state for a read at the requested {@link
- * Consistency}.
+ * The entry point for the reads and writes of every protocol. Has a write's values validated by the
+ * {@link ValidationGate}, checks that it can be admitted and passes it to the {@link Batcher};
+ * provides the state for a read at the requested {@link Consistency}.
  *
  * <p>Thread-safe and non-blocking. Futures usually complete on the applier thread, so their
  * callbacks must not block.
@@ -43,6 +44,8 @@ public final class Coordinator {
   private final ActivityTracker activity = new ActivityTracker();
   private final StalenessTracker stalenessTracker = new StalenessTracker();
   private final MigrationGate migrationGate = new MigrationGate(this::state);
+  private final ValueValidator validator = new ValueValidator();
+  private final ValidationGate validationGate;
   private final AtomicBoolean refreshInFlight = new AtomicBoolean();
   private volatile AuditLog auditLog = AuditLog.OFF;
   private volatile Runnable submitListener = () -> {};
@@ -66,6 +69,8 @@ public final class Coordinator {
     this.requestTimeout = requestTimeout;
     this.metrics = metrics;
     this.heapBudget = heapBudget;
+    this.validationGate =
+        new ValidationGate(this::state, this::admitAndSubmit, validator, clock, requestTimeout);
   }
 
   /** Submits a command with {@link SubmitOptions#DEFAULT}. */
@@ -117,9 +122,10 @@ public final class Coordinator {
             ? tracer.startRootWrite(submission.command())
             : tracer.startWrite(submission.command());
     if (trace == WriteTrace.NONE) {
-      return admitAndSubmit(submission, options);
+      return validationGate.submit(submission, options, sessionOf(submission, options));
     }
-    CompletableFuture<WriteResult> future = admitAndSubmit(submission, options.withTrace(trace));
+    CompletableFuture<WriteResult> future =
+        validationGate.submit(submission, options.withTrace(trace), sessionOf(submission, options));
     future.whenComplete(
         (result, failure) -> trace.end(result == null ? null : result.outcome(), failure));
     return future;
@@ -188,21 +194,28 @@ public final class Coordinator {
     CompletableFuture<WriteResult> future =
         batcher.submit(
             encoded,
-            options.client() == 0 ? sessionOf(submission) : options.client(),
+            sessionOf(submission, options),
             options,
             clock.monotonicMs() + timeout.toMillis());
     submitListener.run();
+    metrics.onWriteSubmitted();
     future.whenComplete(
         (r, failure) -> {
           long nanos = System.nanoTime() - start;
           metrics.onWriteCompleted(submission.command(), nanos);
+          if (failure != null) {
+            metrics.onWriteFailed();
+          }
           activity.recordRequest(submission.command(), submission.author().identities(), nanos);
         });
     return future;
   }
 
   /** Returns the session within which the command must stay in order, or 0 if there is none. */
-  private static long sessionOf(Submission submission) {
+  private static long sessionOf(Submission submission, SubmitOptions options) {
+    if (options.client() != 0) {
+      return options.client();
+    }
     return switch (submission.command()) {
       case Command.AttachSession attach -> attach.id();
       case Command.CloseSession close -> close.id();
@@ -213,6 +226,11 @@ public final class Coordinator {
   /** Returns the tracker of this member's busiest paths and clients. */
   public ActivityTracker activity() {
     return activity;
+  }
+
+  /** Returns the validator, for validation without a write. */
+  public ValueValidator validator() {
+    return validator;
   }
 
   public MigrationGate migrationGate() {
@@ -363,6 +381,7 @@ public final class Coordinator {
   /** Fails all pending reads. Called at shutdown, after the last entry is applied. */
   void stop() {
     deadlines.tick(Long.MAX_VALUE);
+    validator.close();
   }
 
   private static NotAppliedException zxidNotReached(long zxid) {

@@ -1,8 +1,10 @@
 package io.quorate.server;
 
+import io.quorate.server.rules.InvalidValue;
 import io.quorate.state.ApplyResult;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of a write, together with a state that reflects it.
@@ -11,8 +13,14 @@ import io.quorate.state.State;
  *     SubmitOptions#isolated isolated} write; the published state may be newer
  * @param duplicate whether this is the cached result of an earlier write with the same idempotency
  *     key
+ * @param invalidValue the value for which the write was rejected, if it violates a rule
  */
-public record WriteResult(ApplyResult result, State state, boolean duplicate) {
+public record WriteResult(
+    ApplyResult result, State state, boolean duplicate, @Nullable InvalidValue invalidValue) {
+  public WriteResult(ApplyResult result, State state, boolean duplicate) {
+    this(result, state, duplicate, null);
+  }
+
   public Outcome outcome() {
     return result.outcome();
   }

@@ -101,6 +101,28 @@ public final class TransactionBuilder {
   }
 
   /**
+   * Returns the {@code path} and the {@code data} or {@code dataBase64} of every create and set, in
+   * lists that each fit into one request.
+   */
+  public List<List<Map<String, Object>>> valuesInChunks() {
+    var chunks = new ArrayList<List<Map<String, Object>>>();
+    var chunker = new TransactionBuilder(full -> chunks.add(List.copyOf(full.operations)));
+    for (Map<String, Object> operation : operations) {
+      Object path = operation.getOrDefault("create", operation.get("set"));
+      if (path != null) {
+        var value = new LinkedHashMap<>(operation);
+        value.keySet().retainAll(List.of("data", "dataBase64"));
+        value.put("path", path);
+        chunker.add(value);
+      }
+    }
+    if (!chunker.isEmpty()) {
+      chunks.add(chunker.operations);
+    }
+    return chunks;
+  }
+
+  /**
    * Sends the transaction.
    *
    * @return the zxid of the transaction

@@ -127,6 +127,13 @@ class OpenApiConformanceTest {
 
       client.send("PUT /policies?path=/a {'grants':[{'who':'world:anyone','perms':['all']}]}");
       client.send("GET /policies");
+      client.send("PUT /znodes/ruled {'a':1}");
+      client.send("PUT /rules?path=/ruled {'schema':{'required':['b']}}");
+      client.send("GET /rules");
+      client.send("PUT /znodes/ruled {'a':2}");
+      client.send("POST /rules/validate?path=/ruled {'a':2}");
+      client.send("POST /rules/validate-all {'values':[{'path':'/ruled','data':'1x'}]}");
+      client.send("DELETE /rules?path=/ruled");
       client.send("GET /identity");
       client.send("GET /permissions?path=/a");
       client.send("DELETE /policies?path=/a");

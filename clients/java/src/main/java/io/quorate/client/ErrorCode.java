@@ -16,6 +16,8 @@ public enum ErrorCode {
   BADARGUMENTS,
   /** The ACL is malformed. */
   INVALIDACL,
+  /** The value violates the format or schema of a rule. The message names the field and line. */
+  INVALIDVALUE,
   /** The credentials are missing, or lack a permission. */
   NOAUTH,
   /** The credentials are wrong or expired, or the token function failed. */

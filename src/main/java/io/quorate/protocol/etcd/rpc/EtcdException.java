@@ -3,6 +3,7 @@ package io.quorate.protocol.etcd.rpc;
 import io.quorate.server.Failures;
 import io.quorate.server.IndeterminateException;
 import io.quorate.server.NotAppliedException;
+import io.quorate.server.kv.InvalidValueException;
 import io.quorate.server.kv.KeyErrorException;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.mvcc.KeyError;
@@ -72,6 +73,8 @@ public final class EtcdException extends RuntimeException {
     return switch (cause) {
       case EtcdException exception -> exception;
       case KeyErrorException rejected -> of(rejected.error());
+      case InvalidValueException invalid ->
+          serverError(GrpcStatus.INVALID_ARGUMENT, String.valueOf(invalid.getMessage()));
       case NotAppliedException notApplied -> of(notApplied);
       // etcd clients do not retry a write after this error.
       case IndeterminateException indeterminate ->

@@ -70,7 +70,8 @@ final class ApiErrors {
     KEY_REUSED(
         "422",
         "KeyReused",
-        "The Idempotency-Key was already used for a different request.",
+        "The Idempotency-Key was already used for a different request (KEYREUSED), or a value"
+            + " violates a rule (INVALIDVALUE); see the violations field.",
         "KEYREUSED",
         "the key was used for another request"),
     TOO_MANY_REQUESTS(

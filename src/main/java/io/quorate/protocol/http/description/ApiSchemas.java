@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.description;
 
 import io.swagger.v3.oas.annotations.media.Schema;
+import java.util.List;
 
 /**
  * JSON schemas shared by several resources. Used only for the OpenAPI document; handlers build
@@ -43,5 +44,17 @@ public final class ApiSchemas {
                   "Whether the request was applied. unknown means that a write was submitted for"
                       + " replication but its result was not received.",
               allowableValues = {"not-applied", "unknown"})
-          String outcome) {}
+          String outcome,
+      @Schema(description = "With the code INVALIDVALUE: why the value violates its rules.")
+          List<ViolationDocument> violations) {}
+
+  /** One reason why a value violates a rule. */
+  @Schema(
+      name = "Violation",
+      requiredProperties = {"pointer", "message"})
+  public record ViolationDocument(
+      @Schema(description = "JSON Pointer of the field; empty for the value as a whole.")
+          String pointer,
+      @Schema(description = "Line in the value, counted from 1.") Integer line,
+      @Schema(description = "What was expected. Never quotes the value.") String message) {}
 }

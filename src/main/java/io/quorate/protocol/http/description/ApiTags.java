@@ -27,6 +27,7 @@ final class ApiTags {
           tag("queries", "Read-only SQL queries over a consistent snapshot."),
           tag("keys", "The etcd key-value store, over HTTP."),
           tag("policies", "Access policies for subtrees, and identities."),
+          tag("rules", "Schemas, secrets and kept versions for subtrees and key prefixes."),
           tag("cluster", "Membership, settings, backups and mirroring."),
           tag("diagnostics", "Health and metrics of a member, for operators."),
           tag("migration", "Migrate from or to ZooKeeper."));

@@ -79,11 +79,15 @@ public final class Problem extends RuntimeException {
     return this;
   }
 
-  /** Also adds the zxid and the replay header that every response to a write has. */
+  /**
+   * Also adds the zxid and the replay header that every response to a write has, and the violations
+   * of an invalid value.
+   */
   public Problem markCommitted(WriteResult result) {
     if (result.duplicate()) {
       header(Response.REPLAYED, "true");
     }
+    Violations.fieldsOf(result).forEach(extensions::putIfAbsent);
     return markCommitted().atZxid(result.zxid());
   }
 

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.exchange.Violations;
 import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
@@ -26,13 +27,14 @@ final class SubtreeTransaction {
    * Checks that the transaction was applied.
    *
    * @param consequence appended to the error detail to tell the client what the rejection means
-   * @throws Problem 409 if it was rejected because the znodes changed after the state was read
+   * @throws Problem 409 if it was rejected because the znodes changed after the state was read, or
+   *     422 if a value violates a rule
    */
   static void requireApplied(WriteResult result, String consequence) {
     if (result.outcome() instanceof Outcome.MultiRejected failed) {
       ZPath path = failed.rejection().path();
       throw new Problem(
-              409,
+              Violations.statusOf(failed),
               failed.rejection().code().name(),
               failed.rejection().detail() + "; " + consequence)
           .with("path", path == null ? null : path.toString())

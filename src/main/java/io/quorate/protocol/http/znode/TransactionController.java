@@ -9,14 +9,17 @@ import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.protocol.http.exchange.Violations;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.server.WriteResult;
+import io.quorate.server.rules.InvalidValue;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.Outcome;
 import io.quorate.state.mvcc.KeyOutcome;
 import io.quorate.state.mvcc.TxnResult;
+import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Stat;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
@@ -205,7 +208,7 @@ class TransactionController implements TransactionApi {
       WriteResult writeResult, Outcome.MultiRejected failed, JsonNode document) {
     var results = new ArrayList<Map<String, Object>>();
     List<RequestedOp> operations = operations(document, failed.succeeded());
-    int failedAt = failedIndex(operations, failed);
+    int failedAt = failedIndex(operations, failed, writeResult.invalidValue());
     for (int i = 0; i < operations.size(); i++) {
       var result = new LinkedHashMap<String, Object>();
       result.put("op", operations.get(i).op);
@@ -215,7 +218,7 @@ class TransactionController implements TransactionApi {
     }
     ZPath path = failed.rejection().path();
     return new Problem(
-            409,
+            Violations.statusOf(failed),
             failed.rejection().code().name(),
             "operation "
                 + failedAt
@@ -245,9 +248,19 @@ class TransactionController implements TransactionApi {
 
   /**
    * Returns the index of the failed operation in the request. Key operations are rejected together,
-   * after all znode operations.
+   * after all znode operations, unless one has an invalid value.
    */
-  private static int failedIndex(List<RequestedOp> operations, Outcome.MultiRejected failed) {
+  private static int failedIndex(
+      List<RequestedOp> operations, Outcome.MultiRejected failed, @Nullable InvalidValue invalid) {
+    Bytes invalidKey = invalid == null ? null : invalid.key();
+    int put =
+        invalidKey == null
+            ? -1
+            : operations.indexOf(
+                new RequestedOp(KeyOperations.PUT, Json.text(invalidKey).orElse("")));
+    if (put >= 0) {
+      return put;
+    }
     int znodes = 0;
     for (int i = 0; i < operations.size(); i++) {
       if (!operations.get(i).isKeyOperation() && znodes++ == failed.failedIndex()) {

@@ -1,0 +1,303 @@
+package io.quorate.cli;
+
+import io.quorate.cli.client.CliClient;
+import io.quorate.cli.client.CliClient.Request;
+import io.quorate.cli.client.CliException;
+import io.quorate.cli.client.CliJson;
+import io.quorate.cli.client.RemoteZnode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/** The {@code rule} command. A rule validates, masks or keeps the values of a subtree or prefix. */
+@Command(
+    name = "rule",
+    description = {
+      "List, set or remove the rules of a subtree or key prefix: format, schema, secret and kept"
+          + " versions.",
+      "A rule is identified by its --match. Setting one changes only the given fields, keeps the"
+          + " other rules there, and lists the existing values that violate it.",
+      "With PATH or --prefix alone, show the rules there. Without either, list all rules."
+    },
+    footer = {
+      "Examples:",
+      "quorate rule /config/shop --match '**/*.yml' --schema shop.schema.json --keep-versions 20",
+      "quorate rule --prefix app/credentials/ --secret",
+      "quorate rule /config/shop/application.yml --validate application.yml"
+    })
+final class RuleCommand extends CliCommand {
+  @Parameters(
+      index = "0",
+      arity = "0..1",
+      paramLabel = "PATH",
+      description = "Root of the subtree.")
+  @Nullable String path;
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "PREFIX",
+      description = "Prefix of etcd keys, in place of PATH.")
+  @Nullable String prefix;
+
+  @Option(
+      names = "--match",
+      paramLabel = "GLOB",
+      description = "Apply the rule only to these relative names, such as '**/*.yml'.")
+  @Nullable String match;
+
+  @Option(names = "--format", paramLabel = "FORMAT", description = "json, yaml or properties.")
+  @Nullable String format;
+
+  @Option(
+      names = "--schema",
+      paramLabel = "FILE",
+      description = "JSON Schema that values must satisfy, or - for standard input.")
+  @Nullable String schemaFile;
+
+  @Option(
+      names = "--secret",
+      arity = "0",
+      description = "Mask the values wherever they are shown in passing.")
+  boolean isSecret;
+
+  @Option(names = "--no-secret", description = "Stop masking the values.")
+  boolean isNotSecret;
+
+  @Option(
+      names = "--keep-versions",
+      paramLabel = "N",
+      description = "Keep the last N versions of each value beyond the history.")
+  @Nullable Integer keepVersions;
+
+  @Option(
+      names = "--file",
+      paramLabel = "FILE",
+      description = "Replace all rules there with the JSON in FILE, or - for standard input.")
+  @Nullable String rulesFile;
+
+  @Option(
+      names = "--dry-run",
+      description = "Set nothing, and exit with status 1 if an existing value violates the rules.")
+  boolean isDryRun;
+
+  @Option(
+      names = "--remove",
+      description = "Remove the rule with this --match, or all rules there.")
+  boolean shouldRemove;
+
+  @Option(
+      names = "--validate",
+      paramLabel = "FILE",
+      description =
+          "Validate FILE as the value of the znode PATH or the key PREFIX; write nothing.")
+  @Nullable String valueFile;
+
+  @Override
+  public Integer call() {
+    boolean hasFields =
+        format != null || schemaFile != null || isSecret || isNotSecret || keepVersions != null;
+    checkOptions(hasFields);
+    if (path == null && prefix == null) {
+      show(client().send(Request.of("GET", "/rules")).json().path("rules"));
+    } else if (valueFile != null) {
+      validate(valueFile);
+    } else if (shouldRemove) {
+      remove();
+    } else if (rulesFile != null) {
+      put(readJson(rulesFile));
+    } else if (hasFields) {
+      put(withChangedRule(currentRules()));
+    } else {
+      show(List.of(client().send(Request.of("GET", resource())).json()));
+    }
+    return Cli.EXIT_OK;
+  }
+
+  private void checkOptions(boolean hasFields) {
+    long actions =
+        Stream.of(hasFields, rulesFile != null, shouldRemove, valueFile != null)
+            .filter(isGiven -> isGiven)
+            .count();
+    String error = null;
+    if (path != null && prefix != null || actions > 0 && path == null && prefix == null) {
+      error = "give either PATH or --prefix";
+    } else if (actions > 1) {
+      error = "--file, --remove, --validate and the fields of a rule are mutually exclusive";
+    } else if (match != null && !hasFields && !shouldRemove) {
+      error = "--match needs --format, --schema, --secret, --keep-versions or --remove";
+    } else if (isDryRun && !hasFields && rulesFile == null) {
+      error = "--dry-run needs --format, --schema or --file";
+    } else if (isSecret && isNotSecret) {
+      error = "--secret and --no-secret are mutually exclusive";
+    }
+    if (error != null) {
+      throw new ParameterException(spec.commandLine(), error);
+    }
+  }
+
+  private String resource() {
+    return "/rules?" + query("prefix");
+  }
+
+  private String query(String keyParameter) {
+    return path == null
+        ? keyParameter + "=" + CliClient.urlEncode(String.valueOf(prefix))
+        : "path=" + CliClient.urlEncode(RemoteZnode.normalizePath(path));
+  }
+
+  private ArrayNode currentRules() {
+    CliClient.Response response = client().sendUnchecked(Request.of("GET", resource()));
+    return response.status() == 404
+        ? CliJson.MAPPER.createArrayNode()
+        : (ArrayNode) response.requireSuccess().json().path("rules");
+  }
+
+  private boolean hasMatch(JsonNode rule) {
+    return rule.path("match").asString("").equals(match == null ? "" : match);
+  }
+
+  private ArrayNode withChangedRule(ArrayNode rules) {
+    var rule =
+        (ObjectNode)
+            rules.valueStream().filter(this::hasMatch).findFirst().orElseGet(rules::addObject);
+    if (match != null) {
+      rule.put("match", match);
+    }
+    if (format != null) {
+      rule.put("format", format);
+    }
+    if (schemaFile != null) {
+      rule.set("schema", readJson(schemaFile));
+    }
+    if (isSecret || isNotSecret) {
+      rule.put("secret", isSecret);
+    }
+    if (keepVersions != null) {
+      rule.put("keepVersions", keepVersions);
+    }
+    return rules;
+  }
+
+  private void remove() {
+    if (match != null) {
+      ArrayNode rules = currentRules();
+      List<JsonNode> others = rules.valueStream().filter(rule -> !hasMatch(rule)).toList();
+      if (others.size() == rules.size()) {
+        throw CliException.failed("no rule there has --match " + match + "; nothing was changed");
+      }
+      if (!others.isEmpty()) {
+        client().send(Request.of("PUT", resource()).json(others));
+        return;
+      }
+    }
+    client().send(Request.of("DELETE", resource()));
+  }
+
+  private void put(JsonNode rules) {
+    String target = resource() + (isDryRun ? "&dryRun=true" : "");
+    JsonNode response = client().send(Request.of("PUT", target).json(rules)).json();
+    show(List.of(response));
+    JsonNode existing = response.path("existing");
+    int invalidCount = existing.path("invalidCount").asInt(0);
+    for (JsonNode keyword : response.path("ignoredKeywords")) {
+      warn("unknown schema keyword has no effect: " + keyword.asString(""));
+    }
+    if (!cli.isJson()) {
+      PlanValidation.printInvalid(this, existing);
+      int unreadable = existing.path("unreadable").asInt(0);
+      printer()
+          .line(
+              "existing values: %d checked, %d invalid"
+                      .formatted(existing.path("checked").asInt(0), invalidCount)
+                  + (unreadable > 0 ? ", " + unreadable + " not readable" : "")
+                  + (existing.path("complete").asBoolean(true) ? "" : "; stopped at the limit"));
+    }
+    if (isDryRun && invalidCount > 0) {
+      throw CliException.failed("existing values violate the rules; nothing was changed");
+    }
+  }
+
+  private void validate(String file) {
+    JsonNode result =
+        client()
+            .send(Request.of("POST", "/rules/validate?" + query("key")).body(read(file)))
+            .json();
+    boolean isValid = result.path("valid").asBoolean(false);
+    if (cli.isJson()) {
+      printer().json(result);
+    } else if (isValid) {
+      printer().line(result.path("rules").isEmpty() ? "no format or schema applies" : "valid");
+    } else {
+      JsonNode name = CliJson.MAPPER.createObjectNode().put("path", file);
+      result
+          .path("violations")
+          .forEach(violation -> warn(PlanValidation.describe(name, violation)));
+    }
+    if (!isValid) {
+      throw CliException.failed(file + " violates a rule (INVALIDVALUE)");
+    }
+  }
+
+  private void show(Iterable<JsonNode> ruleSets) {
+    if (cli.isJson()) {
+      ruleSets.forEach(printer()::json);
+      return;
+    }
+    var rows = new ArrayList<List<String>>();
+    for (JsonNode set : ruleSets) {
+      String scope =
+          set.has("path")
+              ? set.path("path").asString("")
+              : "prefix " + (set.has("prefix") ? set.get("prefix") : set.get("prefixBase64"));
+      for (JsonNode rule : set.path("rules")) {
+        rows.add(
+            List.of(
+                scope,
+                rule.path("match").asString("(all)"),
+                rule.path("format").asString(rule.has("schema") ? "(by name)" : "-"),
+                rule.has("schema") ? "yes" : "no",
+                rule.path("secret").asBoolean(false) ? "yes" : "no",
+                rule.path("keepVersions").asString("0")));
+      }
+    }
+    printer().table(List.of("SCOPE", "MATCH", "FORMAT", "SCHEMA", "SECRET", "VERSIONS"), rows);
+  }
+
+  private static JsonNode readJson(String file) {
+    try {
+      JsonNode json =
+          CliJson.MAPPER
+              .reader()
+              .with(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+              .readTree(read(file));
+      if (json == null || json.isMissingNode() || json.isNull()) {
+        throw CliException.failed(file + " is empty; expected JSON");
+      }
+      return json;
+    } catch (JacksonException e) {
+      String line = e.getLocation() == null ? "" : ":" + e.getLocation().getLineNr();
+      throw CliException.failed(file + line + ": not valid JSON: " + e.getOriginalMessage());
+    }
+  }
+
+  private static byte[] read(String file) {
+    try {
+      return file.equals("-") ? System.in.readAllBytes() : Files.readAllBytes(Path.of(file));
+    } catch (IOException e) {
+      throw CliException.of(e);
+    }
+  }
+}

@@ -1,0 +1,33 @@
+package io.quorate.protocol.http.rules;
+
+import io.quorate.state.KeyPermissions;
+import io.quorate.state.RulePermissions;
+import io.quorate.state.State;
+import io.quorate.state.mvcc.KeyRange;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Identity;
+import io.quorate.state.tree.ZPath;
+import java.util.List;
+
+/** Decides who may learn about rules: callers that may use the data to which they apply. */
+record RuleAccess(State state, List<Identity> identities) {
+  boolean maySee(RuleScope scope) {
+    return RulePermissions.mayAdminister(state, identities, scope)
+        || switch (scope) {
+          case RuleScope.Subtree subtree -> mayUse(subtree.path());
+          case RuleScope.KeyPrefix keys -> mayUse(KeyRange.ofPrefix(keys.prefix()));
+        };
+  }
+
+  boolean mayUse(ZPath path) {
+    return state.isAllowedAt(Acl.READ, identities, path)
+        || state.isAllowedAt(Acl.WRITE, identities, path)
+        || state.isAllowedAt(Acl.CREATE, identities, path);
+  }
+
+  boolean mayUse(KeyRange range) {
+    KeyPermissions permissions = KeyPermissions.of(state, identities);
+    return permissions.mayRead(range) || permissions.mayWrite(range);
+  }
+}

@@ -1,0 +1,279 @@
+package io.quorate.protocol.http.rules;
+
+import static io.quorate.protocol.http.connection.RequestThread.await;
+
+import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.exchange.ContentTypes;
+import io.quorate.protocol.http.exchange.HttpCaller;
+import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.exchange.Problems;
+import io.quorate.protocol.http.exchange.RequestTarget;
+import io.quorate.protocol.http.exchange.Response;
+import io.quorate.protocol.http.exchange.Violations;
+import io.quorate.protocol.http.handler.BodyReader;
+import io.quorate.protocol.http.handler.CommandSubmitter;
+import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.server.Coordinator;
+import io.quorate.server.WriteResult;
+import io.quorate.server.rules.InvalidRuleException;
+import io.quorate.server.rules.ValueValidator;
+import io.quorate.server.rules.Violation;
+import io.quorate.state.Command;
+import io.quorate.state.RulePermissions;
+import io.quorate.state.State;
+import io.quorate.state.WrittenValue;
+import io.quorate.state.mvcc.KeyRange;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.RuleSet;
+import io.quorate.state.rules.ScopedRule;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.ZPath;
+import jakarta.servlet.http.HttpServletRequest;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.springframework.stereotype.Controller;
+import tools.jackson.databind.JsonNode;
+
+/** Serves {@code /rules}: sets, removes and lists rules, and validates values without writing. */
+@Controller
+class RuleController implements RuleApi {
+  private static final int MAX_RULES_BYTES = 1 << 20;
+  private static final int MAX_VALUES = 10_000;
+
+  /** The limit on a list of values, relative to that on one value. As for a transaction. */
+  private static final int VALUES_SIZE_FACTOR = 4;
+
+  private static final List<String> SCOPE = List.of("path", "prefix", "prefixBase64");
+  private static final List<String> NAME = List.of("path", "key", "keyBase64");
+
+  private final HttpAuthenticator httpAuthenticator;
+  private final BodyReader bodyReader;
+  private final StateReader stateReader;
+  private final CommandSubmitter submitter;
+  private final ValueValidator validator;
+
+  RuleController(
+      HttpAuthenticator httpAuthenticator,
+      BodyReader bodyReader,
+      StateReader stateReader,
+      CommandSubmitter submitter,
+      Coordinator coordinator) {
+    this.httpAuthenticator = httpAuthenticator;
+    this.bodyReader = bodyReader;
+    this.stateReader = stateReader;
+    this.submitter = submitter;
+    this.validator = coordinator.validator();
+  }
+
+  @Override
+  public Response set(HttpServletRequest request) {
+    RequestTarget target = RequestTarget.of(request, scopeAnd("dryRun"));
+    RuleScope scope = scope(target);
+    boolean isDryRun = target.flag("dryRun");
+    ContentTypes.requireJson(request);
+    byte[] body = bodyReader.read(request, MAX_RULES_BYTES);
+    HttpCaller caller = httpAuthenticator.authenticate(request);
+    State state = stateReader.linearizableState();
+    if (!RulePermissions.mayAdminister(state, caller.identities(), scope)) {
+      throw Problems.noAuth("not allowed to administer " + scope, caller).atZxid(state.zxid());
+    }
+    List<Rule> rules = RuleDocuments.read(scope, bodyReader.json(request, body));
+    List<String> ignoredKeywords = checkSchemas(rules);
+    Map<String, Object> document = RuleDocuments.write(scope);
+    Response response = Response.of(200).zxid(state.zxid());
+    if (!isDryRun) {
+      WriteResult result =
+          submitter.submit(request, target, body, new Command.SetRules(scope, rules));
+      state = result.state();
+      response = Response.of(200, result);
+      RuleSet stored = state.rules().at(scope);
+      document.put("version", stored == null ? state.rules().version() : stored.version());
+    }
+    document.put("rules", rules.stream().map(RuleDocuments::write).toList());
+    if (!ignoredKeywords.isEmpty()) {
+      document.put("ignoredKeywords", ignoredKeywords);
+    }
+    document.put(
+        "existing", ExistingValueCheck.run(validator, state, caller.identities(), scope, rules));
+    return response.json(document);
+  }
+
+  /** Returns the keywords that have no effect. */
+  private List<String> checkSchemas(List<Rule> rules) {
+    List<String> schemas = rules.stream().map(Rule::schema).filter(Objects::nonNull).toList();
+    try {
+      return await(
+          validator.submit(
+              checks ->
+                  schemas.stream()
+                      .flatMap(schema -> checks.checkSchema(schema).stream())
+                      .distinct()
+                      .toList()));
+    } catch (InvalidRuleException e) {
+      throw Problem.badArguments(String.valueOf(e.getMessage()));
+    }
+  }
+
+  @Override
+  public Response remove(HttpServletRequest request) {
+    RequestTarget target = RequestTarget.of(request, SCOPE);
+    var remove = new Command.RemoveRules(scope(target));
+    byte[] body = bodyReader.read(request, MAX_RULES_BYTES);
+    return Response.of(204, submitter.submit(request, target, body, remove));
+  }
+
+  @Override
+  public Response rules(HttpServletRequest request) {
+    RequestTarget target = RequestTarget.of(request, scopeAnd("consistency"));
+    HttpCaller caller = httpAuthenticator.authenticate(request);
+    State state = stateReader.state(request, target);
+    var access = new RuleAccess(state, caller.identities());
+    Response response = Response.of(200).zxid(state.zxid());
+    if (SCOPE.stream().allMatch(name -> target.parameter(name) == null)) {
+      return response.json(
+          state.rules().sizeBytes(),
+          () ->
+              Map.of(
+                  "rules",
+                  state.rules().all().stream()
+                      .filter(set -> access.maySee(set.scope()))
+                      .map(RuleDocuments::write)
+                      .toList()));
+    }
+    RuleScope scope = scope(target);
+    if (!access.maySee(scope)) {
+      throw Problems.noAuth("not allowed to read or write " + scope, caller).atZxid(state.zxid());
+    }
+    RuleSet set = state.rules().at(scope);
+    if (set == null) {
+      throw new Problem(404, "NONODE", "there are no rules at " + scope).atZxid(state.zxid());
+    }
+    return response.json(RuleDocuments.write(set));
+  }
+
+  @Override
+  public Response validate(HttpServletRequest request) {
+    RequestTarget target = RequestTarget.of(request, NAME);
+    requireOne(target, NAME, "?path=/config/shop/application.yml or ?key=app/settings");
+    Bytes data = Bytes.wrap(bodyReader.readData(request));
+    HttpCaller caller = httpAuthenticator.authenticate(request);
+    State state = stateReader.linearizableState();
+    var access = new RuleAccess(state, caller.identities());
+    var values = new ProposedValues(state, state.rules());
+    String path = target.parameter("path");
+    if (path == null
+        ? !access.mayUse(KeyRange.of(bytes(target, "key")))
+        : !access.mayUse(ZPath.of(path))) {
+      throw Problems.noAuth(
+              "not allowed to read or write " + (path == null ? "this key" : path), caller)
+          .atZxid(state.zxid());
+    }
+    WrittenValue value =
+        path == null ? values.of(bytes(target, "key"), data) : values.of(ZPath.of(path), data);
+    List<Violation> violations = await(validator.submit(checks -> values.validate(value, checks)));
+    var document = new LinkedHashMap<String, Object>();
+    document.put("valid", violations.isEmpty());
+    document.put("violations", Violations.documents(violations));
+    document.put("rules", value.rules().stream().map(rule -> applied(rule, value)).toList());
+    return Response.of(200).zxid(state.zxid()).json(document);
+  }
+
+  private static Map<String, Object> applied(ScopedRule scoped, WrittenValue value) {
+    Map<String, Object> document = RuleDocuments.write(scoped.scope());
+    if (scoped.rule().match() != null) {
+      document.put("match", scoped.rule().match().toString());
+    }
+    document.put("format", RuleDocuments.name(ValueValidator.formatOf(scoped.rule(), value)));
+    return document;
+  }
+
+  @Override
+  public Response validateAll(HttpServletRequest request) {
+    RequestTarget.of(request, List.of());
+    ContentTypes.requireJson(request);
+    byte[] bytes = bodyReader.read(request, bodyReader.maxDataBytes() * VALUES_SIZE_FACTOR);
+    List<Map.Entry<ZPath, Bytes>> proposed = readValues(bodyReader.json(request, bytes));
+    HttpCaller caller = httpAuthenticator.authenticate(request);
+    State state = stateReader.linearizableState();
+    var access = new RuleAccess(state, caller.identities());
+    var values = new ProposedValues(state, state.rules());
+    Map<String, Object> document =
+        await(
+            validator.submit(
+                checks -> {
+                  var invalid = new InvalidValueList();
+                  for (Map.Entry<ZPath, Bytes> entry : proposed) {
+                    if (access.mayUse(entry.getKey())) {
+                      WrittenValue value = values.of(entry.getKey(), entry.getValue());
+                      invalid.add(value, values.validate(value, checks));
+                    }
+                  }
+                  return invalid.document();
+                }));
+    return Response.of(200).zxid(state.zxid()).json(document);
+  }
+
+  private static List<Map.Entry<ZPath, Bytes>> readValues(JsonNode body) {
+    JsonFields.requireObject(body, "the body", Set.of("values"));
+    if (!body.path("values").isArray() || body.path("values").size() > MAX_VALUES) {
+      throw Problem.badArguments(
+          "\"values\" must be a list of at most "
+              + MAX_VALUES
+              + " objects such as {\"path\":\"/a\",\"data\":\"text\"}");
+    }
+    var values = new ArrayList<Map.Entry<ZPath, Bytes>>();
+    for (JsonNode value : body.path("values")) {
+      JsonFields.requireObject(value, "a value", Set.of("path", "data", "dataBase64"));
+      Bytes data =
+          value.hasNonNull("dataBase64")
+              ? base64("dataBase64", JsonFields.text(value, "dataBase64", ""))
+              : Bytes.utf8(JsonFields.text(value, "data", ""));
+      values.add(Map.entry(ZPath.of(JsonFields.text(value, "path", "")), data));
+    }
+    return values;
+  }
+
+  private static List<String> scopeAnd(String parameter) {
+    return Stream.concat(SCOPE.stream(), Stream.of(parameter)).toList();
+  }
+
+  private static RuleScope scope(RequestTarget target) {
+    requireOne(target, SCOPE, "?path=/config/shop or ?prefix=app/");
+    String path = target.parameter("path");
+    return path == null
+        ? new RuleScope.KeyPrefix(bytes(target, "prefix"))
+        : new RuleScope.Subtree(ZPath.of(path));
+  }
+
+  private static void requireOne(RequestTarget target, List<String> names, String example) {
+    if (names.stream().filter(name -> target.parameter(name) != null).count() != 1) {
+      throw Problem.badArguments(
+          "give exactly one of " + String.join(", ", names) + "; example: " + example);
+    }
+  }
+
+  /** Returns the parameter {@code name}, or else its Base64 form. */
+  private static Bytes bytes(RequestTarget target, String name) {
+    String text = target.parameter(name);
+    return text != null
+        ? Bytes.utf8(text)
+        : base64(name + "Base64", Objects.requireNonNull(target.parameter(name + "Base64")));
+  }
+
+  /** Accepts both alphabets of RFC 4648, and the space into which URL decoding turns a plus. */
+  private static Bytes base64(String name, String text) {
+    try {
+      return Bytes.wrap(Base64.getDecoder().decode(text.replaceAll("[- ]", "+").replace('_', '/')));
+    } catch (IllegalArgumentException e) {
+      throw Problem.badArguments("\"" + name + "\" is not valid Base64");
+    }
+  }
+}

@@ -1,0 +1,152 @@
+package io.quorate.protocol.http.rules;
+
+import io.quorate.protocol.http.description.Api;
+import io.quorate.protocol.http.description.ApiSchemas.ViolationDocument;
+import io.swagger.v3.oas.annotations.media.Schema;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * OpenAPI schemas of the rule endpoints. Used only for the API description; the controller builds
+ * its responses from maps.
+ */
+final class RuleSchemas {
+  private static final String MATCH =
+      "A glob for names relative to the path or prefix, with * ** ? and {a,b}. Default: all.";
+  private static final String FORMAT =
+      "The syntax of the values. With only a schema, the name's extension decides, or else json.";
+  private static final String SCHEMA = "A JSON Schema (2020-12) without external references.";
+  private static final String SECRET = "Whether values are masked where they are shown in passing.";
+  private static final String KEEP_VERSIONS = "The number of versions that outlive the history.";
+
+  private static final String RULE =
+      "{\"match\":\"**/*.yml\",\"format\":\"yaml\",\"schema\":{\"required\":[\"pool\"]},"
+          + "\"secret\":false,\"keepVersions\":20}";
+  private static final String FIELDS =
+      "\"path\":\"/config/shop\",\"version\":1,\"rules\":[" + RULE + "]";
+  private static final String VIOLATIONS =
+      "\"violations\":[{\"pointer\":\"/pool\",\"line\":1,"
+          + "\"message\":\"required property 'pool' not found\"}]";
+  private static final String INVALID =
+      "\"invalid\":[{\"path\":\"/config/shop/application.yml\"," + VIOLATIONS + "}]";
+
+  private RuleSchemas() {}
+
+  @Schema(name = "Rule")
+  record Rule(
+      @Schema(description = MATCH) String match,
+      @Schema(
+              description = FORMAT,
+              allowableValues = {"json", "yaml", "properties"})
+          String format,
+      @Schema(description = SCHEMA) Map<String, Object> schema,
+      @Schema(description = SECRET) boolean secret,
+      @Schema(description = KEEP_VERSIONS) int keepVersions) {}
+
+  @Api.Sample(name = "yaml", value = RULE)
+  @Schema(name = "NewRules")
+  record NewRules(
+      @Schema(description = MATCH) String match,
+      @Schema(
+              description = FORMAT,
+              allowableValues = {"json", "yaml", "properties"})
+          String format,
+      @Schema(description = SCHEMA) Map<String, Object> schema,
+      @Schema(description = SECRET) Boolean secret,
+      @Schema(description = KEEP_VERSIONS) Integer keepVersions,
+      @Schema(description = "Several rules, in place of the other fields.") List<Rule> rules) {}
+
+  @Schema(
+      name = "RuleSet",
+      requiredProperties = {"version", "rules"})
+  record RuleSet(String path, String prefix, String prefixBase64, long version, List<Rule> rules) {}
+
+  @Api.Sample(name = "all", value = "{\"rules\":[{" + FIELDS + "}]}")
+  @Schema(
+      name = "RuleSets",
+      requiredProperties = {"rules"})
+  record RuleList(List<RuleSet> rules) {}
+
+  @Api.Sample(
+      name = "yaml",
+      value =
+          "{"
+              + FIELDS
+              + ",\"existing\":{\"checked\":1,\"unreadable\":0,\"complete\":true,"
+              + "\"invalidCount\":1,"
+              + INVALID
+              + "}}")
+  @Schema(
+      name = "RulesSet",
+      requiredProperties = {"rules", "existing"})
+  record RulesSet(
+      String path,
+      String prefix,
+      String prefixBase64,
+      @Schema(description = "Increases with every change of any rules. Absent in a dry run.")
+          Long version,
+      List<Rule> rules,
+      @Schema(description = "Keywords of the schemas that have no effect; possibly typos.")
+          List<String> ignoredKeywords,
+      ExistingValues existing) {}
+
+  @Schema(
+      name = "ExistingValues",
+      requiredProperties = {"checked", "unreadable", "complete", "invalidCount", "invalid"})
+  record ExistingValues(
+      int checked,
+      @Schema(description = "Values that were skipped because the caller may not read them.")
+          int unreadable,
+      @Schema(description = "False if the check stopped at its limit.") boolean complete,
+      int invalidCount,
+      @Schema(description = "The first 100 invalid values.") List<InvalidValue> invalid) {}
+
+  @Schema(
+      name = "InvalidValue",
+      requiredProperties = {"violations"})
+  record InvalidValue(
+      String path, String key, String keyBase64, List<ViolationDocument> violations) {}
+
+  @Api.Sample(
+      name = "invalid",
+      value =
+          "{\"valid\":false,"
+              + VIOLATIONS
+              + ",\"rules\":[{\"path\":\"/config/shop\","
+              + "\"match\":\"**/*.yml\",\"format\":\"yaml\"}]}")
+  @Schema(
+      name = "Validation",
+      requiredProperties = {"valid", "violations", "rules"})
+  record Validation(
+      boolean valid,
+      List<ViolationDocument> violations,
+      @Schema(description = "The rules against which the value was validated.")
+          List<AppliedRule> rules) {}
+
+  @Schema(
+      name = "AppliedRule",
+      requiredProperties = {"format"})
+  record AppliedRule(
+      String path, String prefix, String prefixBase64, String match, String format) {}
+
+  @Api.Sample(
+      name = "one",
+      value = "{\"values\":[{\"path\":\"/config/shop/application.yml\",\"data\":\"port: 80\"}]}")
+  @Schema(
+      name = "ValuesToValidate",
+      requiredProperties = {"values"})
+  record Values(List<Value> values) {}
+
+  @Schema(
+      name = "ValueToValidate",
+      requiredProperties = {"path"})
+  record Value(String path, String data, String dataBase64) {}
+
+  @Api.Sample(name = "one", value = "{\"invalidCount\":1," + INVALID + "}")
+  @Schema(
+      name = "InvalidValues",
+      requiredProperties = {"invalidCount", "invalid"})
+  record InvalidValues(
+      int invalidCount,
+      @Schema(description = "The first 100 invalid values.") List<InvalidValue> invalid) {}
+}
