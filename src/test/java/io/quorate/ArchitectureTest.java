@@ -69,6 +69,7 @@ class ArchitectureTest {
           "config",
           "security.tls",
           "storage.files",
+          "storage.encryption",
           "state.tree",
           "state.bytes",
           "protocol.zookeeper.jute",
@@ -83,11 +84,14 @@ class ArchitectureTest {
           "server",
           "server.watch.stream",
           "backup",
+          "migration.etcd.snapshot",
+          "migration",
           "migration.zookeeper",
           "server.recipes",
           "query",
           "protocol.zookeeper",
           "protocol.etcd",
+          "migration.etcd",
           "member",
           "junit",
           "protocol.http",
@@ -327,12 +331,16 @@ class ArchitectureTest {
                         .and(DescribedPredicate.not(resideInAnyPackage("..crypto.bcrypt"))))));
     assertConfined(
         "tools.jackson..",
+        "io.quorate.server.rules",
         "io.quorate.query..",
         "io.quorate.protocol.http..",
         "io.quorate.migration.http",
         "io.quorate.migration.mirror",
         "io.quorate.cli..",
         "io.quorate.app..");
+    assertConfined("com.networknt..", "io.quorate.server.rules");
+    assertConfined("com.google.re2j..", "io.quorate.server.rules");
+    assertConfined("com.google.crypto.tink..", "io.quorate.storage.encryption..");
     assertConfined("picocli..", "io.quorate.cli..");
     // The Java client is also released as a separate artefact.
     assertConfined("io.quorate.client..", "io.quorate.client..", "io.quorate.cli..");

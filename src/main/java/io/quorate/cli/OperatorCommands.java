@@ -4,19 +4,12 @@ import io.quorate.backup.BackupFile;
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
-import io.quorate.cli.subtree.ValueDiff;
 import io.quorate.config.BucketUrl;
-import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
@@ -85,22 +79,18 @@ final class OperatorCommands {
 
     @Override
     public Integer call() {
-      Path partFile = file.resolveSibling(file.getFileName() + ".part");
+      var download = new FileDownload(file);
       try {
-        CliClient.Response download = client().stream(Request.of("GET", "/backup"));
-        String size = download.header("Quorate-Backup-Bytes");
-        try (InputStream in = download.raw().stream();
-            FileChannel channel = createPrivateFile(partFile);
-            OutputStream out = Channels.newOutputStream(channel)) {
-          copy(in, out, size.isEmpty() ? 0 : Long.parseLong(size));
-          channel.force(true); // fsync before replacing an older backup
-        }
-        BackupFile.Origin origin;
-        try (InputStream in =
-            new BufferedInputStream(Files.newInputStream(partFile), BUFFER_BYTES)) {
-          origin = BackupFile.verify(in);
-        }
-        Files.move(partFile, file, StandardCopyOption.REPLACE_EXISTING);
+        BackupFile.Origin origin =
+            download.save(
+                client().stream(Request.of("GET", "/backup")),
+                printer(),
+                part -> {
+                  try (InputStream in =
+                      new BufferedInputStream(Files.newInputStream(part), BUFFER_BYTES)) {
+                    return BackupFile.verify(in);
+                  }
+                });
         String zxid = "0x" + Long.toHexString(origin.zxid());
         print(
             Map.of("zxid", zxid, "bytes", Files.size(file), "clusterId", origin.clusterId()),
@@ -108,31 +98,7 @@ final class OperatorCommands {
                 .formatted(file, zxid, Files.size(file)));
         return Cli.EXIT_OK;
       } catch (IOException e) {
-        throw CliException.failed(
-            "the backup is incomplete: "
-                + CliException.reason(e)
-                + (Files.exists(partFile) ? "; " + partFile + " can be deleted" : ""));
-      }
-    }
-
-    /**
-     * Creates a file that only its owner can access, because a backup contains all data and the
-     * session secrets.
-     */
-    private static FileChannel createPrivateFile(Path path) throws IOException {
-      Files.deleteIfExists(path);
-      return OwnerOnlyFiles.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-    }
-
-    private void copy(InputStream in, OutputStream out, long size) throws IOException {
-      var buffer = new byte[BUFFER_BYTES];
-      long copied = 0;
-      for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-        out.write(buffer, 0, read);
-        copied += read;
-        if (size > 0) {
-          printer().progress(copied, size, "bytes");
-        }
+        throw CliException.failed("the backup is incomplete: " + download.describe(e));
       }
     }
   }
@@ -151,6 +117,7 @@ final class OperatorCommands {
         "quorate restore /app --at 2026-12-01T10:00:00Z",
         "quorate restore --prefix app/ --revision 42",
         "quorate restore quorate.backup --quorate.data-dir=/var/lib/quorate",
+        "quorate restore snapshot.db --quorate.data-dir=/var/lib/quorate",
         "quorate restore /mnt/archive --to 2026-12-01T10:00:00Z \\",
         "  --quorate.data-dir=/var/lib/quorate",
         "quorate restore s3://bucket/archive --quorate.data-dir=/var/lib/quorate"
@@ -162,7 +129,7 @@ final class OperatorCommands {
     @Parameters(
         arity = "0..1",
         paramLabel = "PATH|FILE|DIRECTORY|s3://BUCKET/PREFIX",
-        description = "Znode path, backup file, or archive directory or bucket.")
+        description = "Znode path, backup file, etcd snapshot, or archive directory or bucket.")
     String source = "";
 
     @Option(
@@ -197,6 +164,8 @@ final class OperatorCommands {
     @Option(names = "--yes", description = "Skip the confirmation prompt.")
     boolean yes;
 
+    @Mixin RevealOption reveal = new RevealOption();
+
     @Option(
         names = {"--quorate.data-dir", "--data-dir"},
         paramLabel = "DIRECTORY",
@@ -219,7 +188,7 @@ final class OperatorCommands {
               "a path, --prefix, --all-keys and a backup are mutually exclusive; run restore once"
                   + " for each");
         }
-        new KeyRestore(this, prefix).run(revision, at, yes);
+        new KeyRestore(this, prefix, reveal.secrets()).run(revision, at, yes);
         return Cli.EXIT_OK;
       }
       if (revision != null) {
@@ -252,7 +221,10 @@ final class OperatorCommands {
         print(
             change,
             SubtreePlan.formatChange(printer(), kind, path)
-                + (showsDiff ? valueDiff(path, plan.path("at").asString("")) : ""));
+                + (showsDiff
+                    ? RestorePreview.valueDiff(
+                        this, reveal.secrets(), path, plan.path("at").asString(""))
+                    : ""));
       }
       boolean skipsKeys = plan.has("keys");
       if (skipsKeys) {
@@ -271,13 +243,6 @@ final class OperatorCommands {
           source,
           result.path("zxid").asString(""));
       return Cli.EXIT_OK;
-    }
-
-    /** Returns the diff from the current value of {@code path} to its value at {@code zxid}. */
-    private String valueDiff(String path, String zxid) {
-      byte[] current = client().send(Request.znode("GET", path)).body();
-      byte[] restored = client().send(Request.znode("GET", path, "at", zxid)).body();
-      return ValueDiff.formatDiff(printer(), current, restored);
     }
 
     private String restoreDataDirectory(Path dataDir) throws IOException {
@@ -356,7 +321,9 @@ final class OperatorCommands {
 
     @Option(
         names = "--abandon",
-        description = "Abort the migration and delete the replicated data.")
+        description =
+            "Abort the migration and delete the replicated data. After an export that froze the"
+                + " cluster, make it writable again.")
     boolean shouldAbandon;
 
     @Option(

@@ -284,7 +284,7 @@ public record Migration(
 
     /** See {@link Command#requiredLevel}. */
     default int requiredLevel() {
-      return this instanceof OfEtcd ? FormatLevel.NEWEST : FormatLevel.MIGRATION;
+      return this instanceof OfEtcd ? FormatLevel.ETCD_MIGRATION : FormatLevel.MIGRATION;
     }
 
     /** See {@link Command#mayGrow}. */

@@ -3,7 +3,6 @@ package io.quorate.state;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.tree.Bytes;
-import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -109,12 +108,7 @@ public final class MirroredTree {
   /** Returns the rejection of a client write to the mirrored subtree, or null if allowed. */
   public static @Nullable Rejected checkWritable(ZPath root, Submission submission) {
     Command command = submission.command();
-    boolean isMirrorUpdate =
-        submission.author().identities().contains(Identity.SUPER)
-            && command instanceof Command.Multi multi
-            && !multi.ops().isEmpty()
-            && multi.ops().getFirst().path().equals(MIRROR);
-    return isMirrorUpdate || !modifies(root, command)
+    return submission.isMirrorUpdate() || !modifies(root, command)
         ? null
         : Rejected.of(
             ErrorCode.NOTREADONLY,

@@ -58,6 +58,7 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
   private final LeaseTracker leaseTracker;
   private final LeaseRpcBatcher leaseRpcBatcher;
   private final EtcdLogins logins;
+  private final KeyHasher hasher;
   private volatile boolean retentionUpdateInFlight;
   private final Author author;
   private final SubmitOptions submitOptions;
@@ -76,6 +77,7 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
     leaseTracker = new LeaseTracker(coordinator, clock);
     leaseRpcBatcher = new LeaseRpcBatcher(coordinator.replicator(), leaseRpcType);
     readers = Executors.newVirtualThreadPerTaskExecutor();
+    hasher = new KeyHasher();
     author = Author.ANYONE;
     submitOptions = SubmitOptions.ETCD;
     logins = new EtcdLogins(this, System::currentTimeMillis);
@@ -89,6 +91,7 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
     leaseRpcBatcher = parent.leaseRpcBatcher;
     readers = parent.readers;
     logins = parent.logins;
+    hasher = parent.hasher;
     this.author = author;
     this.submitOptions = submitOptions;
   }
@@ -263,7 +266,12 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
           && rejected.code() == ErrorCode.NOTREADONLY) {
         throw new NotAppliedException(Reason.READ_ONLY, rejected.detail());
       }
-      // The only other rejection is that the log entry has exceeded its work limit.
+      if (result.outcome() instanceof Outcome.Rejected rejected
+          && rejected.code() == ErrorCode.INVALIDVALUE) {
+        throw new InvalidValueException(rejected.detail());
+      }
+      // The other rejections are temporary: the work limit of the log entry, or rules that keep
+      // changing.
       String detail =
           result.outcome() instanceof Outcome.Rejected rejected ? rejected.detail() : "not applied";
       throw new NotAppliedException(Reason.OVERLOADED, detail);
@@ -292,10 +300,20 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
     if (hashRevision > keys.revision()) {
       return failWith(KeyError.FUTURE_REVISION);
     }
-    return keys.digestAt(hashRevision)
-        .map(digest -> new Hash(Long.hashCode(digest), keys.compactRevision(), hashRevision))
-        .map(hash -> CompletableFuture.completedFuture(new Revisioned<>(keys.revision(), hash)))
-        .orElseGet(() -> failWith(KeyError.COMPACTED));
+    Long digest = keys.digestAt(hashRevision).orElse(null);
+    if (digest == null) {
+      return failWith(KeyError.COMPACTED);
+    }
+    boolean isEtcdHash = state.level() >= FormatLevel.KEY_STEPS; // older members return the digest
+    return CompletableFuture.supplyAsync(
+        () ->
+            new Revisioned<>(
+                keys.revision(),
+                new Hash(
+                    isEtcdHash ? hasher.hash(keys, hashRevision) : Long.hashCode(digest),
+                    keys.compactRevision(),
+                    hashRevision)),
+        readers);
   }
 
   @Override
