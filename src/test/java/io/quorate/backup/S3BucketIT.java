@@ -8,6 +8,7 @@ import io.quorate.backup.ArchiveReader.RecoveryTarget;
 import io.quorate.config.BucketUrl;
 import io.quorate.testing.MemberProcess;
 import io.quorate.testing.S3MockServer;
+import io.quorate.testing.TestKeys;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.http.HttpClient;
@@ -57,6 +58,14 @@ class S3BucketIT {
   static void stop() throws Exception {
     PROPERTIES.values().forEach(System::clearProperty);
     objectStore.close();
+  }
+
+  @Test
+  void everyPointSurvivesEncryptionRotationAndDecryption() throws Exception {
+    try (var member = new ArchivedMember(BUCKET_URL + "encrypted", dir, MAX_PENDING_BYTES)) {
+      EncryptedArchiveTest.checkKeyLifecycle(
+          member, TestKeys.create(dir), dir.resolve("objects"), 2);
+    }
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.quorate.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.WebServer;
+import io.quorate.storage.encryption.Encryption;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -24,6 +25,10 @@ public abstract class CliTestBase {
 
   /** Fails every offline command, since these tests use no data directory. */
   static final class UnsupportedOfflineCommands implements OfflineCommands {
+    public OfflineCommands withEncryption(Encryption encryption) {
+      return this;
+    }
+
     @Override
     public String restore(Path backup, Path dataDir, int id) throws IOException {
       throw new IOException("not supported in this test");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.Seeds;
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.TestKeys;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -18,6 +19,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -116,6 +118,16 @@ class CrashIT {
 
   @Test
   void crashLosesNoAcknowledgedWriteAndAddsNoPhantomWrite(@TempDir Path dir) throws Exception {
+    runCrashLoop(dir, null);
+  }
+
+  /** Starts in plain text, then encrypts, and rotates the key under load in every later round. */
+  @Test
+  void crashDuringKeyRotationLosesNoAcknowledgedWrite(@TempDir Path dir) throws Exception {
+    runCrashLoop(dir, TestKeys.create(dir));
+  }
+
+  private void runCrashLoop(Path dir, @Nullable TestKeys keys) throws Exception {
     int rounds = Integer.getInteger("quorate.crash.rounds", Seeds.scaled(6));
     long seed = Long.getLong("quorate.seed", System.nanoTime());
     System.out.println("CrashIT rounds " + rounds + ", -Dquorate.seed=" + seed);
@@ -124,7 +136,8 @@ class CrashIT {
     int port = MemberProcess.freePort();
     // Small segments and frequent checkpoints, so that crashes hit every stage of both.
     List<String> options =
-        List.of("--quorate.log.segment-size=256KB", "--quorate.log.checkpoint-after=512KB");
+        new ArrayList<>(
+            List.of("--quorate.log.segment-size=256KB", "--quorate.log.checkpoint-after=512KB"));
     var writers = new ArrayList<Writer>();
 
     for (int round = 0; round < rounds; round++) {
@@ -145,6 +158,12 @@ class CrashIT {
           writer.verify();
           writer.running = true;
           threads.add(Thread.ofPlatform().start(writer));
+        }
+        if (keys != null && round == 0) {
+          options.add("--quorate.encryption.key-file=" + keys.file());
+        } else if (keys != null) {
+          keys.rotate();
+          TimeUnit.MILLISECONDS.sleep(1_000); // the member polls the file every 2 s
         }
         TimeUnit.MILLISECONDS.sleep(300 + random.nextInt(1_500));
         member.kill();

@@ -141,7 +141,8 @@ public final class KeyFile {
   static KeyFile parse(String text, Path file) throws KeyException {
     try {
       return new KeyFile(
-          TinkJsonProtoKeysetFormat.parseKeyset(text, InsecureSecretKeyAccess.get()));
+          TinkJsonProtoKeysetFormat.parseKeyset(
+              text, RegistryConfiguration.get(), InsecureSecretKeyAccess.get()));
     } catch (GeneralSecurityException | RuntimeException e) {
       // The cause is dropped, because a parser's message may quote key material.
       throw new KeyException(
@@ -175,7 +176,8 @@ public final class KeyFile {
         OwnerOnlyFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     try (channel) {
       String json =
-          TinkJsonProtoKeysetFormat.serializeKeyset(keyset, InsecureSecretKeyAccess.get());
+          TinkJsonProtoKeysetFormat.serializeKeyset(
+              keyset, RegistryConfiguration.get(), InsecureSecretKeyAccess.get());
       ByteBuffer bytes = StandardCharsets.UTF_8.encode(json.strip() + "\n");
       while (bytes.hasRemaining()) {
         channel.write(bytes);

@@ -3,12 +3,16 @@ package io.quorate.consensus.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.consensus.microraft.Simulation.SimMember;
+import io.quorate.storage.encryption.Encryption;
+import io.quorate.testing.TestKeys;
+import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Injects a power failure at every disk operation during elections, appends, segment rolls,
@@ -43,13 +47,49 @@ class CrashPointsTest {
     assertThat(steps).isGreaterThan(150);
   }
 
+  /** The member starts with a plain log, encrypts it, and rotates its key under load. */
+  @Test
+  void reencryptionSurvivesCrashAtEveryStep(@TempDir Path dir) {
+    int steps = 0;
+    for (int step = firstStep(); step < 1_000; step += STRIDE) {
+      Simulation simulation = new Simulation(2000 + step);
+      simulation.createMembers(1, 0);
+      SimMember member = simulation.members.getFirst();
+      member.start();
+      simulation.runFor(500);
+      propose(simulation, 30);
+      member.crash();
+      TestKeys keys = TestKeys.create(dir);
+      member.encryption = keys.encryption();
+
+      int stepsDone = runAndCrashAtStep(simulation, member, step, keys::rotate);
+
+      EncryptedSimulationTest.awaitReencryption(simulation);
+      if (stepsDone < step) {
+        break;
+      }
+      steps += STRIDE;
+    }
+    assertThat(steps).isGreaterThan(150);
+  }
+
   @Test
   void followerInstallingSnapshotSurvivesCrashAtEveryStep() {
+    checkSnapshotInstallation(Encryption.NONE);
+  }
+
+  @Test
+  void followerInstallingEncryptedSnapshotSurvivesCrashAtEveryStep(@TempDir Path dir) {
+    checkSnapshotInstallation(TestKeys.create(dir).encryption());
+  }
+
+  private void checkSnapshotInstallation(Encryption encryption) {
     int steps = 0;
     for (int step = firstStep(); step < 400; step += STRIDE) {
       Simulation simulation = new Simulation(5000);
       simulation.createMembers(3, 0);
       simulation.members.forEach(m -> m.snapshotTriggerBytes = 3_000);
+      simulation.members.forEach(m -> m.encryption = encryption);
       simulation.members.forEach(SimMember::start);
       simulation.await("a leader is elected", 10_000, () -> simulation.leader() != null);
       simulation.runFor(500);
@@ -96,6 +136,11 @@ class CrashPointsTest {
    * invariants. Returns the number of disk operations performed.
    */
   private int runAndCrashAtStep(Simulation simulation, SimMember member, int step) {
+    return runAndCrashAtStep(simulation, member, step, () -> {});
+  }
+
+  private int runAndCrashAtStep(
+      Simulation simulation, SimMember member, int step, Runnable halfway) {
     errorAppender.current = null;
     List<Throwable> failures = new ArrayList<>();
     simulation.onFailure(failures::add);
@@ -106,6 +151,9 @@ class CrashPointsTest {
       failures.add(startupFailure);
     }
     for (int i = 0; i < 80 && failures.isEmpty(); i++) {
+      if (i == 40) {
+        halfway.run();
+      }
       if (member.isUp()) {
         simulation.propose(member);
       }

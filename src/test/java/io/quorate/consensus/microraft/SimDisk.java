@@ -1,6 +1,7 @@
 package io.quorate.consensus.microraft;
 
 import io.quorate.consensus.wal.Disk;
+import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -32,6 +33,9 @@ final class SimDisk implements Disk {
 
   /** Whether 1 in 200 fsyncs stalls for up to 300 ms. */
   boolean stalls = true;
+
+  /** The keys of the process that uses this disk. */
+  Encryption encryption = Encryption.NONE;
 
   private interface DirectoryChange {
     void apply(Map<String, Inode> names);
@@ -94,6 +98,7 @@ final class SimDisk implements Disk {
   /** Returns a copy that contains only the fsynced data. */
   SimDisk durableCopy() {
     SimDisk copy = new SimDisk(new Random(0), nanos -> {});
+    copy.encryption = encryption;
     for (Map.Entry<String, Inode> entry : durableNames.entrySet()) {
       Inode node = new Inode();
       node.current = entry.getValue().durable.clone();
@@ -208,6 +213,11 @@ final class SimDisk implements Disk {
   @Override
   public String describe(String name) {
     return "simulated/" + name;
+  }
+
+  @Override
+  public Encryption encryption() {
+    return encryption;
   }
 
   private final class File implements DiskFile {

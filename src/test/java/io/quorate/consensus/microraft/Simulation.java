@@ -36,6 +36,7 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Digest;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
+import io.quorate.storage.encryption.Encryption;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -135,6 +136,9 @@ public final class Simulation {
    * Whether a random run also writes keys, leases and permissions. Off for seeds that predate them.
    */
   boolean usesKeys = true;
+
+  /** Runs before each step of a random run, to inject further events. */
+  Runnable beforeStep = () -> {};
 
   private boolean isRandomRun;
 
@@ -352,6 +356,10 @@ public final class Simulation {
     SimCheckpoint checkpoint = new SimCheckpoint();
     long clockOffsetMs = random.nextInt(5000);
     long snapshotTriggerBytes = 20_000;
+
+    /** The keys for encryption at rest, from the next start on. */
+    Encryption encryption = Encryption.NONE;
+
     @Nullable SimProcess process;
 
     SimMember(int id, List<Member> voters) {
@@ -382,6 +390,7 @@ public final class Simulation {
     }
 
     void start() {
+      disk.encryption = encryption;
       process = new SimProcess();
       process.boot();
     }
@@ -1045,6 +1054,7 @@ public final class Simulation {
     members.forEach(SimMember::start);
     runFor(2_000);
     for (int step = 0; step < steps; step++) {
+      beforeStep.run();
       injectFault();
       int load = random.nextInt(20);
       for (int i = 0; i < load; i++) {
