@@ -15,6 +15,8 @@ import io.quorate.migration.zookeeper.ZooKeeperDataDirectory;
 import io.quorate.state.State;
 import io.quorate.state.codec.CorruptSnapshotException;
 import io.quorate.state.mvcc.KeySpace;
+import io.quorate.storage.encryption.DecryptionException;
+import io.quorate.storage.encryption.Encryption;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,7 +36,20 @@ import org.jspecify.annotations.Nullable;
 final class CommandLineMain implements OfflineCommands {
   private static final int BUFFER_BYTES = 1 << 20;
 
-  CommandLineMain() {}
+  private final Encryption encryption;
+
+  CommandLineMain() {
+    this(Encryption.NONE);
+  }
+
+  private CommandLineMain(Encryption encryption) {
+    this.encryption = encryption;
+  }
+
+  @Override
+  public OfflineCommands withEncryption(Encryption keys) {
+    return new CommandLineMain(keys);
+  }
 
   /**
    * Runs a CLI command instead of the server.
@@ -69,8 +84,8 @@ final class CommandLineMain implements OfflineCommands {
     }
     BackupFile.Contents contents;
     try (InputStream in = new BufferedInputStream(Files.newInputStream(backup), BUFFER_BYTES)) {
-      contents = BackupFile.read(in);
-    } catch (CorruptSnapshotException e) {
+      contents = BackupFile.read(encryption.read(in, backup.toString()));
+    } catch (CorruptSnapshotException | DecryptionException e) {
       throw new IOException(
           backup + " is truncated or corrupt: " + e.getMessage() + "; nothing was written", e);
     } catch (NoSuchFileException e) {
@@ -79,7 +94,7 @@ final class CommandLineMain implements OfflineCommands {
     return createDataDirectory(dataDir, id, contents.state());
   }
 
-  private static String restoreFromEtcd(Path snapshot, Path dataDir, int id) throws IOException {
+  private String restoreFromEtcd(Path snapshot, Path dataDir, int id) throws IOException {
     NewClusterDirectory.requireEmpty(dataDir);
     EtcdImport imported;
     try {
@@ -87,7 +102,7 @@ final class CommandLineMain implements OfflineCommands {
     } catch (InvalidSnapshotException e) {
       throw new IOException(snapshot + ": " + e.getMessage() + "; nothing was written", e);
     }
-    NewClusterDirectory.createKeepingRevisions(dataDir, id, imported.state());
+    NewClusterDirectory.createKeepingRevisions(dataDir, id, imported.state(), encryption);
     for (String warning : imported.warnings()) {
       System.err.println("quorate: " + ControlCharacters.escapeLine(warning));
     }
@@ -121,7 +136,7 @@ final class CommandLineMain implements OfflineCommands {
     ArchiveReader.RecoveryTarget target =
         targetText == null ? ArchiveReader.RecoveryTarget.NEWEST : parseRecoveryTarget(targetText);
     ArchiveReader.RecoveredState recovered =
-        ArchiveReader.recover(archive, target, System.err::println);
+        ArchiveReader.recover(archive, target, encryption, System.err::println);
     State state = recovered.state();
     if (target.zxid() != Long.MAX_VALUE && state.zxid() < target.zxid()) {
       throw new IOException(
@@ -150,8 +165,8 @@ final class CommandLineMain implements OfflineCommands {
     }
   }
 
-  private static String createDataDirectory(Path dataDir, int id, State state) throws IOException {
-    NewClusterDirectory.create(dataDir, id, state);
+  private String createDataDirectory(Path dataDir, int id, State state) throws IOException {
+    NewClusterDirectory.create(dataDir, id, state, encryption);
     return "%s holds %d znodes and %d sessions, up to zxid 0x%x (%s). Start a member on it: --quorate.data-dir=%s"
         .formatted(
             dataDir,
@@ -175,13 +190,13 @@ final class CommandLineMain implements OfflineCommands {
     } catch (NoSuchFileException | NotDirectoryException e) {
       throw new IOException(e.getFile() + " is not a ZooKeeper data directory", e);
     }
-    NewClusterDirectory.create(dataDir, id, state);
+    NewClusterDirectory.create(dataDir, id, state, encryption);
     return "%s holds %d znodes and %d sessions of the ZooKeeper server. Start a member on it: --quorate.data-dir=%s"
         .formatted(dataDir, state.tree().size(), state.sessions().size(), dataDir);
   }
 
   @Override
   public String recover(Path dataDir, Predicate<String> confirmed) throws IOException {
-    return new QuorumLossRecovery(dataDir).run(confirmed);
+    return new QuorumLossRecovery(dataDir, encryption).run(confirmed);
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Predicate;
@@ -7,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Operations on the data directory of a member that is not running. */
 public interface OfflineCommands {
+  /** Returns these commands with the keys to read encrypted files and to encrypt new ones. */
+  OfflineCommands withEncryption(Encryption encryption);
+
   /**
    * Creates the data directory of a new single-member cluster from a backup or an etcd snapshot.
    *

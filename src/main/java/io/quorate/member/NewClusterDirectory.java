@@ -16,6 +16,7 @@ import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.tree.ZooVector;
 import io.quorate.storage.checkpoint.CheckpointFailedException;
 import io.quorate.storage.checkpoint.CheckpointStore;
+import io.quorate.storage.encryption.Encryption;
 import io.quorate.storage.files.DirectorySync;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.IOException;
@@ -66,23 +67,35 @@ public final class NewClusterDirectory {
    * @throws IOException with a user-facing message, if the directory is not empty or not writable
    */
   public static void create(Path dataDir, int id, State source) throws IOException {
-    initialize(dataDir, id, initialState(source, Clock.SYSTEM.wallMs()));
+    create(dataDir, id, source, Encryption.NONE);
+  }
+
+  /** Like {@link #create(Path, int, State)}, and encrypts the new files. */
+  public static void create(Path dataDir, int id, State source, Encryption encryption)
+      throws IOException {
+    initialize(dataDir, id, initialState(source, Clock.SYSTEM.wallMs()), encryption);
   }
 
   /**
    * Like {@link #create}, but keeps the revisions and the history of the keys, so that the clients
    * of a stopped etcd cluster can resume their watches.
    */
-  public static void createKeepingRevisions(Path dataDir, int id, State source) throws IOException {
-    initialize(dataDir, id, initialState(source, Clock.SYSTEM.wallMs()).withKeys(source.keys()));
+  public static void createKeepingRevisions(
+      Path dataDir, int id, State source, Encryption encryption) throws IOException {
+    initialize(
+        dataDir,
+        id,
+        initialState(source, Clock.SYSTEM.wallMs()).withKeys(source.keys()),
+        encryption);
   }
 
-  private static void initialize(Path dataDir, int id, State initial) throws IOException {
+  private static void initialize(Path dataDir, int id, State initial, Encryption encryption)
+      throws IOException {
     requireEmpty(dataDir);
     Files.createDirectories(dataDir);
     try {
       markUnfinished(dataDir, "Delete " + dataDir + " and restore the backup again.");
-      bootstrap(dataDir, id, initial);
+      bootstrap(dataDir, id, initial, encryption);
     } catch (FileSystemException e) {
       throw e;
     } catch (IOException | CheckpointFailedException e) {
@@ -186,7 +199,8 @@ public final class NewClusterDirectory {
   }
 
   /** Runs a member until it serves a linearizable read, which initializes the directory. */
-  private static void bootstrap(Path dataDir, int id, State initial) throws IOException {
+  private static void bootstrap(Path dataDir, int id, State initial, Encryption encryption)
+      throws IOException {
     var failure = new AtomicReference<Throwable>();
     var clock = Clock.SYSTEM;
     Replicator replicator =
@@ -194,8 +208,9 @@ public final class NewClusterDirectory {
             ConsensusConfig.builder(id, dataDir)
                 .clockMs(clock::wallMs)
                 .fatalHandler(failure::set)
-                .build());
-    try (CheckpointStore store = Member.openStore(dataDir)) {
+                .build(),
+            encryption);
+    try (CheckpointStore store = Member.openStore(dataDir, encryption)) {
       store.disableThrottling();
       RestoredState restored = RestoredState.bootstrap(store, initial);
       try (var server =
