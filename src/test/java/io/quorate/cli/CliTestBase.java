@@ -25,6 +25,7 @@ public abstract class CliTestBase {
 
   /** Fails every offline command, since these tests use no data directory. */
   static final class UnsupportedOfflineCommands implements OfflineCommands {
+    @Override
     public OfflineCommands withEncryption(Encryption encryption) {
       return this;
     }
