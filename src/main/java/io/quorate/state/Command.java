@@ -1,6 +1,7 @@
 package io.quorate.state;
 
 import io.quorate.state.mvcc.KeyCommand;
+import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeyStep;
 import io.quorate.state.mvcc.Txn;
 import io.quorate.state.rules.Rule;
@@ -408,6 +409,23 @@ public sealed interface Command {
 
   record RemoveRules(RuleScope scope) implements OfRules {}
 
+  /**
+   * Erases old values from the history and from the kept versions; current values stay. The
+   * proposer must have checked that the author is an operator.
+   */
+  sealed interface Purge extends Command {
+    /** Null, because no znode changes. A purge is therefore allowed in a mirrored subtree. */
+    @Override
+    default @Nullable ZPath path() {
+      return null;
+    }
+  }
+
+  /** Purges the znode at {@code root} and its descendants, including deleted ones. */
+  record PurgeZnodes(ZPath root) implements Purge {}
+
+  record PurgeKeys(KeyRange range) implements Purge {}
+
   /** Raises the cluster's {@link FormatLevel} to {@code level}. Never lowers it. */
   record RaiseLevel(int level) implements OfCluster {}
 
@@ -535,6 +553,7 @@ public sealed interface Command {
         case RemovePolicy remove -> nonGrowing(FormatLevel.POLICIES);
         case SetRules set -> growing(FormatLevel.RULES);
         case RemoveRules remove -> nonGrowing(FormatLevel.RULES);
+        case Purge purge -> nonGrowing(FormatLevel.RULES);
         case Configure configure -> nonGrowing(FormatLevel.FIRST);
         case NewTerm term -> nonGrowing(FormatLevel.FIRST);
         case Fence fence -> nonGrowing(FormatLevel.FIRST);

@@ -3,6 +3,7 @@ package io.quorate.state;
 import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.History;
 import io.quorate.state.history.TreeEvent;
+import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
@@ -40,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  * @param migration the state of the migration from a ZooKeeper ensemble, if any
  * @param keys the etcd key space, which is separate from the tree
  * @param rules the rules on subtrees and key prefixes
+ * @param kept the versions that rules keep beyond the history
  */
 public record State(
     long zxid,
@@ -58,7 +60,8 @@ public record State(
     Policies policies,
     Migration migration,
     KeySpace keys,
-    Rules rules) {
+    Rules rules,
+    KeptVersions kept) {
 
   /** Key of the ephemerals index, ordered by session and then by path. */
   public record OwnedPath(long sessionId, ZPath path) implements Comparable<OwnedPath> {
@@ -124,7 +127,8 @@ public record State(
         Policies.NONE,
         Migration.NONE,
         KeySpace.EMPTY,
-        Rules.NONE);
+        Rules.NONE,
+        KeptVersions.NONE);
   }
 
   /**
@@ -197,7 +201,7 @@ public record State(
             level,
             Policies.NONE)
         .withKeys(keys)
-        .withRules(rules.ofKeys());
+        .withRules(rules.ofKeys(), kept.withoutZnodes());
   }
 
   /** Builds a state from its parts and computes the indexes derived from the tree, in O(n). */
@@ -252,7 +256,8 @@ public record State(
         policies,
         Migration.NONE,
         KeySpace.EMPTY,
-        Rules.NONE);
+        Rules.NONE,
+        KeptVersions.NONE);
   }
 
   /** Returns how often the whole tree was replaced, without a history of the changes. */
@@ -311,6 +316,9 @@ public record State(
       return false;
     }
     Acl lastAcl = history.lastAcl(path, position);
+    if (lastAcl == null) {
+      lastAcl = kept.lastAcl(path, position.zxid());
+    }
     return lastAcl == null || lastAcl.allows(perms, identities);
   }
 
@@ -367,23 +375,28 @@ public record State(
 
   /** Returns this state with another history, which must end at or before {@link #zxid}. */
   public State withHistory(History other) {
-    return with(nextBatches, other, migration, keys, rules);
+    return with(nextBatches, other, migration, keys, rules, kept);
   }
 
   public State withMigration(Migration other) {
-    return with(nextBatches, history, other, keys, rules);
+    return with(nextBatches, history, other, keys, rules, kept);
   }
 
   public State withKeys(KeySpace other) {
-    return with(nextBatches, history, migration, other, rules);
+    return with(nextBatches, history, migration, other, rules, kept);
   }
 
   public State withRules(Rules other) {
-    return with(nextBatches, history, migration, keys, other);
+    return with(nextBatches, history, migration, keys, other, kept);
+  }
+
+  /** Returns this state with other rules, and the versions that they have kept. */
+  public State withRules(Rules other, KeptVersions otherKept) {
+    return with(nextBatches, history, migration, keys, other, otherKept);
   }
 
   public State withNextBatch(int member, NextBatch nextBatch) {
-    return with(nextBatches.put(member, nextBatch), history, migration, keys, rules);
+    return with(nextBatches.put(member, nextBatch), history, migration, keys, rules, kept);
   }
 
   private State with(
@@ -391,7 +404,8 @@ public record State(
       History otherHistory,
       Migration otherMigration,
       KeySpace otherKeys,
-      Rules otherRules) {
+      Rules otherRules,
+      KeptVersions otherKept) {
     return new State(
         zxid,
         timeMs,
@@ -409,12 +423,16 @@ public record State(
         policies,
         otherMigration,
         otherKeys,
-        otherRules);
+        otherRules,
+        otherKept);
   }
 
-  /** Returns the digest of the leases, users, roles and rules, for the consistency check. */
+  /**
+   * Returns the digest of the leases, users, roles, rules and kept versions, for the consistency
+   * check.
+   */
   public long metadataDigest() {
-    return keys.metadataDigest() + rules.digest();
+    return keys.metadataDigest() + rules.digest() + kept.digest();
   }
 
   /**

@@ -38,6 +38,9 @@ public final class HistoricalTrees {
   /** Cached trees by zxid. Guarded by {@code lock}. */
   private SoftReference<TreeMap<Long, ZnodeTree>> cache = new SoftReference<>(new TreeMap<>());
 
+  /** The last purge before the cached trees were built. Guarded by {@code lock}. */
+  private long cachedPurgeZxid;
+
   /** Signals too many concurrent requests for historical trees. The client should retry later. */
   public static final class BusyException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -80,7 +83,8 @@ public final class HistoricalTrees {
 
   private Optional<ZnodeTree> reconstruct(long zxid, State newest) {
     TreeMap<Long, ZnodeTree> trees = cache.get();
-    if (trees == null) {
+    if (trees == null || cachedPurgeZxid != newest.kept().lastPurgeZxid()) {
+      cachedPurgeZxid = newest.kept().lastPurgeZxid();
       trees = new TreeMap<>();
       cache = new SoftReference<>(trees);
     }

@@ -15,6 +15,7 @@ import io.quorate.state.history.Change;
 import io.quorate.state.history.ChangedBy;
 import io.quorate.state.history.History;
 import io.quorate.state.history.HistoryEntry;
+import io.quorate.state.kept.VersionStore;
 import io.quorate.state.mvcc.ApplyContext;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
@@ -45,6 +46,7 @@ final class CommandContext {
   private final WorkBudget budget;
   private final SecondaryIndexes indexes;
   private ZooVector<Long, Session> sessions;
+  private final long revisionBefore;
 
   /** Whether the command consumes a zxid even if it leaves the tree unchanged. */
   private boolean consumesZxid;
@@ -63,6 +65,7 @@ final class CommandContext {
     this.tree = draft.tree;
     this.indexes = new SecondaryIndexes(draft);
     this.sessions = draft.sessions;
+    this.revisionBefore = draft.keys.revision();
     this.budget = draft.budget;
     budget.beginCommand();
   }
@@ -74,12 +77,26 @@ final class CommandContext {
       entry = new HistoryEntry(zxid, timeMs, changedBy(), changes);
       draft.history = draft.history.append(entry, draft.settings.historyLimits());
     }
+    if (draft.rules.keepsVersions()) {
+      keepVersions();
+    }
     if (consumesZxid || entry != null) {
       draft.zxid = zxid;
     }
     draft.sessions = sessions;
     indexes.commitTo(draft);
     return new CommandResult(new ApplyResult(outcome, draft.zxid), entry, false);
+  }
+
+  private void keepVersions() {
+    var keeper = new VersionKeeper(draft, draft.rules);
+    if (!changes.isEmpty()) {
+      keeper.recordZnodes(changes, new VersionStore.Stamp(zxid, zxid, timeMs, changedBy()));
+    }
+    if (draft.keys.revision() != revisionBefore) {
+      keeper.recordKeys(revisionBefore, zxid, timeMs, changedBy());
+    }
+    draft.kept = keeper.result();
   }
 
   private @Nullable ChangedBy changedBy() {
@@ -339,6 +356,7 @@ final class CommandContext {
     tree.resetTo(other.tree().withDigestFunction(FormatLevel.digestFunction(draft.level)));
     draft.invalidateCaches(Quota.ROOT);
     draft.history = History.startingAfter(newZxid);
+    draft.kept = draft.kept.withoutZnodes();
     sessions = other.sessions();
     indexes.replaceWith(other);
   }

@@ -5,6 +5,7 @@ import io.quorate.state.ErrorCode;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
+import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.mvcc.KeyStep;
 import io.quorate.state.mvcc.KeyStepApplier;
@@ -34,17 +35,24 @@ final class CommandDispatcher {
 
   /** Applies {@code command} to {@code draft}. A rejected command changes nothing. */
   static StateMachine.CommandResult dispatch(StateDraft draft, Author author, Command command) {
-    return dispatch(draft, author, command, InvalidValues.NONE);
+    return dispatch(draft, Submission.of(author, command));
   }
 
-  /** Also rejects {@code command} if it would write one of the {@code invalid} values. */
-  static StateMachine.CommandResult dispatch(
-      StateDraft draft, Author author, Command command, InvalidValues invalid) {
-    var context = new CommandContext(draft, author);
+  /** Also enforces the result of the submission's validation against the rules. */
+  static StateMachine.CommandResult dispatch(StateDraft draft, Submission submission) {
+    Command command = submission.command();
+    var context = new CommandContext(draft, submission.author());
     Rejected rejection = new SessionApplier(context).validateAuthor();
+    if (rejection == null) {
+      rejection = RuleGuard.checkVersion(draft.rules, submission);
+    }
+    if (rejection == null) {
+      rejection = RuleGuard.chargeMatching(context, submission);
+    }
     Outcome outcome =
         rejection == null
-            ? new CommandDispatcher(draft, context, invalid).apply(command)
+            ? new CommandDispatcher(draft, context, InvalidValues.of(submission, draft.rules))
+                .apply(command)
             : rejection;
     if (outcome.isRejection()) {
       return context.reject(outcome);
@@ -80,6 +88,7 @@ final class CommandDispatcher {
       case Command.OfSession session -> new SessionApplier(context).apply(session);
       case Command.OfPolicy policy -> new PolicyApplier(context, draft).apply(policy);
       case Command.OfRules rules -> new RuleApplier(context, draft).apply(rules);
+      case Command.Purge purge -> new PurgeApplier(context, draft).apply(purge);
       case Command.OfCluster clusterCommand ->
           Outcome.DONE; // ClusterApplier applies it in dispatch
       case Command.Reap reap -> znodes.reap(reap.path());

@@ -8,6 +8,7 @@ import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.RulePermissions;
 import io.quorate.state.State;
 import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.RuleSet;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Identity;
 import java.util.List;
@@ -56,13 +57,34 @@ final class RuleApplier {
               + (fullCapacity ? "" : ", half of that for non-operators")
               + ": remove some, or cover several paths with one pattern");
     }
-    return store(changed);
+    var keeper = new VersionKeeper(draft, changed);
+    if (keepsVersions(changed.at(set.scope()))) {
+      keeper.track(set.scope(), context.zxid());
+      Rejected overBudget = context.checkBudget();
+      if (overBudget != null) {
+        return overBudget.code() == ErrorCode.TOOLARGE
+            ? Rejected.of(
+                ErrorCode.TOOLARGE,
+                set.path(),
+                "too many values exist to start keeping their versions in one step: set the rule"
+                    + " on narrower paths or prefixes")
+            : overBudget;
+      }
+    }
+    return store(set.scope(), changed, keeper);
+  }
+
+  private static boolean keepsVersions(@Nullable RuleSet set) {
+    return set != null && set.rules().stream().anyMatch(rule -> rule.keepVersions() > 0);
   }
 
   private Outcome remove(Command.RemoveRules remove) {
-    return draft.rules.at(remove.scope()) == null
-        ? Rejected.of(ErrorCode.NONODE, remove.path(), "there are no rules on " + remove.scope())
-        : store(draft.rules.without(remove.scope()));
+    if (draft.rules.at(remove.scope()) == null) {
+      return Rejected.of(
+          ErrorCode.NONODE, remove.path(), "there are no rules on " + remove.scope());
+    }
+    Rules changed = draft.rules.without(remove.scope());
+    return store(remove.scope(), changed, new VersionKeeper(draft, changed));
   }
 
   private @Nullable Rejected authorize(RuleScope scope) {
@@ -81,7 +103,11 @@ final class RuleApplier {
     };
   }
 
-  private Outcome store(Rules changed) {
+  private Outcome store(RuleScope scope, Rules changed, VersionKeeper keeper) {
+    if (keepsVersions(draft.rules.at(scope))) {
+      keeper.trim(scope);
+    }
+    draft.kept = keeper.result();
     draft.rules = changed;
     context.consumeZxid();
     return Outcome.DONE;

@@ -42,6 +42,28 @@ final class RuleGuard {
   }
 
   /**
+   * Charges for the patterns that {@code apply} will match against the names that the submission
+   * writes. Returns a rejection if that exceeds the work budget, else null.
+   */
+  static @Nullable Rejected chargeMatching(CommandContext context, Submission submission) {
+    Rules rules = context.rules();
+    if ((!rules.keepsVersions() && submission.invalidValues().isEmpty())
+        || submission.isReplicated()) {
+      return null;
+    }
+    WrittenValue.forEach(
+        submission.command(),
+        value -> {
+          if (value.path() != null) {
+            context.spendOnMatching(value.path());
+          } else if (value.key() != null) {
+            context.spend(rules.matchSteps(value.key()) / WorkBudget.MATCH_STEPS_PER_UNIT);
+          }
+        });
+    return context.checkBudget();
+  }
+
+  /**
    * Returns a rejection if a schema applies to the counter at {@code path}, else null. A decimal
    * number is valid in every format.
    */

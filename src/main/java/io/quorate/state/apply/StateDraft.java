@@ -10,6 +10,7 @@ import io.quorate.state.Policies;
 import io.quorate.state.Session;
 import io.quorate.state.State;
 import io.quorate.state.history.History;
+import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.TreeDraft;
@@ -43,6 +44,7 @@ final class StateDraft {
   Migration migration;
   KeySpace keys;
   Rules rules;
+  KeptVersions kept;
   final WorkBudget budget;
   private @Nullable Boolean hasQuotas;
   private final Map<ZPath, Quota.Lookup> quotaLookups = new LinkedHashMap<>(0);
@@ -67,6 +69,7 @@ final class StateDraft {
     migration = from.migration();
     keys = from.keys();
     rules = from.rules();
+    kept = from.kept();
   }
 
   /** Caches {@link Quota#anyExists} until {@link #invalidateCaches} clears it. */
@@ -146,6 +149,7 @@ final class StateDraft {
         policies,
         migration,
         keys,
-        rules);
+        rules,
+        kept);
   }
 }

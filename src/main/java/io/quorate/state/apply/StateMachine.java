@@ -197,18 +197,9 @@ public final class StateMachine {
       return rejectionResult(draft, readOnly);
     }
     Submission.IdempotencyKey key = submission.idempotencyKey();
-    return key == null ? dispatch(draft, submission) : applyIdempotently(draft, submission, key);
-  }
-
-  private static CommandResult dispatch(StateDraft draft, Submission submission) {
-    Rejected outdated = RuleGuard.checkVersion(draft.rules, submission);
-    return outdated == null
-        ? CommandDispatcher.dispatch(
-            draft,
-            submission.author(),
-            submission.command(),
-            InvalidValues.of(submission, draft.rules))
-        : rejectionResult(draft, outdated);
+    return key == null
+        ? CommandDispatcher.dispatch(draft, submission)
+        : applyIdempotently(draft, submission, key);
   }
 
   /** Returns the result of a rejected command, with the detail of the cluster's format level. */
@@ -231,7 +222,7 @@ public final class StateMachine {
       return rejectionResult(draft, rejection);
     }
     ClusterSettings settings = draft.settings; // read first: the command may change them
-    CommandResult commandResult = dispatch(draft, submission);
+    CommandResult commandResult = CommandDispatcher.dispatch(draft, submission);
     boolean retriable =
         draft.level >= FormatLevel.RETRIABLE_REJECTIONS
             && isRetriable(commandResult.result.outcome());

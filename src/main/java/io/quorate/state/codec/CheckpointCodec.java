@@ -12,6 +12,7 @@ import io.quorate.state.bytes.MalformedException;
 import io.quorate.state.bytes.ValueCodec;
 import io.quorate.state.history.History;
 import io.quorate.state.history.HistoryBlocks;
+import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.rules.RuleCodec;
 import io.quorate.state.tree.Digest;
 import io.quorate.state.tree.ZnodeTree;
@@ -77,7 +78,8 @@ public final class CheckpointCodec {
       HistoryTail history,
       ZnodeTree migrationTree,
       ZooVector<Long, Session> migrationSessions,
-      KeyCheckpointCodec.KeyBaseline keys) {
+      KeyCheckpointCodec.KeyBaseline keys,
+      KeptVersions kept) {
     public static final Baseline EMPTY =
         new Baseline(
             ZnodeTree.EMPTY,
@@ -86,7 +88,8 @@ public final class CheckpointCodec {
             new HistoryTail(0, 0, new TreeMap<>()),
             ZnodeTree.EMPTY,
             ZooVector.empty(Comparator.<Long>naturalOrder()),
-            KeyCheckpointCodec.KeyBaseline.EMPTY);
+            KeyCheckpointCodec.KeyBaseline.EMPTY,
+            KeptVersions.NONE);
 
     /** Returns the baseline of a sink that holds all of {@code state}. */
     public static Baseline of(State state) {
@@ -105,7 +108,8 @@ public final class CheckpointCodec {
           history,
           ZnodeTree.EMPTY,
           EMPTY.migrationSessions,
-          EMPTY.keys);
+          EMPTY.keys,
+          new KeptVersions(EMPTY.kept.znodes(), EMPTY.kept.keys(), kept.lastPurgeZxid()));
     }
 
     private static Baseline with(HistoryTail history, State state) {
@@ -117,7 +121,8 @@ public final class CheckpointCodec {
           history,
           migrationState == null ? ZnodeTree.EMPTY : migrationState.tree(),
           migrationState == null ? EMPTY.migrationSessions : migrationState.sessions(),
-          KeyCheckpointCodec.KeyBaseline.of(state.keys()));
+          KeyCheckpointCodec.KeyBaseline.of(state.keys()),
+          state.kept());
     }
   }
 
@@ -197,6 +202,9 @@ public final class CheckpointCodec {
         RuleCodec.write(rules, state.rules());
         put(header, "rules", rules);
       }
+      if (!state.kept().isUnused()) {
+        put(header, "kept", KeptCheckpointCodec.encodeHeader(state.kept()));
+      }
     }
     put(header, "zxid", new ByteWriter(16).writeSigned(state.zxid()));
     put(header, "timeMs", new ByteWriter(16).writeSigned(state.timeMs()));
@@ -264,7 +272,12 @@ public final class CheckpointCodec {
    */
   public static Baseline writeRest(State state, Baseline since, Sink sink) {
     writeSessions(state, since, sink);
-    HistoryTail history = writeHistory(state, since.history().segments(), sink);
+    SortedMap<Long, Integer> segments = since.history().segments();
+    if (state.kept().lastPurgeZxid() != since.kept().lastPurgeZxid() && !segments.isEmpty()) {
+      sink.clear(HISTORY); // a purge changes segments, possibly without changing their size
+      segments = new TreeMap<>();
+    }
+    HistoryTail history = writeHistory(state, segments, sink);
     writeResults(state, since, sink);
     return Baseline.with(history, state);
   }
@@ -285,12 +298,14 @@ public final class CheckpointCodec {
   }
 
   /**
-   * The first phase of {@link #write}: the znode tree, the key space and a migration's snapshot.
+   * The first phase of {@link #write}: the znode tree, the key space, the kept versions and a
+   * migration's snapshot.
    */
   public static void writeTrees(State state, Baseline since, Sink sink) {
     writeTree(state.tree(), since.tree(), false, sink);
     Baseline current = Baseline.with(since.history(), state);
     KeyCheckpointCodec.write(current.keys, state.keys(), since.keys, sink);
+    KeptCheckpointCodec.write(state.kept(), since.kept, sink);
     current.migrationSessions.diff(
         since.migrationSessions,
         (id, before, after) -> {

@@ -14,6 +14,7 @@ import io.quorate.state.bytes.MalformedException;
 import io.quorate.state.bytes.ValueCodec;
 import io.quorate.state.history.History;
 import io.quorate.state.history.HistoryRestorer;
+import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.rules.RuleCodec;
 import io.quorate.state.rules.Rules;
@@ -38,6 +39,7 @@ final class CheckpointReader {
   private final ValueCodec.ZnodeReader znodes = new ValueCodec.ZnodeReader();
 
   private final KeyCheckpointCodec keys = new KeyCheckpointCodec();
+  private final KeptCheckpointCodec kept = new KeptCheckpointCodec(znodes);
 
   CheckpointReader(SortedMap<String, byte[]> header, CheckpointCodec.Source source) {
     this.header = header;
@@ -81,7 +83,7 @@ final class CheckpointReader {
               readPolicies())
           .withMigration(readMigration(migrationSnapshot, level))
           .withKeys(readKeySpace())
-          .withRules(readRules());
+          .withRules(readRules(), readKeptVersions());
     } catch (MalformedException e) {
       throw new CorruptCheckpointException("Checkpoint: " + e.getMessage());
     }
@@ -146,6 +148,10 @@ final class CheckpointReader {
     }
     in.expectEnd();
     return Policies.of(policies);
+  }
+
+  private KeptVersions readKeptVersions() throws MalformedException {
+    return header.containsKey("kept") ? kept.build(headerField("kept")) : KeptVersions.NONE;
   }
 
   private Rules readRules() throws MalformedException {
@@ -218,6 +224,8 @@ final class CheckpointReader {
         (key, in) -> {
           if (KeyCheckpointCodec.isKeySpaceEntry(key)) {
             keys.readEntry(key, in);
+          } else if (KeptCheckpointCodec.isKeptEntry(key)) {
+            kept.readEntry(key, in);
           } else if (migrationSnapshot != null && key.length > 0 && key[0] != '/') {
             migrationSnapshot.readEntry(key[0], Arrays.copyOfRange(key, 1, key.length), in);
           } else {

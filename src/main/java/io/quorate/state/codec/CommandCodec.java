@@ -7,6 +7,7 @@ import io.quorate.state.bytes.ByteReader;
 import io.quorate.state.bytes.ByteWriter;
 import io.quorate.state.bytes.MalformedException;
 import io.quorate.state.bytes.ValueCodec;
+import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.rules.RuleCodec;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Acl;
@@ -15,6 +16,7 @@ import io.quorate.state.tree.DigestFunction;
 import io.quorate.state.tree.Identity;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -150,6 +152,9 @@ final class CommandCodec {
         RuleCodec.write(out, set.rules());
       }
       case Command.RemoveRules remove -> RuleCodec.write(out.writeByte(91), remove.scope());
+      case Command.PurgeZnodes purge -> ValueCodec.write(out.writeByte(92), purge.root());
+      case Command.PurgeKeys(KeyRange range) ->
+          out.writeByte(93).writeBytes(range.from()).writeBytes(range.end().orElse(null));
       case Command.Audit audit -> {
         audit.keyMetadata().ifPresent(digest -> out.writeByte(84).writeFixed64(digest));
         out.writeByte(audit.function() == DigestFunction.FIRST ? 38 : 42)
@@ -418,6 +423,10 @@ final class CommandCodec {
         yield new Command.SetRules(scope, RuleCodec.readList(scope, in));
       }
       case 91 -> new Command.RemoveRules(RuleCodec.readScope(in));
+      case 92 -> new Command.PurgeZnodes(ValueCodec.readPath(in));
+      case 93 ->
+          new Command.PurgeKeys(
+              new KeyRange(ValueCodec.readRequiredBytes(in), Optional.ofNullable(in.readBytes())));
       default -> readOp(kind, in);
     };
   }

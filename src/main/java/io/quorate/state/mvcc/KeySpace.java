@@ -186,6 +186,13 @@ public record KeySpace(
     return to > revision ? rejected(KeyError.FUTURE_REVISION) : done(compactBefore(to));
   }
 
+  /**
+   * Discards the revisions up to and including {@code last}, with the values that they replaced.
+   */
+  public KeySpace compactThrough(long last) {
+    return last == revision ? withoutHistoryAt(revision) : compactBefore(last + 1);
+  }
+
   /** Discards the revisions before {@code to}. */
   KeySpace compactBefore(long to) {
     var droppedRevisions = new ArrayList<Long>();

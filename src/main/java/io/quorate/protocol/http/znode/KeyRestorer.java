@@ -9,6 +9,7 @@ import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.server.WriteResult;
+import io.quorate.server.history.KeptKeys;
 import io.quorate.state.Command;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.Outcome;
@@ -150,15 +151,17 @@ final class KeyRestorer {
     requireRead(state, caller);
     KeySpace keys = state.keys();
     return LargeResponseLimiter.runLimited(
-        keys.historyBytes(), () -> differences(keys, revision > 0 ? revision : revisionAt(state)));
+        keys.historyBytes() + state.kept().weightBytes(),
+        () -> differences(state, revision > 0 ? revision : revisionAt(state)));
   }
 
-  private Plan differences(KeySpace keys, long targetRevision) {
+  private Plan differences(State state, long targetRevision) {
+    KeySpace keys = state.keys();
     var differences = new ArrayList<Difference>();
     int leased = 0;
     long keyBytes = 0;
     long valueBytes = 0;
-    for (var changed : valuesAt(keys, targetRevision).entrySet()) {
+    for (var changed : valuesAt(state, targetRevision).entrySet()) {
       KeyValue old = changed.getValue().orElse(null);
       KeyValue current = keys.keys().get(changed.getKey());
       if (isSame(old, current)) {
@@ -182,13 +185,26 @@ final class KeyRestorer {
   }
 
   /** Returns the keys modified after {@code target}, each with its value at that revision. */
-  private Map<Bytes, Optional<KeyValue>> valuesAt(KeySpace keys, long target) {
+  private Map<Bytes, Optional<KeyValue>> valuesAt(State state, long target) {
+    KeySpace keys = state.keys();
     if (target > keys.revision()) {
       throw Problem.badArguments(
           "revision " + target + " is in the future; the current revision is " + keys.revision());
     }
     if (target < oldestRevision(keys)) {
-      throw gone("revision " + target + " has been compacted", keys);
+      return switch (KeptKeys.changedSince(state, prefix, target)) {
+        case KeptKeys.Found found -> found.values();
+        case KeptKeys.Unknown unknown -> {
+          Bytes key = unknown.key();
+          String detail =
+              key == null
+                  ? ""
+                  : ", and no version of "
+                      + new String(key.backingArray(), StandardCharsets.UTF_8)
+                      + " from that time is kept, so use a narrower prefix";
+          throw gone("revision " + target + " has been compacted" + detail, keys);
+        }
+      };
     }
     var values = new TreeMap<Bytes, Optional<KeyValue>>();
     for (KeySpace.RevisionCursor events = keys.eventsFrom(target + 1); events.next(); ) {
@@ -229,13 +245,18 @@ final class KeyRestorer {
         break;
       }
     }
+    if (found == 0 && KeptKeys.covers(state, prefix)) {
+      found =
+          KeptKeys.latestRevision(
+              state, prefix, version -> (isZxid ? version.zxid() : version.timeMs()) <= limit);
+    }
     if (found == 0) {
       throw gone("no retained revision is known to be at or before " + at, keys);
     }
     return found;
   }
 
-  private static long toEpochMillis(Instant time) {
+  static long toEpochMillis(Instant time) {
     return Math.clamp(time.getEpochSecond(), 0, Long.MAX_VALUE / 2_000) * 1_000
         + time.getNano() / 1_000_000;
   }

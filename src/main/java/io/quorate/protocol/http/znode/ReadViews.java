@@ -2,13 +2,18 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.exchange.LargeResponseLimiter;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
+import io.quorate.server.history.KeptTrees;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.State;
+import io.quorate.state.history.PurgedValues;
+import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
+import org.jspecify.annotations.Nullable;
 
 /** Lookups in a {@link ReadView} that throw an HTTP {@link Problem} on failure. */
 final class ReadViews {
@@ -33,6 +38,83 @@ final class ReadViews {
                 Problem.gone("zxid " + Json.hex(zxid) + " is older than the retained history")
                     .with("oldest", Json.hex(state.history().retainedAfter()))
                     .atZxid(state.zxid()));
+  }
+
+  /** How much of the tree a read needs. */
+  enum Extent {
+    ZNODE,
+    SUBTREE
+  }
+
+  /**
+   * Returns a tree in which the znode or subtree at {@code root} is as of {@code zxid}, from the
+   * history or else from kept versions. Fails with 410 if a value is not retained or was purged.
+   */
+  static ReadView at(
+      long zxid,
+      State state,
+      PinnedStates pinnedStates,
+      ZPath root,
+      Extent extent,
+      HttpCaller caller) {
+    if (zxid < state.history().retainedAfter() && KeptTrees.covers(state, root)) {
+      return fromKeptVersions(zxid, state, root, extent, caller);
+    }
+    ReadView view = at(zxid, state, pinnedStates);
+    if (zxid < state.kept().lastPurgeZxid()) {
+      requireNotPurged(view, root, view.tree().find(root), caller);
+      if (extent == Extent.SUBTREE) {
+        state
+            .tree()
+            .diff(
+                view.tree(),
+                (path, before, after) -> {
+                  if (path.isWithin(root)) {
+                    requireNotPurged(view, path, before, caller);
+                  }
+                });
+      }
+    }
+    return view;
+  }
+
+  private static ReadView fromKeptVersions(
+      long zxid, State state, ZPath root, Extent extent, HttpCaller caller) {
+    KeptTrees.Result result =
+        extent == Extent.ZNODE
+            ? KeptTrees.znodeAt(state, root, zxid)
+            : LargeResponseLimiter.runLimited(
+                state.tree().weightBytes() + state.kept().weightBytes(),
+                () -> KeptTrees.subtreeAt(state, root, zxid));
+    return switch (result) {
+      case KeptTrees.Found found -> new ReadView(found.tree(), zxid, state);
+      case KeptTrees.Unknown(ZPath path) -> {
+        boolean isReadable =
+            state.find(path) != null && state.isAllowedAt(Acl.READ, caller.identities(), path);
+        throw Problem.gone(
+                "zxid "
+                    + Json.hex(zxid)
+                    + " is older than the retained history, and no version of "
+                    + (isReadable || path.equals(root) ? path : "a znode below " + root)
+                    + " from that time is kept"
+                    + (path.equals(root) ? "" : "; use a narrower path"))
+            .with("oldest", Json.hex(state.history().retainedAfter()))
+            .atZxid(state.zxid());
+      }
+    };
+  }
+
+  private static void requireNotPurged(
+      ReadView view, ZPath path, @Nullable Znode node, HttpCaller caller) {
+    if (node != null && PurgedValues.isPurged(node)) {
+      throw Problem.gone(
+              "an operator has purged the value that "
+                  + (view.canRead(caller.identities(), path, node) ? path : "a znode")
+                  + " had at zxid "
+                  + Json.hex(view.zxid())
+                  + "; use a later zxid or another path")
+          .atZxid(view.currentState().zxid());
+    }
   }
 
   static void requireRead(ReadView view, HttpCaller caller, ZPath path, Znode node) {

@@ -133,8 +133,9 @@ class RestoreController implements RestoreApi {
       return replayResponse(
           submitter.submit(request, target, body, SubtreeTransaction.NO_OP), document, atText);
     }
-    long at = resolveZxid(atText, state);
-    ReadView targetView = ReadViews.at(at, state, pinnedStates);
+    long at = resolveZxid(atText, state, path);
+    ReadView targetView =
+        ReadViews.at(at, state, pinnedStates, path, ReadViews.Extent.SUBTREE, caller);
     if (isDryRun) {
       return dryRunResponse(
           document, at, state, () -> RestorePlan.of(targetView, state, path, caller));
@@ -164,11 +165,13 @@ class RestoreController implements RestoreApi {
   }
 
   /** Resolves {@code at} to a zxid: either the zxid itself, or the latest zxid at that time. */
-  private static long resolveZxid(String at, State state) {
+  private static long resolveZxid(String at, State state, ZPath root) {
     if (isZxid(at)) {
       return RequestTarget.zxid("at", at);
     }
-    return VersionHistory.zxidAt(parseTime(at), state)
+    Instant time = parseTime(at);
+    return VersionHistory.zxidAt(time, state)
+        .or(() -> VersionHistory.keptZxidAt(time, state, root))
         .orElseThrow(
             () ->
                 Problem.gone("the retained history does not reach back to " + at)

@@ -4,6 +4,7 @@ import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.server.history.KeptTrees;
 import io.quorate.state.Precondition.Etags;
 import io.quorate.state.State;
 import io.quorate.state.history.Change;
@@ -11,6 +12,10 @@ import io.quorate.state.history.ChangedBy;
 import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.History;
 import io.quorate.state.history.HistoryEntry;
+import io.quorate.state.history.PurgedValues;
+import io.quorate.state.kept.KeptVersion;
+import io.quorate.state.kept.KeptVersions;
+import io.quorate.state.kept.Timeline;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
@@ -19,13 +24,17 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queries the retained history for the changes of one znode and for the zxid at a point in time.
+ * Queries the history and the kept versions for the changes of one znode and for the zxid at a
+ * point in time.
  */
 final class VersionHistory {
   private VersionHistory() {}
@@ -41,7 +50,7 @@ final class VersionHistory {
         for (Change change : entry.changes()) {
           String kind = change.path().equals(path) ? changeKind(change) : null;
           if (kind != null && mayRead(state, entry.zxid(), change, caller)) {
-            changes.addFirst(document(entry, change, kind, caller));
+            changes.addFirst(document(entry, change.after(), kind, caller));
             if (changes.size() > limit) {
               changes.removeLast();
             }
@@ -49,9 +58,41 @@ final class VersionHistory {
         }
       }
     }
+    addKeptVersions(changes, state, path, limit, caller);
     return Response.of(200)
         .zxid(state.zxid())
         .bytes(Bytes.wrap(Json.bytes(changes)), "application/json");
+  }
+
+  /** Appends the kept versions that are older than the history, up to {@code limit} changes. */
+  private static void addKeptVersions(
+      Deque<Map<String, Object>> changes, State state, ZPath path, int limit, HttpCaller caller) {
+    Timeline<Znode> timeline = state.kept().znodes().get(KeptVersions.nameOf(path));
+    List<KeptVersion<Znode>> versions = timeline == null ? List.of() : timeline.versions();
+    for (int i = versions.size() - 1; i >= 0 && changes.size() < limit; i--) {
+      KeptVersion<Znode> version = versions.get(i);
+      boolean isDeletion = version.kind() == KeptVersion.Kind.DELETED;
+      // A timeline never starts with a deletion.
+      KeptVersion<Znode> subject = isDeletion ? versions.get(i - 1) : version;
+      Znode node = subject.isCurrent() ? state.find(path) : subject.value();
+      if (version.zxid() <= state.history().retainedAfter()
+          && node != null
+          && state.isAllowedInHistory(
+              Acl.READ,
+              caller.identities(),
+              path,
+              node.acl(),
+              EventPosition.after(subject.zxid()))) {
+        Map<String, Object> document =
+            document(
+                new HistoryEntry(version.zxid(), version.timeMs(), version.changedBy(), List.of()),
+                isDeletion ? null : node,
+                version.kind().name().toLowerCase(Locale.ROOT),
+                caller);
+        document.put("kept", true);
+        changes.addLast(document);
+      }
+    }
   }
 
   /**
@@ -93,15 +134,18 @@ final class VersionHistory {
   }
 
   private static Map<String, Object> document(
-      HistoryEntry entry, Change change, String kind, HttpCaller caller) {
-    Znode after = change.after();
+      HistoryEntry entry, @Nullable Znode after, String kind, HttpCaller caller) {
     var document = new LinkedHashMap<String, Object>();
     document.put("zxid", Json.hex(entry.zxid()));
     document.put("time", Instant.ofEpochMilli(entry.timeMs()).toString());
     document.put("kind", kind);
     if (after != null) {
       document.put("version", after.version());
-      document.put("size", after.dataLength());
+      if (PurgedValues.isPurged(after)) {
+        document.put("purged", true);
+      } else {
+        document.put("size", after.dataLength());
+      }
       document.put("etag", Etags.data(after));
     }
     document.put("by", authorDocument(entry.changedBy(), caller));
@@ -120,6 +164,15 @@ final class VersionHistory {
     document.put("identity", author.displayName(caller.identities()));
     document.put("session", author.sessionId() == 0 ? null : Json.hex(author.sessionId()));
     return document;
+  }
+
+  /** Like {@link #zxidAt}, for a time before the history: uses the subtree's kept versions. */
+  static Optional<Long> keptZxidAt(Instant time, State state, ZPath root) {
+    OptionalLong zxid =
+        KeptTrees.covers(state, root)
+            ? KeptTrees.zxidAt(state, root, KeyRestorer.toEpochMillis(time))
+            : OptionalLong.empty();
+    return zxid.stream().boxed().findFirst();
   }
 
   /**

@@ -9,6 +9,7 @@ import io.quorate.server.watch.WatchTable;
 import io.quorate.server.watch.WatchTable.Scope;
 import io.quorate.state.State;
 import io.quorate.state.history.EventPosition;
+import io.quorate.state.history.PurgedValues;
 import io.quorate.state.history.TreeEvent;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
@@ -160,6 +161,10 @@ public final class ZnodeWatchStream {
         && !(withinSnapshot && since.zxid() == dispatched.history().retainedAfter())) {
       return Optional.empty();
     }
+    if (since.zxid() < dispatched.kept().lastPurgeZxid()
+        && (withinSnapshot || replaysPurgedValue(spec, since, dispatched))) {
+      return Optional.empty();
+    }
     InitialSnapshot remaining = null;
     if (withinSnapshot) {
       Optional<ReadView> view = sources.pinnedStates.at(since.zxid(), dispatched);
@@ -171,6 +176,31 @@ public final class ZnodeWatchStream {
     EventPosition after = withinSnapshot ? EventPosition.after(since.zxid()) : since;
     return Optional.of(
         new ZnodeWatchStream(sources, spec, reader, sink, after, remaining, dispatched.zxid()));
+  }
+
+  /** Whether an event after {@code since} has lost its value in a purge. */
+  private static boolean replaysPurgedValue(WatchSpec spec, EventPosition since, State state) {
+    var cursor = new HistoryCursor(spec.path, spec.scope, since);
+    Optional<HistoryCursor.Batch> batch;
+    do {
+      HISTORY_READ_LIMITER.acquire();
+      try {
+        batch = cursor.next(state, state.kept().lastPurgeZxid(), MAX_BATCH_EVENTS, MAX_BATCH_BYTES);
+      } finally {
+        HISTORY_READ_LIMITER.release();
+      }
+      if (batch.isPresent() && hasPurgedValue(batch.get())) {
+        return true;
+      }
+    } while (batch.isPresent() && !batch.get().caughtUp());
+    return false;
+  }
+
+  /** Such an event must not be sent, because the client would take it for an empty value. */
+  private static boolean hasPurgedValue(HistoryCursor.Batch batch) {
+    return batch.events().stream()
+        .anyMatch(
+            event -> event.kind() != TreeEvent.Kind.DELETED && PurgedValues.isPurged(event.node()));
   }
 
   // Called on any thread
@@ -297,9 +327,15 @@ public final class ZnodeWatchStream {
    */
   private boolean catchUp() throws IOException, InterruptedException {
     while (!queue.isClosed()) {
+      EventPosition sent = cursor.position();
       Optional<HistoryCursor.Batch> batch = readAndReserve(queue.subscribe(watches, path, scope));
       if (batch.isEmpty()) {
         sendLagged();
+        return false;
+      }
+      if (hasPurgedValue(batch.get())) {
+        sink.onLagged(sent, EventPosition.after(watches.dispatchedState().kept().lastPurgeZxid()));
+        sink.flush();
         return false;
       }
       boolean caughtUp = batch.get().caughtUp();

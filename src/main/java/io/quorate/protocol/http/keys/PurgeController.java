@@ -1,0 +1,72 @@
+package io.quorate.protocol.http.keys;
+
+import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.exchange.RequestTarget;
+import io.quorate.protocol.http.exchange.Response;
+import io.quorate.protocol.http.handler.CommandSubmitter;
+import io.quorate.server.WriteResult;
+import io.quorate.state.Command;
+import io.quorate.state.mvcc.KeyRange;
+import io.quorate.state.mvcc.KeySpace;
+import io.quorate.state.tree.ZPath;
+import jakarta.servlet.http.HttpServletRequest;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
+import org.springframework.stereotype.Controller;
+
+/** Serves {@code DELETE /history}: erases the old values of znodes or keys. */
+@Controller
+class PurgeController implements PurgeApi {
+  private static final List<String> TARGETS =
+      List.of("path", "key", "keyBase64", "prefix", "prefixBase64");
+
+  private static final String REMAINING =
+      "The old values remain in each member's write-ahead log and checkpoint files until later"
+          + " checkpoints have replaced them, and in existing backups, the archive and standby"
+          + " clusters until they are deleted or purged there. Rotate a leaked credential.";
+
+  private final OperatorAuthorizer operatorAuthorizer;
+  private final CommandSubmitter submitter;
+
+  PurgeController(OperatorAuthorizer operatorAuthorizer, CommandSubmitter submitter) {
+    this.operatorAuthorizer = operatorAuthorizer;
+    this.submitter = submitter;
+  }
+
+  @Override
+  public Response purge(HttpServletRequest request) {
+    RequestTarget target = RequestTarget.of(request, TARGETS);
+    List<String> given = TARGETS.stream().filter(name -> target.parameter(name) != null).toList();
+    if (given.size() != 1 || "".equals(target.parameter(given.getFirst()))) {
+      throw Problem.badArguments(
+          "set exactly one non-empty parameter of " + String.join(", ", TARGETS));
+    }
+    String name = given.getFirst();
+    String text = Objects.requireNonNull(target.parameter(name));
+    var options = new KeyOptions(request, target);
+    Command.Purge command =
+        switch (name) {
+          case "path" -> new Command.PurgeZnodes(ZPath.of(text));
+          case "key", "keyBase64" -> new Command.PurgeKeys(KeyRange.of(options.key()));
+          default -> new Command.PurgeKeys(KeyRange.ofPrefix(options.bytes("prefix")));
+        };
+    if (command instanceof Command.PurgeZnodes) {
+      operatorAuthorizer.require(request, "purges old values");
+    } else {
+      operatorAuthorizer.requireForControl(request, "purges old values");
+    }
+    WriteResult result = submitter.submit(request, target, new byte[0], command);
+    var document = new LinkedHashMap<String, Object>();
+    document.put(name, text);
+    document.put("zxid", Json.hex(result.zxid()));
+    if (command instanceof Command.PurgeKeys) {
+      KeySpace keys = result.state().keys();
+      document.put("oldestRevision", Math.clamp(keys.compactRevision(), 1, keys.revision()));
+    }
+    document.put("remaining", REMAINING);
+    return Response.of(200, result).json(document);
+  }
+}

@@ -1,0 +1,82 @@
+package io.quorate.state.apply;
+
+import io.quorate.state.Command;
+import io.quorate.state.Migration;
+import io.quorate.state.Outcome;
+import io.quorate.state.history.PurgedValues;
+import io.quorate.state.kept.KeptVersions;
+import io.quorate.state.mvcc.KeyCommand;
+import io.quorate.state.mvcc.KeyEvent;
+import io.quorate.state.mvcc.KeyRange;
+import io.quorate.state.mvcc.KeySpace;
+import io.quorate.state.tree.ZPath;
+
+/** Applies the commands that erase old values from the history and from the kept versions. */
+final class PurgeApplier {
+  private final CommandContext context;
+  private final StateDraft draft;
+
+  PurgeApplier(CommandContext context, StateDraft draft) {
+    this.context = context;
+    this.draft = draft;
+  }
+
+  Outcome apply(Command.Purge command) {
+    return switch (command) {
+      case Command.PurgeZnodes znodes -> purge(znodes.root());
+      case Command.PurgeKeys keys -> purge(keys.range());
+    };
+  }
+
+  private Outcome purge(ZPath root) {
+    context.spend(draft.history.changeCount() * WorkBudget.UNITS_PER_ZNODE);
+    draft.history =
+        PurgedValues.purge(draft.history, root, context.tree(), draft.settings.historyLimits());
+    draft.kept.forEachWithin(
+        root,
+        (path, timeline) ->
+            draft.kept =
+                draft.kept.withZnodes(draft.kept.znodes().purge(KeptVersions.nameOf(path))));
+    return done();
+  }
+
+  /**
+   * Compacts the key history, because etcd's protocol has no way to report that a single old value
+   * is missing.
+   */
+  private Outcome purge(KeyRange range) {
+    if (draft.migration.rejectsKeyWrite(new Command.OfKeys(new KeyCommand.Compact(0)))) {
+      return Migration.KEYS_READ_ONLY;
+    }
+    context.spend(draft.keys.eventCount() / WorkBudget.VISITS_PER_UNIT);
+    long last = lastRevisionWithOldValue(range);
+    if (last > 0) {
+      draft.keys = draft.keys.compactThrough(last);
+    }
+    var timelines = draft.kept.keys().timelines().from(range.from());
+    while (timelines.next() && range.contains(timelines.key())) {
+      draft.kept = draft.kept.withKeys(draft.kept.keys().purge(timelines.key()));
+    }
+    return done();
+  }
+
+  /** Returns the last retained revision that replaced or deleted a key in the range, or 0. */
+  private long lastRevisionWithOldValue(KeyRange range) {
+    long last = 0;
+    KeySpace.RevisionCursor revisions = draft.keys.eventsFrom(0);
+    while (revisions.next()) {
+      for (KeyEvent event : revisions.events()) {
+        if (event.previous().isPresent() && range.contains(event.keyValue())) {
+          last = revisions.revision();
+        }
+      }
+    }
+    return last;
+  }
+
+  private Outcome done() {
+    draft.kept = draft.kept.purgedAt(context.zxid());
+    context.consumeZxid();
+    return Outcome.DONE;
+  }
+}

@@ -1,0 +1,207 @@
+package io.quorate.state.kept;
+
+import io.quorate.state.history.ChangedBy;
+import io.quorate.state.kept.KeptVersion.Kind;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Hash64;
+import io.quorate.state.tree.ZooVector;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@link Timeline}s of one namespace, by name: a znode's path in UTF-8, or a key. Immutable.
+ */
+public final class VersionStore<V> {
+  /** High estimate of the heap overhead of a timeline, and of a version. */
+  private static final long OVERHEAD_BYTES = 300;
+
+  private final ValueType<V> type;
+  private final ZooVector<Bytes, Timeline<V>> timelines;
+  private final long weightBytes;
+  private final long digest;
+
+  /** When and by whom a change was made. See {@link KeptVersion}. */
+  public record Stamp(long position, long zxid, long timeMs, @Nullable ChangedBy changedBy) {}
+
+  /**
+   * What a znode or key was at some position.
+   *
+   * @param value null if it did not exist
+   */
+  public record Past<V>(@Nullable V value) {}
+
+  VersionStore(ValueType<V> type) {
+    this(type, ZooVector.empty(Comparator.<Bytes>naturalOrder()), 0, 0);
+  }
+
+  private VersionStore(
+      ValueType<V> type, ZooVector<Bytes, Timeline<V>> timelines, long weightBytes, long digest) {
+    this.type = type;
+    this.timelines = timelines;
+    this.weightBytes = weightBytes;
+    this.digest = digest;
+  }
+
+  public ZooVector<Bytes, Timeline<V>> timelines() {
+    return timelines;
+  }
+
+  public @Nullable Timeline<V> get(Bytes name) {
+    return timelines.get(name);
+  }
+
+  /** Visits the timelines whose name starts with {@code prefix}, in order. */
+  public void forEach(Bytes prefix, BiConsumer<Bytes, Timeline<V>> visitor) {
+    ZooVector.Cursor<Bytes, Timeline<V>> cursor = timelines.from(prefix);
+    while (cursor.next() && cursor.key().startsWith(prefix)) {
+      visitor.accept(cursor.key(), cursor.value());
+    }
+  }
+
+  long weightBytes() {
+    return weightBytes;
+  }
+
+  long digest() {
+    return digest;
+  }
+
+  /**
+   * Returns what {@code name} was at {@code position}, or null if that is not known.
+   *
+   * @param current its value now, if it exists
+   */
+  public @Nullable Past<V> at(Bytes name, long position, @Nullable V current) {
+    if (current != null && type.modified().applyAsLong(current) <= position) {
+      return new Past<>(current);
+    }
+    Timeline<V> timeline = timelines.get(name);
+    KeptVersion<V> version = timeline == null ? null : timeline.at(position);
+    if (version == null) {
+      return timeline != null && position < timeline.firstCreated() ? new Past<>(null) : null;
+    }
+    return version.isCurrent() ? null : new Past<>(version.value());
+  }
+
+  /** Starts the timeline of an existing value, unless it has one or is ephemeral. */
+  public VersionStore<V> track(Bytes name, V current, long zxid, long timeMs) {
+    return timelines.get(name) != null || type.isEphemeral().test(current)
+        ? this
+        : with(name, startingWith(current, zxid, timeMs));
+  }
+
+  private Timeline<V> startingWith(V current, long zxid, long timeMs) {
+    long modified = type.modified().applyAsLong(current);
+    long created = type.created().applyAsLong(current);
+    Kind kind = modified == created ? Kind.CREATED : Kind.CHANGED;
+    return new Timeline<>(
+        created, List.of(new KeptVersion<V>(modified, zxid, timeMs, null, kind, null)));
+  }
+
+  /**
+   * Records a create or an update, and drops the versions beyond {@code limit}.
+   *
+   * @param before null for a create
+   */
+  public VersionStore<V> recordWrite(
+      Bytes name, @Nullable V before, V after, Stamp stamp, int limit) {
+    Timeline<V> timeline = endingIn(name, before);
+    if (timeline == null && type.isEphemeral().test(after)) {
+      return with(name, null);
+    }
+    if (timeline == null) {
+      timeline =
+          before == null
+              ? new Timeline<>(stamp.position, List.of())
+              : startingWith(before, stamp.zxid, stamp.timeMs);
+    }
+    boolean isNew = type.created().applyAsLong(after) == stamp.position;
+    return with(
+        name,
+        timeline
+            .append(version(stamp, isNew ? Kind.CREATED : Kind.CHANGED), before)
+            .trimmedTo(limit));
+  }
+
+  /** Records the deletion of a value that has a timeline. */
+  public VersionStore<V> recordDelete(Bytes name, V before, Stamp stamp) {
+    Timeline<V> timeline = endingIn(name, before);
+    return with(
+        name, timeline == null ? null : timeline.append(version(stamp, Kind.DELETED), before));
+  }
+
+  private KeptVersion<V> version(Stamp stamp, Kind kind) {
+    return new KeptVersion<>(stamp.position, stamp.zxid, stamp.timeMs, stamp.changedBy, kind, null);
+  }
+
+  /**
+   * Returns the timeline if its last version is {@code current}. It is not after a mirror or a
+   * migration has replaced the value from a snapshot.
+   */
+  private @Nullable Timeline<V> endingIn(Bytes name, @Nullable V current) {
+    Timeline<V> timeline = timelines.get(name);
+    if (timeline == null) {
+      return null;
+    }
+    KeptVersion<V> last = timeline.versions().getLast();
+    boolean matches =
+        current == null
+            ? last.kind() == Kind.DELETED
+            : last.isCurrent() && last.position() == type.modified().applyAsLong(current);
+    return matches ? timeline : null;
+  }
+
+  /** Keeps the newest {@code limit} versions of {@code name}; with 0, drops its timeline. */
+  public VersionStore<V> trim(Bytes name, int limit) {
+    Timeline<V> timeline = timelines.get(name);
+    return timeline == null ? this : with(name, timeline.trimmedTo(limit));
+  }
+
+  /** Drops every version of {@code name} except the current one. */
+  public VersionStore<V> purge(Bytes name) {
+    Timeline<V> timeline = timelines.get(name);
+    return timeline == null ? this : trim(name, timeline.versions().getLast().isCurrent() ? 1 : 0);
+  }
+
+  /** Replaces the timeline of {@code name}, or removes it if {@code timeline} is null or empty. */
+  public VersionStore<V> with(Bytes name, @Nullable Timeline<V> timeline) {
+    Timeline<V> before = timelines.get(name);
+    Timeline<V> after = timeline == null || timeline.versions().isEmpty() ? null : timeline;
+    if (before == after) {
+      return this;
+    }
+    long weightBefore = weightOf(name, before);
+    long weightAfter = weightOf(name, after);
+    return new VersionStore<>(
+        type,
+        after == null ? timelines.remove(name) : timelines.put(name, after),
+        weightBytes - weightBefore + weightAfter,
+        digest - hashOf(name, before, weightBefore) + hashOf(name, after, weightAfter));
+  }
+
+  private long weightOf(Bytes name, @Nullable Timeline<V> timeline) {
+    if (timeline == null) {
+      return 0;
+    }
+    long weight = OVERHEAD_BYTES + name.size();
+    for (KeptVersion<V> version : timeline.versions()) {
+      V value = version.value();
+      weight += OVERHEAD_BYTES + (value == null ? 0 : type.sizeBytes().applyAsLong(value));
+    }
+    return weight;
+  }
+
+  /** Covers positions, times and sizes. The values were checked while they were current. */
+  private long hashOf(Bytes name, @Nullable Timeline<V> timeline, long weight) {
+    if (timeline == null) {
+      return 0;
+    }
+    long hash = Hash64.of(Hash64.of(name), timeline.firstCreated(), weight);
+    for (KeptVersion<V> version : timeline.versions()) {
+      hash = Hash64.of(hash, version.position(), version.timeMs());
+    }
+    return hash;
+  }
+}
