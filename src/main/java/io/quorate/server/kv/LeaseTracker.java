@@ -163,7 +163,9 @@ public final class LeaseTracker {
   }
 
   private static boolean isReplica(State state) {
-    return MirroredTree.hasKeys(state) || !MigrationGate.servesKeys(state);
+    return MirroredTree.hasKeys(state)
+        || !MigrationGate.servesKeys(state)
+        || !MigrationGate.ordersWrites(state);
   }
 
   private static byte[] handleOnStandby(ByteBuffer requests, State state) {
