@@ -4,7 +4,8 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.quorate.app.health.QuorumHealthIndicator;
-import io.quorate.migration.zookeeper.EnsembleFollower;
+import io.quorate.migration.MigrationMonitor;
+import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.server.Coordinator;
 import io.quorate.server.GuardedClock;
 import io.quorate.server.history.PinnedStates;
@@ -23,7 +24,7 @@ final class ServerGauges implements MeterBinder {
   private final AuditLogWriter audit;
   private final ClientMemoryBudget clientMemory;
   private final PinnedStates pinnedStates;
-  private final EnsembleFollower follower;
+  private final MigrationMonitor migration;
   private final QuorumHealthIndicator quorum;
 
   ServerGauges(
@@ -34,7 +35,7 @@ final class ServerGauges implements MeterBinder {
       AuditLogWriter audit,
       ClientMemoryBudget clientMemory,
       PinnedStates pinnedStates,
-      EnsembleFollower follower,
+      MigrationService migrations,
       QuorumHealthIndicator quorum) {
     this.quorum = quorum;
     this.tls = tls;
@@ -44,7 +45,7 @@ final class ServerGauges implements MeterBinder {
     this.clock = clock;
     this.clientMemory = clientMemory;
     this.pinnedStates = pinnedStates;
-    this.follower = follower;
+    this.migration = migrations.monitor();
   }
 
   @Override
@@ -81,11 +82,11 @@ final class ServerGauges implements MeterBinder {
         .description(
             "1 if a consistency check found that this member's state diverged from the leader's")
         .register(registry);
-    Gauge.builder("quorate.migration.lag", follower, EnsembleFollower::lagTransactions)
-        .description("Transactions received from the source ZooKeeper ensemble but not yet applied")
+    Gauge.builder("quorate.migration.lag", migration, MigrationMonitor::lagTransactions)
+        .description("Transactions or revisions of the migration's source that are not yet applied")
         .register(registry);
     Gauge.builder("quorate.migration.different", coordinator, ServerGauges::migrationMismatch)
-        .description("1 if the tree differs from that of the source ZooKeeper ensemble")
+        .description("1 if the data differs from that of the migration's source")
         .register(registry);
     Gauge.builder("quorate.disk.free", coordinator, c -> c.replicator().headroom().freeBytes())
         .description("Free space on the disk of the write-ahead log")
@@ -113,7 +114,7 @@ final class ServerGauges implements MeterBinder {
 
   private static int migrationMismatch(Coordinator coordinator) {
     Migration migration = coordinator.state().migration();
-    return migration.isFollowing() && migration.digestCheck() == Migration.DigestCheck.DIFFERENT
+    return migration.isInProgress() && migration.digestCheck() == Migration.DigestCheck.DIFFERENT
         ? 1
         : 0;
   }

@@ -12,8 +12,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -110,7 +112,7 @@ final class OperatorCommands {
         "With PATH, --prefix or --all-keys, roll back a subtree or etcd keys in the running"
             + " cluster. The changes are shown for confirmation first.",
         "With --quorate.data-dir, create the data directory of a new single-member cluster from a"
-            + " backup, or from an archive at any point in time."
+            + " backup or an etcd snapshot, or from an archive at any point in time."
       },
       footer = {
         "Examples:",
@@ -269,14 +271,15 @@ final class OperatorCommands {
   @Command(
       name = "migrate",
       description = {
-        "Migrate from ZooKeeper, live or from a data directory.",
-        "With --from, replicate a running ensemble without stopping it, then cut over with"
-            + " --finish. With DIR, convert the files of a stopped server.",
+        "Migrate from ZooKeeper or etcd.",
+        "With --from, replicate a running ensemble or etcd cluster without stopping it, then cut"
+            + " over with --finish. With DIR, convert the files of a stopped ZooKeeper server.",
         "Without arguments, print the migration status."
       },
       footer = {
         "Examples:",
         "quorate migrate --from zk1:2181,zk2:2181,zk3:2181",
+        "quorate migrate --kind etcd --from http://a:2379,http://b:2379",
         "quorate migrate --finish",
         "quorate migrate /var/lib/zookeeper --quorate.data-dir=/var/lib/quorate"
       })
@@ -293,8 +296,48 @@ final class OperatorCommands {
     @Option(
         names = "--from",
         paramLabel = "SERVERS",
-        description = "Start replicating this ensemble (host:port, comma-separated).")
+        description =
+            "Start replicating this ensemble (host:port) or etcd cluster (client URLs),"
+                + " comma-separated.")
     @Nullable String from;
+
+    @Option(
+        names = "--kind",
+        paramLabel = "KIND",
+        description = "With --from: zookeeper (default) or etcd.")
+    @Nullable String kind;
+
+    @Option(
+        names = "--from-user",
+        paramLabel = "NAME:PASSWORD",
+        defaultValue = "${env:QUORATE_FROM_USER}",
+        description = "An etcd user with the role root (or set QUORATE_FROM_USER).")
+    @Nullable String fromUser;
+
+    @Option(
+        names = "--from-cacert",
+        paramLabel = "FILE",
+        description = "Path of etcd's CA file on every member.")
+    @Nullable String fromCacert;
+
+    @Option(
+        names = "--from-cert",
+        paramLabel = "FILE",
+        description = "Path of a client certificate for etcd on every member.")
+    @Nullable String fromCert;
+
+    @Option(
+        names = "--from-key",
+        paramLabel = "FILE",
+        description = "Path of that certificate's key on every member.")
+    @Nullable String fromKey;
+
+    @Option(
+        names = "--release",
+        description =
+            "With --abandon: serve etcd clients again. No client may know the addresses of both"
+                + " clusters.")
+    boolean shouldRelease;
 
     @Option(
         names = "--quorum",
@@ -306,8 +349,7 @@ final class OperatorCommands {
     @Option(
         names = "--finish",
         description =
-            "Cut over: print which ZooKeeper servers to stop, and wait for the cutover to"
-                + " complete.")
+            "Cut over: print which servers to stop, and wait for the cutover to" + " complete.")
     boolean shouldFinish;
 
     @Option(
@@ -317,7 +359,7 @@ final class OperatorCommands {
         description =
             "With --finish: declare these servers permanently stopped, if the cluster cannot detect"
                 + " it.")
-    List<Long> stopped = List.of();
+    List<String> stopped = List.of();
 
     @Option(
         names = "--abandon",
@@ -363,13 +405,22 @@ final class OperatorCommands {
     }
 
     private int migrateLive() {
+      if (shouldRelease && !shouldAbandon) {
+        throw CliException.failed("--release requires --abandon");
+      }
       if (from != null) {
-        Map<String, String> source =
-            quorum == null ? Map.of("from", from) : Map.of("from", from, "quorum", quorum);
-        client().send(Request.of("POST", "/migration").json(source));
+        var source = new HashMap<String, @Nullable String>();
+        source.put("kind", kind);
+        source.put("from", from);
+        source.put("quorum", quorum);
+        source.put("user", "etcd".equals(kind) ? fromUser : null);
+        source.put("cacert", fromCacert);
+        source.put("cert", fromCert);
+        source.put("key", fromKey);
+        source.values().removeIf(Objects::isNull);
+        client().send(Request.of("POST", "/migration").json(source).readTimeout(CUTOVER_TIMEOUT));
       } else if (shouldAbandon) {
-        client().send(Request.of("DELETE", "/migration"));
-        return Cli.EXIT_OK;
+        return abandon();
       } else if (shouldFinish) {
         finish();
         return Cli.EXIT_OK;
@@ -378,22 +429,47 @@ final class OperatorCommands {
       return Cli.EXIT_OK;
     }
 
+    private int abandon() {
+      Request request =
+          Request.of("DELETE", shouldRelease ? "/migration?release=true" : "/migration");
+      CliClient.Response response = client().send(request.readTimeout(CUTOVER_TIMEOUT));
+      if (response.status() == 202) {
+        show(response.json());
+        throw new CliException(
+            CliException.EXIT_OUTCOME_UNKNOWN, "etcd is not unfrozen yet; the leader keeps trying");
+      }
+      if (statusResponse().status() == 200
+          && status().path("phase").asString("").equals("abandoned")) {
+        warn(
+            "etcd clients stay locked out of this cluster; once none knows its addresses, run"
+                + " \"quorate migrate --abandon --release\"");
+      }
+      return Cli.EXIT_OK;
+    }
+
+    private CliClient.Response statusResponse() {
+      return client().sendUnchecked(Request.of("GET", "/migration?optional=true"));
+    }
+
     private JsonNode status() {
-      CliClient.Response response = client().sendUnchecked(Request.of("GET", "/migration"));
-      if (response.status() == 404) {
+      CliClient.Response response = statusResponse();
+      if (response.status() == 204 || response.status() == 404) {
         throw CliException.failed("no migration is in progress; start one with --from SERVERS");
       }
       return response.requireSuccess().json();
     }
 
     private void show(JsonNode status) {
+      boolean isEtcd = status.has("revision");
       String text =
-          "%s %s, %s transactions behind, %s znodes, digest %s"
+          "%s %s, %s %s behind, %s %s, digest %s"
               .formatted(
                   status.path("phase").asString(""),
                   status.path("from").asString(""),
                   status.path("lagTransactions").asString(""),
-                  status.path("znodes").asString(""),
+                  isEtcd ? "revisions" : "transactions",
+                  status.path(isEtcd ? "keys" : "znodes").asString(""),
+                  isEtcd ? "keys" : "znodes",
                   status.path("digest").asString(""));
       var problems = new StringBuilder();
       status
@@ -407,7 +483,12 @@ final class OperatorCommands {
      * servers have stopped. Meanwhile polls the status and prints the next step.
      */
     private void finish() {
-      Map<String, Object> body = stopped.isEmpty() ? Map.of() : Map.of("stopped", stopped);
+      // ZooKeeper's server IDs are numbers; etcd's members have names.
+      List<Object> servers =
+          stopped.stream()
+              .<Object>map(id -> id.matches("0|[1-9]\\d{0,17}") ? Long.valueOf(id) : id)
+              .toList();
+      Map<String, Object> body = stopped.isEmpty() ? Map.of() : Map.of("stopped", servers);
       var cutover =
           CompletableFuture.supplyAsync(
               () ->
@@ -420,17 +501,20 @@ final class OperatorCommands {
       String lastPrinted = "";
       while (true) {
         try {
-          JsonNode result = cutover.get(2, TimeUnit.SECONDS);
+          JsonNode result = cutover.get(500, TimeUnit.MILLISECONDS);
           if (!result.has("took")) {
             throw new CliException(
                 CliException.EXIT_OUTCOME_UNKNOWN,
-                "ZooKeeper servers are still running and the cutover is still in progress; run"
+                "the source's servers are still running and the cutover is still in progress; run"
                     + " \"quorate migrate --finish\" to keep waiting");
           }
           print(result, "cutover completed in " + result.path("took").asString(""));
           return;
         } catch (TimeoutException e) {
-          String next = status().path("problems").path(0).asString("");
+          // The takeover may enable etcd's authentication, which then rejects this request.
+          CliClient.Response status = statusResponse();
+          String next =
+              status.status() == 200 ? status.json().path("problems").path(0).asString("") : "";
           if (!next.isEmpty() && !next.equals(lastPrinted)) {
             System.err.println("quorate: " + next);
             lastPrinted = next;

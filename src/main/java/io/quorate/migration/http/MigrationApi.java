@@ -15,11 +15,14 @@ interface MigrationApi {
   @PostMapping("/migration")
   @Operation(
       operationId = "startMigration",
-      summary = "Start a migration from ZooKeeper",
+      summary = "Start a migration from ZooKeeper or etcd",
       description =
-          "This cluster, which must have no znodes, joins the ZooKeeper ensemble as an observer and"
-              + " replicates its tree, preserving zxids. The cluster is read-only during the"
-              + " migration. The ensemble needs no configuration change. Operators only.")
+          "From ZooKeeper: this cluster, which must have no znodes, joins the ZooKeeper ensemble as"
+              + " an observer and replicates its tree, preserving zxids. The cluster is read-only"
+              + " during the migration. The ensemble needs no configuration change. From etcd: this"
+              + " cluster, which must have no etcd keys, leases or users, replicates them with"
+              + " their revisions, and serves no etcd clients until the cutover. Its znodes stay"
+              + " writable. Operators only.")
   @Api.Accepts(json = MigrationSchemas.MigrationSource.class)
   @Api.Returns(
       status = 202,
@@ -48,12 +51,12 @@ interface MigrationApi {
   @PostMapping("/migration/finish")
   @Operation(
       operationId = "finishMigration",
-      summary = "Cut over from the ZooKeeper ensemble",
+      summary = "Cut over from ZooKeeper or etcd",
       description =
-          "Rejected with 409 unless the tree has been verified to match the ensemble's. While this"
-              + " request is pending, the problems field of GET /migration names the ZooKeeper"
-              + " server to stop next. If Quorate cannot detect that a server has stopped, confirm"
-              + " it in a second request with the stopped field. Operators only.")
+          "Rejected with 409 unless the data has been verified to match the source's. etcd is"
+              + " frozen first. While this request is pending, the problems field of GET /migration"
+              + " names the server to stop next. If Quorate cannot detect that a server has"
+              + " stopped, confirm it in a second request with the stopped field. Operators only.")
   @Api.Accepts(json = MigrationSchemas.MigrationEnd.class)
   @Api.Returns(
       description = "The cutover is complete. The took field is the write downtime.",
@@ -62,7 +65,8 @@ interface MigrationApi {
       example = "{\"took\":\"1.8s\",\"sessions\":14,\"znodes\":1200,\"zxid\":\"0x1000500000000\"}")
   @Api.Returns(
       status = 202,
-      description = "Some ZooKeeper servers are still running. Repeat the request to keep waiting.",
+      description =
+          "Some of the source's servers are still running. Repeat the request to keep waiting.",
       json = MigrationSchemas.MigrationStatus.class)
   Response finish(HttpServletRequest request);
 
@@ -71,8 +75,16 @@ interface MigrationApi {
       operationId = "abandonMigration",
       summary = "Abort the migration",
       description =
-          "Returns the cluster to the empty state that it had before the migration. Operators"
-              + " only.")
-  @Api.Returns(status = 204, description = "The cluster has stopped replicating from the ensemble.")
+          "Deletes the replicated data. After a migration from etcd, unfreezes etcd; etcd clients"
+              + " stay locked out of this cluster until release is set. Operators only.")
+  @Api.Param(
+      name = "release",
+      description = "Serve etcd clients again. No client may know the addresses of both clusters.",
+      type = "boolean")
+  @Api.Returns(status = 204, description = "The cluster has stopped replicating from the source.")
+  @Api.Returns(
+      status = 202,
+      description = "The leader cannot reach etcd to unfreeze it, and keeps trying.",
+      json = MigrationSchemas.MigrationStatus.class)
   Response abandon(HttpServletRequest request);
 }

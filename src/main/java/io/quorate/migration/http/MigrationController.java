@@ -2,6 +2,8 @@ package io.quorate.migration.http;
 
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
+import io.quorate.migration.MigrationMonitor;
+import io.quorate.migration.etcd.EtcdMigrationService;
 import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
@@ -13,14 +15,18 @@ import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
+import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.WriteResult;
+import io.quorate.state.EtcdMigration;
 import io.quorate.state.Migration;
 import io.quorate.state.Migration.Stage;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import jakarta.servlet.http.HttpServletRequest;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -32,8 +38,8 @@ import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Handles {@code /migration}: starts, reports, completes and aborts a migration from ZooKeeper. Any
- * member can serve these requests.
+ * Handles {@code /migration}: starts, reports, completes and aborts a migration from ZooKeeper or
+ * etcd. Any member can serve these requests.
  */
 @Controller
 class MigrationController implements MigrationApi {
@@ -43,13 +49,25 @@ class MigrationController implements MigrationApi {
   private static final int MAX_STOPPED_SERVERS = 255;
   private static final long POLL_INTERVAL_MS = 100;
 
-  /** How long a cutover request waits for the operator to stop the ZooKeeper servers. */
+  /** How long a cutover request waits for the operator to stop the source's servers. */
   private static final long CUTOVER_WAIT_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  /** How long a request that abandons a migration waits for the leader to unfreeze etcd. */
+  private static final long UNFREEZE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(8);
+
+  private static final Set<String> ZOOKEEPER_FIELDS =
+      Set.of("kind", "from", "quorum", "tls", "sasl");
+
+  private static final String LOCKED_OUT =
+      "the migration from etcd was abandoned, and etcd clients are still locked out so that none"
+          + " writes to both clusters; remove this cluster's addresses from them, then send DELETE"
+          + " /migration?release=true";
 
   private final HttpAuthenticator authenticator;
   private final BodyReader bodyReader;
   private final OperatorAuthorizer operators;
   private final MigrationService migrations;
+  private final EtcdMigrationService etcdMigrations;
   private final Coordinator coordinator;
 
   MigrationController(
@@ -57,19 +75,62 @@ class MigrationController implements MigrationApi {
       BodyReader bodyReader,
       OperatorAuthorizer operators,
       MigrationService migrations,
+      EtcdMigrationService etcdMigrations,
       Coordinator coordinator) {
     this.authenticator = authenticator;
     this.bodyReader = bodyReader;
     this.operators = operators;
     this.migrations = migrations;
+    this.etcdMigrations = etcdMigrations;
     this.coordinator = coordinator;
   }
 
   @Override
   public Response start(HttpServletRequest request) {
     requireOperator(request);
-    JsonNode json = readBody(request, Set.of("from", "quorum", "tls", "sasl"));
-    String clientAddresses = JsonFields.text(json, "from", "", MAX_ADDRESSES_LENGTH);
+    var fields = new HashSet<>(ZOOKEEPER_FIELDS);
+    fields.addAll(EtcdMigrationRequests.START_FIELDS);
+    JsonNode json = readBody(request, fields);
+    String from = JsonFields.text(json, "from", "", MAX_ADDRESSES_LENGTH);
+    String kind = JsonFields.text(json, "kind", "", MAX_CREDENTIAL_LENGTH);
+    if (kind.isEmpty() && EtcdDetector.isEtcd(from)) {
+      throw Problem.badArguments(
+          "\"from\" names etcd, not ZooKeeper: add \"kind\":\"etcd\" (quorate migrate --kind"
+              + " etcd)");
+    }
+    CompletableFuture<WriteResult> started =
+        switch (kind) {
+          case "", "zookeeper" -> startFromZooKeeper(json, from);
+          case "etcd" -> startFromEtcd(json, from);
+          default -> throw Problem.badArguments("\"kind\" must be \"zookeeper\" or \"etcd\"");
+        };
+    requireAccepted(request, await(started));
+    return statusResponse(202);
+  }
+
+  private CompletableFuture<WriteResult> startFromEtcd(JsonNode json, String from) {
+    JsonFields.requireObject(json, "a migration from etcd", EtcdMigrationRequests.START_FIELDS);
+    if (coordinator.state().migration().isInProgress()) {
+      throw new Problem(409, "CONFLICT", "another migration is in progress; see GET /migration");
+    }
+    try {
+      return etcdMigrations.start(
+          from,
+          JsonFields.text(json, "user", "", MAX_CREDENTIAL_LENGTH),
+          EtcdMigrationRequests.tlsPaths(json));
+    } catch (IllegalArgumentException e) {
+      throw Problem.badArguments(String.valueOf(e.getMessage()));
+    } catch (IOException e) {
+      throw new Problem(
+          502,
+          "CONNECTIONLOSS",
+          e.getMessage()
+              + "; check \"from\", the TLS files and \"user\", which needs the role root");
+    }
+  }
+
+  private CompletableFuture<WriteResult> startFromZooKeeper(JsonNode json, String clientAddresses) {
+    JsonFields.requireObject(json, "a migration from ZooKeeper", ZOOKEEPER_FIELDS);
     if (clientAddresses.isBlank()) {
       throw Problem.badArguments(
           "\"from\" must list the ensemble's servers, such as \"zk1:2181,zk2:2181,zk3:2181\"");
@@ -86,11 +147,6 @@ class MigrationController implements MigrationApi {
             JsonFields.flag(json, "tls", false),
             JsonFields.text(sasl, "user", "", MAX_CREDENTIAL_LENGTH),
             JsonFields.text(sasl, "password", "", MAX_CREDENTIAL_LENGTH));
-    requireAccepted(request, await(startMigration(source)));
-    return statusResponse(202);
-  }
-
-  private CompletableFuture<WriteResult> startMigration(Migration.Source source) {
     try {
       return migrations.start(source);
     } catch (IllegalArgumentException e) {
@@ -102,15 +158,51 @@ class MigrationController implements MigrationApi {
   public Response status(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request, List.of("optional"));
     operators.require(request, "migrates the cluster");
-    boolean hasNoMigration = await(migrations.status()).state().migration().stage() == Stage.NONE;
-    return hasNoMigration && target.flag("optional") ? Response.of(204) : statusResponse(200);
+    Migration migration = coordinator.state().migration();
+    if (migration.stage() == Stage.ABANDONED
+        && !isUnfreezing(migration)
+        && !target.flag("optional")) {
+      throw new Problem(404, "NONODE", LOCKED_OUT);
+    }
+    return migration.stage() == Stage.NONE && target.flag("optional")
+        ? Response.of(204)
+        : statusResponse(200);
   }
 
   @Override
   public Response abandon(HttpServletRequest request) {
-    requireOperator(request);
-    requireAccepted(request, await(migrations.abandon()));
+    boolean release = RequestTarget.of(request, List.of("release")).flag("release");
+    operators.require(request, "migrates the cluster");
+    Migration migration = latestMigration();
+    if (!migration.locksOutEtcdClients()) {
+      requireAccepted(request, await(migrations.abandon()));
+      return Response.of(204);
+    }
+    requireAccepted(request, await(etcdMigrations.abandon()));
+    long deadlineNanos = System.nanoTime() + UNFREEZE_WAIT_NANOS;
+    while (isUnfreezing(coordinator.state().migration())) {
+      if (System.nanoTime() - deadlineNanos > 0) {
+        // Only a repeated request gives up on an etcd cluster that cannot be reached.
+        if (release && migration.stage() == Stage.ABANDONED) {
+          break;
+        }
+        return statusResponse(202);
+      }
+      RequestThread.sleep(POLL_INTERVAL_MS);
+    }
+    if (release) {
+      requireAccepted(request, await(etcdMigrations.release()));
+    }
     return Response.of(204);
+  }
+
+  private Migration latestMigration() {
+    return await(coordinator.read(Consistency.LINEARIZABLE)).migration();
+  }
+
+  private static boolean isUnfreezing(Migration migration) {
+    EtcdMigration etcd = migration.etcd();
+    return migration.stage() == Stage.ABANDONED && etcd != null && etcd.freeze().mayBeActive();
   }
 
   @Override
@@ -118,13 +210,28 @@ class MigrationController implements MigrationApi {
     requireOperator(request);
     JsonNode json = readBody(request, Set.of("unproven", "stopped"));
     boolean unproven = JsonFields.flag(json, "unproven", false);
-    MigrationService.Status status =
-        await(migrations.confirmStopped(parseStoppedServers(json.path("stopped"))));
+    EtcdMigration etcd = latestMigration().etcd();
+    if (etcd != null && unproven) {
+      throw Problem.badArguments("\"unproven\" applies only to ZooKeeper; etcd is always verified");
+    }
+    List<Long> stopped =
+        etcd == null
+            ? parseStoppedServers(json.path("stopped"))
+            : EtcdMigrationRequests.stoppedMembers(json.path("stopped"), etcd);
+    MigrationMonitor.Status status = await(migrations.confirmStopped(stopped));
     if (status.state().migration().stage() == Stage.FOLLOWING && !status.problems().isEmpty()) {
       throw new Problem(409, "CONFLICT", status.problems().getFirst())
           .with("problems", status.problems());
     }
-    requireAccepted(request, await(migrations.startCutover(unproven)));
+    if (etcd == null) {
+      requireAccepted(request, await(migrations.startCutover(unproven)));
+    } else if (coordinator.state().migration().stage() != Stage.DONE) {
+      WriteResult result = await(etcdMigrations.startCutover());
+      // The confirmations may have completed the cutover.
+      if (result.state().migration().stage() != Stage.DONE) {
+        requireAccepted(request, result);
+      }
+    }
     return awaitCutover();
   }
 
@@ -153,15 +260,32 @@ class MigrationController implements MigrationApi {
       RequestThread.sleep(POLL_INTERVAL_MS);
     }
     State state = coordinator.state();
+    EtcdMigration etcd = state.migration().etcd();
+    if (etcd != null && state.migration().isInProgress()) {
+      throw new Problem(
+          409,
+          "CONFLICT",
+          "the cutover was cancelled, and etcd remains in use: " + etcd.cancelReason());
+    }
     if (state.migration().stage() != Stage.DONE) {
       throw new Problem(409, "CONFLICT", "the migration was aborted during the cutover");
     }
     var document = new LinkedHashMap<String, Object>();
     document.put("took", formatSeconds(state.migration().downtimeMs()));
-    document.put("sessions", state.sessions().size());
-    document.put("znodes", state.tree().size());
-    document.put("zxid", "0x" + Long.toHexString(state.zxid()));
+    if (etcd == null) {
+      document.put("sessions", state.sessions().size());
+      document.put("znodes", state.tree().size());
+      document.put("zxid", "0x" + Long.toHexString(state.zxid()));
+    } else {
+      putKeyCounts(document, state);
+    }
     return Response.of(200).json(document);
+  }
+
+  private static void putKeyCounts(Map<String, Object> document, State state) {
+    document.put("revision", state.keys().revision());
+    document.put("keys", state.keys().keys().size());
+    document.put("leases", state.keys().leases().size());
   }
 
   static String formatSeconds(long ms) {
@@ -188,17 +312,17 @@ class MigrationController implements MigrationApi {
   }
 
   private Response statusResponse(int status) {
-    MigrationService.Status current = await(migrations.status());
+    MigrationMonitor.Status current = await(migrations.status());
     if (current.state().migration().stage() == Stage.NONE) {
       throw new Problem(
           404,
           "NONODE",
-          "this cluster has no migration from ZooKeeper; start one with POST /migration");
+          "this cluster has no migration from ZooKeeper or etcd; start one with POST /migration");
     }
     return Response.of(status).json(statusDocument(current));
   }
 
-  private static Map<String, Object> statusDocument(MigrationService.Status status) {
+  private static Map<String, Object> statusDocument(MigrationMonitor.Status status) {
     State state = status.state();
     Migration migration = state.migration();
     State copy = migration.pendingSnapshot();
@@ -214,12 +338,23 @@ class MigrationController implements MigrationApi {
           case ABANDONED -> "abandoned";
         });
     document.put("from", migration.source().clients());
-    document.put("zxid", "0x" + Long.toHexString(state.zxid()));
     document.put("lagTransactions", status.lagTransactions());
-    document.put("znodes", (copy == null ? state : copy).tree().size());
-    document.put("sessions", (copy == null ? state : copy).sessions().size());
+    EtcdMigration etcd = migration.etcd();
+    if (etcd == null) {
+      document.put("zxid", "0x" + Long.toHexString(state.zxid()));
+      document.put("znodes", (copy == null ? state : copy).tree().size());
+      document.put("sessions", (copy == null ? state : copy).sessions().size());
+    } else {
+      document.put("kind", "etcd");
+      putKeyCounts(document, state);
+      document.put("frozen", migration.stage() == Stage.TAKING_OVER && etcd.freeze().isVerified());
+      if (migration.isInProgress() && !etcd.cancelReason().isEmpty()) {
+        document.put("cancelled", etcd.cancelReason());
+      }
+    }
     document.put("digest", migration.digestCheck().name().toLowerCase(Locale.ROOT));
-    document.put("problems", status.problems());
+    boolean isLockedOut = migration.stage() == Stage.ABANDONED && !isUnfreezing(migration);
+    document.put("problems", isLockedOut ? List.of(LOCKED_OUT) : status.problems());
     return document;
   }
 }

@@ -12,10 +12,16 @@ final class MigrationSchemas {
   private MigrationSchemas() {}
 
   @Api.Sample(name = "three servers", value = "{\"from\":\"zk1:2181,zk2:2181,zk3:2181\"}")
-  @Schema(name = "MigrationSource", description = "The ZooKeeper ensemble to migrate from.")
+  @Schema(
+      name = "MigrationSource",
+      description = "The ZooKeeper ensemble or etcd cluster to migrate from.")
   record MigrationSource(
       @Schema(
-              description = "The ensemble's client addresses.",
+              description = "The default is zookeeper.",
+              allowableValues = {"zookeeper", "etcd"})
+          String kind,
+      @Schema(
+              description = "The ensemble's client addresses, or etcd's client URLs.",
               example = "zk1:2181,zk2:2181,zk3:2181")
           String from,
       @Schema(
@@ -25,7 +31,13 @@ final class MigrationSchemas {
           String quorum,
       @Schema(description = "Whether the ensemble has sslQuorum=true.") boolean tls,
       @Schema(description = "Credentials for quorum SASL authentication, if the ensemble uses it.")
-          QuorumLogin sasl) {}
+          QuorumLogin sasl,
+      @Schema(description = "etcd only: NAME:PASSWORD of a user with the role root.") String user,
+      @Schema(description = "etcd only: path of the CA file on every member.") String cacert,
+      @Schema(description = "etcd only: path of the client certificate on every member.")
+          String cert,
+      @Schema(description = "etcd only: path of the certificate's key on every member.")
+          String key) {}
 
   @Schema(name = "QuorumLogin")
   record QuorumLogin(String user, String password) {}
@@ -38,7 +50,15 @@ final class MigrationSchemas {
               + "\"problems\":[]}")
   @Schema(name = "MigrationStatus", description = "The status of a migration.")
   record MigrationStatus(
-      @Schema(allowableValues = {"copying", "following", "taking-over", "done", "leaving"})
+      @Schema(
+              allowableValues = {
+                "copying",
+                "following",
+                "taking-over",
+                "done",
+                "leaving",
+                "abandoned"
+              })
           String phase,
       String from,
       @Schema(example = "0x500000007") String zxid,
@@ -47,7 +67,22 @@ final class MigrationSchemas {
       int znodes,
       int sessions,
       @Schema(
-              description = "Result of comparing this cluster's tree with the ensemble's digest.",
+              description =
+                  "Present only for etcd, whose status has revision, keys and leases in place of"
+                      + " zxid, znodes and sessions.",
+              allowableValues = "etcd")
+          String kind,
+      long revision,
+      int keys,
+      int leases,
+      @Schema(
+              description =
+                  "etcd only: whether etcd is frozen and verified, so that its members can be"
+                      + " stopped.")
+          boolean frozen,
+      @Schema(description = "etcd only: why the latest cutover was cancelled.") String cancelled,
+      @Schema(
+              description = "Result of comparing this cluster's data with the source's digest.",
               allowableValues = {"equal", "unknown", "different"})
           String digest,
       @Schema(description = "Problems that block the migration, each with its remedy.")
@@ -66,7 +101,8 @@ final class MigrationSchemas {
       @Schema(
               description =
                   "IDs of ZooKeeper servers that have stopped permanently, for cases where Quorate"
-                      + " cannot detect it.",
+                      + " cannot detect it. For etcd, the members' names or hexadecimal IDs as"
+                      + " strings.",
               example = "[2,3]")
-          List<Long> stopped) {}
+          List<Object> stopped) {}
 }

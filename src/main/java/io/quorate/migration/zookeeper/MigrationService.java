@@ -1,5 +1,6 @@
 package io.quorate.migration.zookeeper;
 
+import io.quorate.migration.MigrationMonitor;
 import io.quorate.server.Coordinator;
 import io.quorate.server.LeaderRpc;
 import io.quorate.server.QuorateServer;
@@ -7,24 +8,16 @@ import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
 import io.quorate.state.Migration;
 import io.quorate.state.Migration.Step;
-import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The operator's migration operations, available on any member. Thread-safe and non-blocking. */
 public final class MigrationService {
   private final Coordinator coordinator;
-  private final EnsembleFollower follower;
+  private final MigrationMonitor monitor;
 
   /**
    * Creates the service, installs the {@link WriteForwarder} and registers the migration's leader
@@ -34,83 +27,43 @@ public final class MigrationService {
    */
   public MigrationService(QuorateServer server, EnsembleFollower follower, int memberId) {
     this.coordinator = server.coordinator();
-    this.follower = follower;
     var forwarder = new WriteForwarder(coordinator, follower, memberId);
     follower.setForwarder(forwarder);
     coordinator.migrationGate().setUpstream(forwarder);
-    server.registerRpcHandler(LeaderRpc.MIGRATION_STATUS, this::handleStatusRpc);
     server.registerRpcHandler(LeaderRpc.FORWARD_WRITE, follower::forward);
+    monitor = new MigrationMonitor(server);
+    monitor.register(new EnsembleProgress(follower));
   }
 
-  /**
-   * The status of a migration.
-   *
-   * @param state this member's state
-   * @param lagTransactions transactions that the leader has received but not applied
-   * @param problems messages for the operator
-   */
-  public record Status(State state, long lagTransactions, List<String> problems) {}
-
-  public CompletableFuture<Status> status() {
-    return confirmStopped(List.of());
-  }
-
-  /**
-   * Confirms that servers of the ensemble have stopped permanently, for when probing cannot tell.
-   * Has no effect on a server that is running.
-   *
-   * @param stopped their server IDs in the ensemble's configuration
-   */
-  public CompletableFuture<Status> confirmStopped(List<Long> stopped) {
-    ByteBuffer request =
-        ByteBuffer.allocate(1 + Long.BYTES * stopped.size()).put(LeaderRpc.MIGRATION_STATUS.id());
-    stopped.forEach(request::putLong);
-    return coordinator
-        .replicator()
-        .callLeader(request.array())
-        .toCompletableFuture()
-        .handle(
-            (response, failure) ->
-                failure == null
-                    ? status(response)
-                    : new Status(coordinator.state(), 0, List.of("this cluster has no leader")));
-  }
-
-  private Status status(byte[] response) {
-    State state = coordinator.state();
-    if (response.length == 0) { // from a leader that runs an older version
-      return new Status(state, 0, List.of());
+  private record EnsembleProgress(EnsembleFollower follower) implements MigrationMonitor.Follower {
+    @Override
+    public long lagTransactions() {
+      return follower.report().lagTransactions();
     }
-    try (var in = new DataInputStream(new ByteArrayInputStream(response))) {
-      long lagTransactions = in.readLong();
-      var problems = new ArrayList<String>();
-      for (int i = in.readUnsignedByte(); i > 0; i--) {
-        problems.add(in.readUTF());
-      }
-      return new Status(state, lagTransactions, problems);
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot decode the leader's response", e);
+
+    @Override
+    public List<String> problems() {
+      return follower.report().problems();
+    }
+
+    @Override
+    public void confirmStopped(long id) {
+      follower.confirmStopped(id);
     }
   }
 
-  /** Handles {@link LeaderRpc#MIGRATION_STATUS} on the leader. */
-  private byte[] handleStatusRpc(byte[] request) {
-    ByteBuffer stopped = ByteBuffer.wrap(request, 1, request.length - 1);
-    while (stopped.remaining() >= Long.BYTES) {
-      follower.confirmStopped(stopped.getLong());
-    }
-    EnsembleFollower.Report report = follower.report();
-    var bytes = new ByteArrayOutputStream();
-    try (var out = new DataOutputStream(bytes)) {
-      out.writeLong(report.lagTransactions());
-      out.writeByte(report.problems().size());
-      for (String problem : report.problems()) {
-        out.writeUTF(problem);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException("in-memory write failed", e);
-    }
-    return bytes.toByteArray();
+  /** Returns the monitor, which covers migrations from any kind of source. */
+  public MigrationMonitor monitor() {
+    return monitor;
+  }
+
+  public CompletableFuture<MigrationMonitor.Status> status() {
+    return monitor.status();
+  }
+
+  /** See {@link MigrationMonitor#confirmStopped}. */
+  public CompletableFuture<MigrationMonitor.Status> confirmStopped(List<Long> stopped) {
+    return monitor.confirmStopped(stopped);
   }
 
   /**

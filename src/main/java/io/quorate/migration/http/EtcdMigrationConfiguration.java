@@ -1,0 +1,34 @@
+package io.quorate.migration.http;
+
+import io.quorate.config.MemberConfiguration;
+import io.quorate.migration.etcd.EtcdFollower;
+import io.quorate.migration.etcd.EtcdMigrationService;
+import io.quorate.migration.etcd.GrpcConnector;
+import io.quorate.migration.zookeeper.MigrationService;
+import io.quorate.protocol.http.connection.Https;
+import io.quorate.server.Coordinator;
+import io.quorate.server.cluster.ClusterAdmin;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** Wires the migration from etcd. */
+@Configuration(proxyBeanMethods = false)
+class EtcdMigrationConfiguration {
+  @Bean(initMethod = "start", destroyMethod = "close")
+  EtcdFollower etcdFollower(
+      Coordinator coordinator,
+      MemberConfiguration member,
+      Https https,
+      MigrationService migrations) {
+    var follower =
+        new EtcdFollower(coordinator, new GrpcConnector(https.credentials()), member.dataDir());
+    migrations.monitor().register(follower);
+    return follower;
+  }
+
+  @Bean
+  EtcdMigrationService etcdMigrations(Coordinator coordinator, Https https, ClusterAdmin cluster) {
+    return new EtcdMigrationService(
+        coordinator, new GrpcConnector(https.credentials()), () -> cluster.view().clusterId());
+  }
+}

@@ -1,0 +1,166 @@
+package io.quorate.protocol.etcd.client;
+
+import com.google.protobuf.Message;
+import io.quorate.protocol.etcd.api.AuthenticateRequest;
+import io.quorate.protocol.etcd.api.AuthenticateResponse;
+import io.quorate.protocol.etcd.client.EtcdEndpoint.ErrorResponseException;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.http.Http2Settings;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpVersion;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.KeyCertOptions;
+import io.vertx.core.net.SocketAddress;
+import io.vertx.core.net.TrustOptions;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.util.Optional;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509KeyManager;
+
+/** The {@link EtcdCluster} that speaks gRPC. It owns one event loop until it is closed. */
+public final class GrpcEtcdCluster implements EtcdCluster {
+  private static final int CONNECT_TIMEOUT_MS = 3_000;
+
+  /** Covers etcd's bcrypt and one Raft round. */
+  private static final long LOGIN_TIMEOUT_MS = 5_000;
+
+  private static final int STREAM_WINDOW_BYTES = 4 << 20;
+
+  /** Larger than the windows of a paused watch and a snapshot, which must not block other calls. */
+  private static final int CONNECTION_WINDOW_BYTES = 8 * STREAM_WINDOW_BYTES;
+
+  private final Options options;
+  private final Vertx vertx;
+  private final HttpClientAgent http;
+
+  /** Valid on all members; empty until etcd has asked for a login. */
+  private volatile String token = "";
+
+  /**
+   * How to authenticate etcd and this client.
+   *
+   * @param clusterId the ID that every response must carry; 0 for any
+   * @param user empty to send no password
+   * @param trustManager empty for the JDK's CAs
+   * @param keyManager empty to present no client certificate
+   */
+  public record Options(
+      long clusterId,
+      String user,
+      String password,
+      Optional<TrustManager> trustManager,
+      Optional<X509KeyManager> keyManager) {
+    /** Omits the password. */
+    @Override
+    public String toString() {
+      return "user=" + user;
+    }
+  }
+
+  public GrpcEtcdCluster(Options options) {
+    this.options = options;
+    vertx =
+        Vertx.vertx(
+            new VertxOptions()
+                .setEventLoopPoolSize(1)
+                .setWorkerPoolSize(1)
+                .setInternalBlockingPoolSize(1)
+                .setUseDaemonThread(true)
+                .setFileSystemOptions(
+                    new FileSystemOptions()
+                        .setFileCachingEnabled(false)
+                        .setClassPathResolvingEnabled(false)));
+    var settings =
+        new HttpClientOptions()
+            .setProtocolVersion(HttpVersion.HTTP_2)
+            .setHttp2ClearTextUpgrade(false)
+            .setUseAlpn(true)
+            .setConnectTimeout(CONNECT_TIMEOUT_MS)
+            .setHttp2ConnectionWindowSize(CONNECTION_WINDOW_BYTES)
+            .setInitialSettings(new Http2Settings().setInitialWindowSize(STREAM_WINDOW_BYTES));
+    options.trustManager().map(TrustOptions::wrap).ifPresent(settings::setTrustOptions);
+    options.keyManager().map(KeyCertOptions::wrap).ifPresent(settings::setKeyCertOptions);
+    http = vertx.createHttpClient(settings);
+  }
+
+  @Override
+  public EtcdEndpoint endpoint(String url) {
+    return new GrpcEtcdEndpoint(this, url, options.clusterId());
+  }
+
+  /**
+   * Starts a call.
+   *
+   * @param method the service and method, such as {@code KV/Range}
+   */
+  <A extends Message> GrpcCall<A> start(String url, String method, Message request, A prototype)
+      throws IOException {
+    URI uri = URI.create(url);
+    RequestOptions call =
+        new RequestOptions()
+            .setMethod(HttpMethod.POST)
+            .setSsl(uri.getScheme().equals("https"))
+            .setServer(resolve(uri))
+            .setHost(uri.getHost())
+            .setPort(uri.getPort())
+            .setURI("/etcdserverpb." + method)
+            .setConnectTimeout(CONNECT_TIMEOUT_MS)
+            .putHeader("content-type", "application/grpc")
+            .putHeader("te", "trailers");
+    String current = token;
+    if (!current.isEmpty() && !(request instanceof AuthenticateRequest)) {
+      call.putHeader("token", current);
+    }
+    return new GrpcCall<>(
+        url, http.request(call), request, prototype, !method.equals("Watch/Watch"));
+  }
+
+  /** Uses the JDK's resolver, like every other connection of a member. */
+  private static SocketAddress resolve(URI uri) throws IOException {
+    try {
+      return SocketAddress.inetSocketAddress(
+          new InetSocketAddress(InetAddress.getByName(uri.getHost()), uri.getPort()));
+    } catch (UnknownHostException e) {
+      throw new IOException("the host of " + uri + " does not resolve", e);
+    }
+  }
+
+  /**
+   * Obtains a new token if {@code error} may be due to a missing or expired one.
+   *
+   * @return whether the call should be repeated
+   */
+  boolean logInAfter(String url, ErrorResponseException error) throws IOException {
+    String text = String.valueOf(error.getMessage());
+    boolean needsLogin =
+        text.endsWith("user name is empty")
+            || text.endsWith("invalid auth token")
+            || text.endsWith("permission denied")
+            || text.endsWith("revision of auth store is old")
+            || text.endsWith("revision in header is old");
+    if (!needsLogin || options.user().isEmpty()) {
+      return false;
+    }
+    var login =
+        AuthenticateRequest.newBuilder().setName(options.user()).setPassword(options.password());
+    token = ""; // stays empty if authentication was disabled meanwhile
+    try (var call =
+        start(url, "Auth/Authenticate", login.build(), AuthenticateResponse.getDefaultInstance())) {
+      token = call.result(LOGIN_TIMEOUT_MS).getToken();
+    }
+    return true;
+  }
+
+  @Override
+  public void close() {
+    vertx.close();
+  }
+}
