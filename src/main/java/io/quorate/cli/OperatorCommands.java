@@ -1,6 +1,5 @@
 package io.quorate.cli;
 
-import io.quorate.backup.BackupFile;
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
@@ -83,21 +82,18 @@ final class OperatorCommands {
     public Integer call() {
       var download = new FileDownload(file);
       try {
-        BackupFile.Origin origin =
+        CliClient.Response response = client().stream(Request.of("GET", "/backup"));
+        BackupSummary summary =
             download.save(
-                client().stream(Request.of("GET", "/backup")),
+                response,
                 printer(),
                 part -> {
                   try (InputStream in =
                       new BufferedInputStream(Files.newInputStream(part), BUFFER_BYTES)) {
-                    return BackupFile.verify(in);
+                    return BackupSummary.verify(in, response, client());
                   }
                 });
-        String zxid = "0x" + Long.toHexString(origin.zxid());
-        print(
-            Map.of("zxid", zxid, "bytes", Files.size(file), "clusterId", origin.clusterId()),
-            "%s contains the state up to zxid %s, %d bytes"
-                .formatted(file, zxid, Files.size(file)));
+        summary.print(this, file);
         return Cli.EXIT_OK;
       } catch (IOException e) {
         throw CliException.failed("the backup is incomplete: " + download.describe(e));
@@ -124,7 +120,7 @@ final class OperatorCommands {
         "  --quorate.data-dir=/var/lib/quorate",
         "quorate restore s3://bucket/archive --quorate.data-dir=/var/lib/quorate"
       })
-  static final class Restore extends CliCommand {
+  static final class Restore extends DataDirectoryCommand {
     /** Maximum number of znodes for which the preview shows a value diff. */
     private static final int MAX_VALUE_DIFFS = 20;
 
@@ -249,14 +245,14 @@ final class OperatorCommands {
 
     private String restoreDataDirectory(Path dataDir) throws IOException {
       if (BucketUrl.isBucketUrl(source) || Files.isDirectory(Path.of(source))) {
-        return cli.offline.restoreFromArchive(source, to, dataDir, id);
+        return offline().restoreFromArchive(source, to, dataDir, id);
       }
       Path from = Path.of(source);
       if (to != null) {
         throw CliException.failed(
             "--to requires an archive directory, but " + from + " is not a directory");
       }
-      return cli.offline.restore(from, dataDir, id);
+      return offline().restore(from, dataDir, id);
     }
 
     private JsonNode sendRestore(boolean isDryRun) {
@@ -283,7 +279,7 @@ final class OperatorCommands {
         "quorate migrate --finish",
         "quorate migrate /var/lib/zookeeper --quorate.data-dir=/var/lib/quorate"
       })
-  static final class Migrate extends CliCommand {
+  static final class Migrate extends DataDirectoryCommand {
     /** Long, because the cutover waits for an operator to stop the ZooKeeper servers. */
     private static final Duration CUTOVER_TIMEOUT = Duration.ofMinutes(11);
 
@@ -397,7 +393,7 @@ final class OperatorCommands {
             "migrating from a ZooKeeper data directory requires --quorate.data-dir");
       }
       try {
-        printer().line(cli.offline.migrate(data, logs, directory.toAbsolutePath().normalize(), id));
+        printer().line(offline().migrate(data, logs, directory.toAbsolutePath().normalize(), id));
         return Cli.EXIT_OK;
       } catch (IOException e) {
         throw CliException.of(e);
@@ -538,7 +534,7 @@ final class OperatorCommands {
         "Creates a new single-member cluster from the data of one member. First prints what the"
             + " member holds and what may be missing, and prompts for confirmation."
       })
-  static final class Recover extends CliCommand {
+  static final class Recover extends DataDirectoryCommand {
     @Option(
         names = {"--quorate.data-dir", "--data-dir"},
         required = true,
@@ -554,13 +550,14 @@ final class OperatorCommands {
       try {
         printer()
             .line(
-                cli.offline.recover(
-                    directory.toAbsolutePath().normalize(),
-                    summary -> {
-                      printer().line(summary);
-                      confirm("Create a new single-member cluster from this data?", yes);
-                      return true;
-                    }));
+                offline()
+                    .recover(
+                        directory.toAbsolutePath().normalize(),
+                        summary -> {
+                          printer().line(summary);
+                          confirm("Create a new single-member cluster from this data?", yes);
+                          return true;
+                        }));
         return Cli.EXIT_OK;
       } catch (IOException e) {
         throw CliException.of(e);
