@@ -139,6 +139,7 @@ public final class MirroredTree {
           modifies(root, transaction.then()) || modifies(root, transaction.otherwise());
       case Command.Guarded guarded -> modifies(root, guarded.command());
       case Command.OfPolicy policy -> false;
+      case Command.OfRules rules -> false; // the mirror copies them separately
       case Command.Joint joint -> modifies(root, joint.znodes());
       case Command.OfKeys keys -> false;
       case Command.KeySteps steps -> false; // only the cluster itself proposes them
