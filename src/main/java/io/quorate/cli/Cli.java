@@ -297,7 +297,8 @@ public final class Cli {
             WriteCommands.Create.class,
             WriteCommands.Delete.class,
             WriteCommands.Txn.class,
-            OperatorCommands.Restore.class));
+            OperatorCommands.Restore.class,
+            PurgeCommand.class));
     groups.put(
         "Access control commands:", byName(WriteCommands.AclCommand.class, PolicyCommands.class));
     groups.put(

@@ -29,7 +29,10 @@ public final class ValidationLimits {
   /** Nesting depth of the subschemas and references being evaluated. */
   public static final int MAX_EVALUATION_DEPTH = 400;
 
-  /** CPU time for one value or schema. It catches what the other limits let through. */
+  /**
+   * CPU time for one value or schema, plus as much for each MB of a value. It catches what the
+   * other limits let through.
+   */
   public static final int MAX_CPU_SECONDS = 2;
 
   /** CPU time after which no further value of a request is validated. */

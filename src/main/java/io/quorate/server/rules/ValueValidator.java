@@ -129,7 +129,7 @@ public final class ValueValidator implements AutoCloseable {
       String schemaText = scoped.rule().schema();
       try {
         CompiledSchema schema = schemaText == null ? null : schemas.get(schemaText);
-        return WorkMeter.withMaxTicks(Long.MAX_VALUE)
+        return WorkMeter.forValue(data.size())
             .run(
                 () -> {
                   var parsed =

@@ -32,6 +32,12 @@ final class WorkMeter {
     return new WorkMeter(TimeUnit.SECONDS.toNanos(ValidationLimits.MAX_CPU_SECONDS), maxTicks);
   }
 
+  /** Returns the meter for validating a value of {@code sizeBytes}. */
+  static WorkMeter forValue(int sizeBytes) {
+    long nanos = TimeUnit.SECONDS.toNanos(ValidationLimits.MAX_CPU_SECONDS);
+    return new WorkMeter(nanos + (nanos >> 20) * sizeBytes, Long.MAX_VALUE);
+  }
+
   /** Returns the CPU time of the current thread, or the elapsed time if the JVM cannot tell. */
   static long cpuNanos() {
     long nanos = THREADS.isCurrentThreadCpuTimeSupported() ? THREADS.getCurrentThreadCpuTime() : -1;
@@ -75,7 +81,7 @@ final class WorkMeter {
       throw new ViolationException(
           0,
           "needs more than "
-              + ValidationLimits.MAX_CPU_SECONDS
+              + TimeUnit.NANOSECONDS.toSeconds(maxCpuNanos)
               + " s of CPU time to validate: shorten the value or simplify the schema");
     }
   }

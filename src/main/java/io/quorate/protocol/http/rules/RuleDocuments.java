@@ -19,7 +19,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.util.RawValue;
 
 /** Converts rules from and to JSON. */
-final class RuleDocuments {
+public final class RuleDocuments {
   private static final Set<String> RULE_FIELDS =
       Set.of("match", "format", "schema", "secret", "keepVersions");
 
@@ -30,7 +30,7 @@ final class RuleDocuments {
   private RuleDocuments() {}
 
   /** Reads one rule, a list of rules, or an object with that list in the field {@code rules}. */
-  static List<Rule> read(RuleScope scope, JsonNode body) {
+  public static List<Rule> read(RuleScope scope, JsonNode body) {
     JsonNode list = body;
     if (JsonFields.dropNulls(body).has("rules")) {
       JsonFields.requireObject(body, "the body", SET_FIELDS);

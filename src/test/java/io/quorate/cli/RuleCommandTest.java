@@ -1,0 +1,65 @@
+package io.quorate.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RuleCommandTest extends CliTestBase {
+  private static final String VIOLATION = ":2: /size: must have a maximum value of 100";
+
+  @TempDir Path directory;
+  private String schema;
+
+  @BeforeEach
+  void writeSchema() throws IOException {
+    server.http().delete("/rules?path=/shop");
+    schema = file("schema.json", "{\"properties\":{\"size\":{\"maximum\":100}}}");
+  }
+
+  private String file(String name, String content) throws IOException {
+    Path file = directory.resolve(name);
+    Files.createDirectories(file.getParent());
+    return Files.writeString(file, content).toString();
+  }
+
+  @Test
+  void settingARuleKeepsItsOtherFieldsAndTheOtherRules() {
+    runOk("rule", "/shop", "--match=*.yml", "--schema", schema);
+    runOk("rule", "/shop", "--match=password", "--secret");
+    runOk("rule", "/shop", "--match=*.yml", "--keep-versions=5");
+
+    assertThat(runOk("rule", "/shop").replaceAll(" +", " "))
+        .contains("/shop *.yml (by name) yes no 5", "/shop password - no yes 0");
+    runOk("rule", "/shop", "--match=password", "--remove");
+    assertThat(runOk("rule")).contains("*.yml").doesNotContain("password");
+    runOk("rule", "/shop", "--remove");
+    assertThat(run("rule", "/shop").err()).contains("there are no rules at /shop");
+  }
+
+  @Test
+  void dryRunFailsForExistingViolations() {
+    server.http().put("/znodes/shop/a.yml?parents=true", "\nsize: 101");
+
+    Result result = run("rule", "/shop", "--schema", schema, "--dry-run");
+
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.err()).contains("/shop/a.yml" + VIOLATION);
+    assertThat(server.http().get("/rules?path=/shop").status()).isEqualTo(404);
+  }
+
+  @Test
+  void validateChecksALocalFile() throws IOException {
+    runOk("rule", "--prefix=cli/", "--schema", schema, "--format=yaml");
+
+    assertThat(runOk("rule", "--prefix=cli/a", "--validate", file("good", "size: 1")))
+        .isEqualTo("valid\n");
+    Result result = run("rule", "--prefix=cli/a", "--validate", file("bad", "\nsize: 101"));
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.err()).contains("bad" + VIOLATION);
+  }
+}
