@@ -74,7 +74,7 @@ public final class EtcdFlags {
         "client-crl-file peer-crl-file",
         "there is no certificate revocation list; issue short-lived certificates");
     define(
-        "client-cert-allowed-hostname",
+        "client-cert-allowed-hostname client-cert-allowed-cn",
         "every certificate from quorate.tls.trusted may connect; restrict access with etcd's users"
             + " and roles");
     define(
