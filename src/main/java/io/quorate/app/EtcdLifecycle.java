@@ -5,8 +5,10 @@ import io.quorate.backup.BackupService;
 import io.quorate.config.AuthConfiguration;
 import io.quorate.config.EtcdConfiguration;
 import io.quorate.config.MemberConfiguration;
+import io.quorate.config.SnapshotFormat;
 import io.quorate.consensus.Replicator;
 import io.quorate.consensus.Replicator.Leadership;
+import io.quorate.migration.etcd.snapshot.EtcdExport;
 import io.quorate.protocol.etcd.BoundPort;
 import io.quorate.protocol.etcd.EtcdServer;
 import io.quorate.protocol.etcd.cluster.BackupSource;
@@ -233,14 +235,18 @@ final class EtcdLifecycle implements SmartLifecycle {
 
   private BackupSource.BackupStream backup(BackupSource.Scope scope) throws IOException {
     State state = server.coordinator().state();
-    if (scope == BackupSource.Scope.ROOT && !state.policies().isEmpty()) {
+    boolean isEtcdFormat = configuration.etcd().snapshotFormat() == SnapshotFormat.ETCD;
+    if (!isEtcdFormat && scope == BackupSource.Scope.ROOT && !state.policies().isEmpty()) {
       LOG.warn(
           "Snapshot for the etcd root user omits znodes because a policy protects them: zxid={}."
               + " For full backups, configure an operator, such as quorate.operators=etcd:root",
           state.zxid());
       state = state.withoutZnodes();
     }
-    BackupService.Backup backup = backups.create(state, server.cluster().view().clusterId());
+    BackupService.Backup backup =
+        isEtcdFormat
+            ? EtcdExport.create(state, backups)
+            : backups.create(state, server.cluster().view().clusterId());
     var content =
         new FilterInputStream(backup.openStream()) {
           @Override

@@ -368,6 +368,14 @@ public final class ConfigKeys {
           "Auto-compaction limit: the old revisions of etcd keys that are retained if no client"
               + " calls `compact`");
 
+  static final ConfigKey<SnapshotFormat> ETCD_SNAPSHOT_FORMAT =
+      define(
+          "quorate.etcd.snapshot-format",
+          "quorate",
+          choice(SnapshotFormat.class),
+          "File that `etcdctl snapshot save` receives. `quorate`: a backup of the whole state."
+              + " `etcd`: a snapshot that `etcdutl` reads, unencrypted and without znodes");
+
   static final ConfigKey<Duration> ETCD_PROGRESS_INTERVAL =
       define(
           "quorate.etcd.progress-interval",

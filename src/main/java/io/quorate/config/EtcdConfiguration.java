@@ -9,12 +9,14 @@ import java.util.Optional;
  *
  * @param port 0 for any free port, -1 to disable; empty for {@link #DEFAULT_PORT}, if it is free
  * @param retention the old revisions that are retained if no client compacts them
+ * @param snapshotFormat the file that the Snapshot RPC streams
  * @param progressInterval the interval between progress notifications to idle watches
  * @param metricsAddress the plaintext port for health checks and metrics; empty for none
  */
 public record EtcdConfiguration(
     Optional<Integer> port,
     RetentionLimit retention,
+    SnapshotFormat snapshotFormat,
     Duration progressInterval,
     Optional<InetSocketAddress> metricsAddress) {
   /** etcd's standard client port. */
@@ -35,6 +37,7 @@ public record EtcdConfiguration(
     return new EtcdConfiguration(
         port,
         values.get(ConfigKeys.ETCD_RETENTION),
+        values.get(ConfigKeys.ETCD_SNAPSHOT_FORMAT),
         values.get(ConfigKeys.ETCD_PROGRESS_INTERVAL),
         values
             .get(ConfigKeys.ETCD_METRICS_PORT)
