@@ -184,6 +184,8 @@ public final class HeapBudget {
         + state.tree().size() * ZNODE_BYTES
         + state.history().weightBytes()
         + state.idempotencyCache().weightBytes()
+        + state.kept().weightBytes()
+        + 3L * state.rules().sizeBytes()
         + state.sessions().size() * SESSION_BYTES
         + estimateBytes(state.keys());
   }
@@ -207,7 +209,7 @@ public final class HeapBudget {
       case Command.SetData set -> doesNotGrow(set.path(), set.data(), state);
       case Command.Put put -> doesNotGrow(put.path(), put.data(), state);
       case Command.SetAcl set -> isShort(set.acl());
-      case Command.OfKeys(KeyCommand.Transact(Txn txn)) -> doesNotGrow(txn, state.keys());
+      case Command.OfKeys(KeyCommand.Transact(Txn txn)) -> doesNotGrow(txn, state);
       default -> false;
     };
   }
@@ -222,20 +224,23 @@ public final class HeapBudget {
   }
 
   /** Returns whether the transaction is a single put that does not grow an existing value. */
-  private static boolean doesNotGrow(Txn txn, KeySpace keys) {
+  private static boolean doesNotGrow(Txn txn, State state) {
     if (txn.success().size() != 1 || !(txn.success().getFirst() instanceof Txn.Put put)) {
       return false;
     }
-    KeyValue key = keys.keys().get(put.key());
+    KeyValue key = state.keys().keys().get(put.key());
     int size = put.value().map(Bytes::size).orElse(0);
     return txn.failure().isEmpty()
         && key != null
+        && state.rules().keepVersions(put.key()) == 0
         && size <= Math.max(SMALL_DATA_BYTES, key.valueBytes());
   }
 
   private static boolean doesNotGrow(ZPath path, @Nullable Bytes data, State state) {
     Znode node = state.find(path);
     int size = data == null ? 0 : data.size();
-    return node != null && size <= Math.max(SMALL_DATA_BYTES, node.dataLength());
+    return node != null
+        && state.rules().keepVersions(path) == 0
+        && size <= Math.max(SMALL_DATA_BYTES, node.dataLength());
   }
 }
