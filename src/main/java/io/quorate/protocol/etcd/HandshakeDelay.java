@@ -114,8 +114,8 @@ final class HandshakeDelay extends ChannelOutboundHandlerAdapter {
     for (Write write = withheld.poll(); write != null; write = withheld.poll()) {
       context.write(write.message, write.promise);
     }
+    context.flush();
     context.pipeline().remove(this);
-    context.channel().flush();
   }
 
   @Override

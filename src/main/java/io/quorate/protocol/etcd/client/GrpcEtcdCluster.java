@@ -88,7 +88,13 @@ public final class GrpcEtcdCluster implements EtcdCluster {
             .setInitialSettings(new Http2Settings().setInitialWindowSize(STREAM_WINDOW_BYTES));
     options.trustManager().map(TrustOptions::wrap).ifPresent(settings::setTrustOptions);
     options.keyManager().map(KeyCertOptions::wrap).ifPresent(settings::setKeyCertOptions);
-    http = vertx.createHttpClient(settings);
+    // The calls report a connection's failure; Vert.x would also log it as an error.
+    http =
+        vertx
+            .httpClientBuilder()
+            .with(settings)
+            .withConnectHandler(connection -> connection.exceptionHandler(failure -> {}))
+            .build();
   }
 
   @Override
