@@ -331,6 +331,7 @@ public final class Cli {
             OperatorCommands.Backup.class,
             OperatorCommands.Recover.class,
             OperatorCommands.Migrate.class,
+            EtcdConfigCommand.class,
             CertificateCommands.class,
             EncryptionCommands.Key.class,
             EncryptionCommands.Decrypt.class));
