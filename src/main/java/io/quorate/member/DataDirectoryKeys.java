@@ -30,6 +30,7 @@ public final class DataDirectoryKeys {
   private static final Pattern RECEIVED_SNAPSHOT = Pattern.compile("image-\\d+");
   private static final Pattern SNAPSHOT = Pattern.compile("image-\\d+|incoming|outgoing-.*");
   private static final Pattern CHECKPOINT = Pattern.compile("checkpoint-.*\\.mv");
+  private static final Pattern ETCD_SNAPSHOT = Pattern.compile("etcd-snapshot\\.tmp");
   private static final Pattern ANY = Pattern.compile(".*");
 
   private DataDirectoryKeys() {}
@@ -73,6 +74,7 @@ public final class DataDirectoryKeys {
   public static Map<String, Long> scan(Path dataDir) throws IOException {
     var keyIds = new TreeMap<String, Long>();
     for (Path root : List.of(dataDir, dataDir.resolve(QuorumLossRecovery.BACKUP_DIR))) {
+      scan(root, ETCD_SNAPSHOT, DataDirectoryKeys::keyIdOfFile, keyIds);
       scan(root.resolve("log"), SEGMENT_OR_SPARE, SegmentEncryption::keyIdOf, keyIds);
       scan(root.resolve("log"), SNAPSHOT, DataDirectoryKeys::keyIdOfFile, keyIds);
       scan(root.resolve("checkpoint"), CHECKPOINT, DataDirectoryKeys::keyIdOfFile, keyIds);

@@ -10,6 +10,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -64,6 +66,14 @@ class EncryptionTest {
           DecryptingInputStream.openAt(
               cipher, offset, at -> new ByteArrayInputStream(file, (int) at, file.length));
       assertThat(rest.readAllBytes()).isEqualTo(Arrays.copyOfRange(plaintext, offset, size));
+    }
+    Path path = Files.write(dir.resolve("file"), file);
+    try (SeekableByteChannel channel = DecryptingChannel.open(path, keys.encryption())) {
+      assertThat(channel.size()).isEqualTo(size);
+      for (int offset : new int[] {size / 2, 0, size}) {
+        assertThat(Channels.newInputStream(channel.position(offset)).readAllBytes())
+            .isEqualTo(Arrays.copyOfRange(plaintext, offset, size));
+      }
     }
   }
 
