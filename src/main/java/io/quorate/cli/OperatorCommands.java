@@ -501,7 +501,8 @@ final class OperatorCommands {
           if (!result.has("took")) {
             throw new CliException(
                 CliException.EXIT_OUTCOME_UNKNOWN,
-                "the source's servers are still running and the cutover is still in progress; run"
+                (result.has("revision") ? "etcd members" : "ZooKeeper servers")
+                    + " are still running and the cutover is still in progress; run"
                     + " \"quorate migrate --finish\" to keep waiting");
           }
           print(result, "cutover completed in " + result.path("took").asString(""));

@@ -93,7 +93,8 @@ final class GrpcCall<A extends Message> implements AutoCloseable {
   }
 
   private void onFailure(Throwable failure) {
-    String reason = String.valueOf(failure.getMessage());
+    Throwable cause = failure.getCause(); // of a failed TLS handshake, it has the reason
+    String reason = String.valueOf((cause == null ? failure : cause).getMessage());
     // Timeouts and unreachable networks are ConnectExceptions too.
     boolean isRefused = failure instanceof ConnectException && reason.contains("refused");
     received.add(
