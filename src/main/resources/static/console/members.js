@@ -196,8 +196,8 @@ function changeSetting(client, shared, changed) {
 }
 
 function zooKeeperCard() {
-  return card('ZooKeeper migration', el('a', { class: 'path', href: '#migration', id: 'to-migration' }, 'Migrate'),
-    el('p', { class: 'quiet pad' }, 'This cluster can replace a running ZooKeeper ensemble without downtime.'));
+  return card('Migration', el('a', { class: 'path', href: '#migration', id: 'to-migration' }, 'Migrate'),
+    el('p', { class: 'quiet pad' }, 'This cluster can replace a running ZooKeeper ensemble or etcd cluster without downtime.'));
 }
 
 /** Prometheus' text, and what has come since it was read before. */

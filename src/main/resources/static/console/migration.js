@@ -1,4 +1,4 @@
-/** Taking over a ZooKeeper ensemble: how far it is, what to stop next, finishing and giving up. */
+/** Taking over a ZooKeeper ensemble or an etcd cluster: how far it is, what to stop next, finishing and giving up. */
 
 import { curl } from './client.js';
 import { asCommands, quorate } from './commands.js';
@@ -14,16 +14,22 @@ const STEPS = [
   ['taking-over', 'Cutover', 'The ZooKeeper servers are stopped one at a time, and this cluster takes over.'],
   ['done', 'Done', 'This cluster runs independently. The ZooKeeper servers can be decommissioned.'],
 ];
+const ETCD_STEPS = [
+  ['copying', 'Copy', 'etcd’s keys, history, leases and users are copied. etcd is not modified.'],
+  ['following', 'Follow', 'Every revision is replicated. Clients can be given this cluster’s addresses, but still use only etcd.'],
+  ['taking-over', 'Cutover', 'etcd is frozen and verified. Once its members are stopped, this cluster takes over.'],
+  ['done', 'Done', 'This cluster serves the etcd clients. The etcd members can be decommissioned.'],
+];
 const DIGESTS = {
-  equal: ['good', 'passed: both trees are identical'],
+  equal: ['good', 'passed: the data is identical'],
   unknown: ['quiet', 'not run yet'],
-  different: ['bad', 'failed: the trees differ. Do not cut over; abandon the migration and start again'],
+  different: ['bad', 'failed: the data differs. Do not cut over; abandon the migration and start again'],
 };
 
 export function migrationPage(client, page) {
   const content = el('div', { id: 'migration' });
-  page.append(el('h1', {}, 'ZooKeeper migration'),
-    el('p', { class: 'lead' }, 'This cluster replicates a running ZooKeeper ensemble, then replaces it without downtime.'),
+  page.append(el('h1', {}, 'Migration'),
+    el('p', { class: 'lead' }, 'This cluster replicates a running ZooKeeper ensemble or etcd cluster, then replaces it without downtime.'),
     content);
   let shown = '';
   return every(LOOK_EVERY_MS, async () => {
@@ -47,12 +53,13 @@ export function migrationPage(client, page) {
 function beginning(client) {
   const from = el('input', { id: 'migration-from', type: 'text', placeholder: 'zk1:2181,zk2:2181,zk3:2181', autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off' });
   const line = el('p', { class: 'problem', role: 'alert', hidden: true });
-  const request = () => ({ headers: JSON_TYPE, body: JSON.stringify({ from: from.value.trim() }) });
-  const commands = asCommands(() => [quorate('migrate', '--from', from.value.trim() || 'SERVERS'), asCurl(client, 'POST', 'migration', request())]);
+  const isEtcd = () => from.value.includes('://');
+  const request = () => ({ headers: JSON_TYPE, body: JSON.stringify({ kind: isEtcd() ? 'etcd' : undefined, from: from.value.trim() }) });
+  const commands = asCommands(() => [quorate('migrate', ...(isEtcd() ? ['--kind', 'etcd'] : []), '--from', from.value.trim() || 'SERVERS'), asCurl(client, 'POST', 'migration', request())]);
   from.addEventListener('input', commands.refresh);
   const form = el('form', { class: 'pad dialog-form' },
-    el('label', { class: 'field' }, el('span', {}, 'ZooKeeper connect string'), from),
-    el('p', { class: 'quiet' }, 'This cluster must be empty. The ensemble needs no configuration changes, and the migration can be abandoned until the last step.'),
+    el('label', { class: 'field' }, el('span', {}, 'ZooKeeper connect string, or etcd’s client URLs (http://a:2379,…)'), from),
+    el('p', { class: 'quiet' }, 'This cluster must have no znodes for ZooKeeper, and no keys for etcd. The source needs no configuration changes, and the migration can be abandoned until the last step. For an etcd that needs a password or certificates, use the command line.'),
     line, commands,
     el('div', { class: 'dialog-foot' }, el('button', { type: 'submit', class: 'primary', id: 'migration-start' }, 'Start migration')));
   form.addEventListener('submit', async (event) => {
@@ -71,22 +78,28 @@ function beginning(client) {
 
 function progress(client, status) {
   const { phase, from, zxid, lagTransactions: lag, znodes, sessions, digest, problems } = status;
-  const at = STEPS.findIndex(([name]) => name === phase);
+  const isEtcd = status.kind === 'etcd';
+  const steps = isEtcd ? ETCD_STEPS : STEPS;
+  const unit = isEtcd ? 'revision' : 'transaction';
+  const at = steps.findIndex(([name]) => name === phase);
   const [digestClass, digestText] = DIGESTS[digest] ?? ['quiet', digest];
   const rows = [
-    ['Ensemble', el('bdi', {}, from)],
-    phase !== 'done' && ['Replication lag', lag === 0 ? 'caught up' : `${lag.toLocaleString('en')} ${lag === 1 ? 'transaction' : 'transactions'}`],
-    ['Znodes', znodes.toLocaleString('en')],
-    ['Sessions', sessions.toLocaleString('en')],
-    ['Latest zxid', el('code', {}, zxid)],
+    [isEtcd ? 'etcd cluster' : 'Ensemble', el('bdi', {}, from)],
+    phase !== 'done' && ['Replication lag', lag === 0 ? 'caught up' : `${lag.toLocaleString('en')} ${unit}${lag === 1 ? '' : 's'}`],
+    isEtcd ? ['Keys', status.keys.toLocaleString('en')] : ['Znodes', znodes.toLocaleString('en')],
+    isEtcd ? ['Leases', status.leases.toLocaleString('en')] : ['Sessions', sessions.toLocaleString('en')],
+    isEtcd ? ['Revision', el('code', {}, String(status.revision))] : ['Latest zxid', el('code', {}, zxid)],
+    status.cancelled && ['Cancelled cutover', status.cancelled],
     ['Consistency check', el('span', { class: digestClass }, digestText)],
   ].filter(Boolean);
   const isOpen = ['copying', 'following', 'taking-over'].includes(phase);
-  const givenUp = phase === 'taking-over'
-    ? 'The copied data is deleted from this cluster. Restart the ZooKeeper servers that were stopped.'
-    : 'The copied data is deleted from this cluster. The ensemble is not affected.';
+  const afterwards = phase === 'taking-over' ? 'Restart the servers that were stopped.' : 'The source is not affected.';
+  const givenUp = `The copied data is deleted from this cluster. ${afterwards}`;
+  const cutover = isEtcd
+    ? 'etcd rejects writes from now on. Stop all its members as soon as this page says so. Clients then move to this cluster and keep their leases, locks and watches.'
+    : 'During the cutover, this page shows which ZooKeeper server to stop next. Clients move to this cluster and keep their sessions, locks and watches.';
   return [
-    el('ol', { class: 'steps' }, STEPS.map(([, title, meaning], i) =>
+    el('ol', { class: 'steps' }, steps.map(([, title, meaning], i) =>
       el('li', { class: i < at || phase === 'done' ? 'past' : i === at ? 'now' : null, 'aria-current': i === at && 'step' },
         el('b', {}, title), el('span', { class: 'quiet' }, meaning)))),
     problems.length > 0 && card(phase === 'taking-over' ? 'Next steps' : 'Blocking issues', null,
@@ -94,8 +107,10 @@ function progress(client, status) {
     card('Status', [
       isOpen && button('Abandon…', () => decide(client, 'Abandon migration', givenUp,
         'DELETE', 'migration', [quorate('migrate', '--abandon')]), { class: 'small danger', id: 'migration-abandon' }),
-      phase === 'following' && button('Cut over…', () => decide(client, 'Start cutover',
-        'During the cutover, this page shows which ZooKeeper server to stop next. Clients move to this cluster and keep their sessions, locks and watches.',
+      phase === 'abandoned' && button('Release…', () => decide(client, 'Serve etcd clients again',
+        'A client that knows the addresses of both clusters would then write to both.',
+        'DELETE', 'migration?release=true', [quorate('migrate', '--abandon', '--release')]), { class: 'small danger', id: 'migration-release' }),
+      phase === 'following' && button('Cut over…', () => decide(client, 'Start cutover', cutover,
         'POST', 'migration/finish', [quorate('migrate', '--finish')]), { class: 'small primary', id: 'migration-finish', disabled: problems.length > 0 }),
     ],
     el('table', { class: 'stat' }, el('tbody', {}, rows.map(([name, value]) =>
