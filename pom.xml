@@ -35,7 +35,9 @@
     <netty.version>4.2.18.Final</netty.version>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <springdoc.version>3.1.1</springdoc.version>
-    <microraft.version>0.7</microraft.version>
+    <microraft.version>0.9</microraft.version>
+    <!-- The version that the earlier releases in src/test/resources/releases run on. -->
+    <microraft.earlier.version>0.7</microraft.earlier.version>
     <hash4j.version>0.30.0</hash4j.version>
     <tink.version>1.24.0</tink.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
@@ -72,13 +74,6 @@
       <groupId>io.microraft</groupId>
       <artifactId>microraft</artifactId>
       <version>${microraft.version}</version>
-      <exclusions>
-        <!-- Build plug-ins that its POM declares as run-time dependencies. -->
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
@@ -498,6 +493,29 @@
         <configuration>
           <plugins combine.self="override"/>
         </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>libraries-of-earlier-releases</id>
+            <phase>pre-integration-test</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>io.microraft</groupId>
+                  <artifactId>microraft</artifactId>
+                  <version>${microraft.earlier.version}</version>
+                </artifactItem>
+              </artifactItems>
+              <outputDirectory>${project.build.directory}/release-libraries</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -120,7 +120,12 @@ public final class MemberProcess implements AutoCloseable {
             .collect(Collectors.joining(File.pathSeparator));
     var program = new ArrayList<>(List.of(JAVA));
     program.addAll(jvmOptions(options));
-    program.addAll(List.of("-cp", classes + File.pathSeparator + libraries, "io.quorate.app.Main"));
+    // The libraries in release-libraries, which pom.xml lists, shadow their current versions.
+    String earlierLibraries =
+        Path.of("target/release-libraries").toAbsolutePath() + File.separator + "*";
+    String classPath =
+        String.join(File.pathSeparator, classes.toString(), earlierLibraries, libraries);
+    program.addAll(List.of("-cp", classPath, "io.quorate.app.Main"));
     return start(List.of(), program, "127.0.0.1", dataDir, httpPort, options, Map.of());
   }
 

@@ -7,7 +7,6 @@ import io.microraft.impl.log.RaftLog;
 import io.microraft.model.groupop.UpdateRaftGroupMembersOp;
 import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.RaftGroupMembersView;
-import io.microraft.model.log.SnapshotChunk;
 import io.microraft.report.RaftNodeReport;
 import io.quorate.consensus.LogConsumer;
 import io.quorate.consensus.Replicator.DiskHeadroom;
@@ -129,7 +128,6 @@ final class RaftMember extends Participant {
             snapshotFiles,
             assertions,
             () -> peers.isAnyFollowerCatchingUp() || feeds.isAnyObserverCatchingUp(),
-            chunk -> discardConflictingEntries(chunk),
             () -> admitDeferredProposals());
     proposals = new ProposalQueue(this, scaledTime, assertions, snapshots, randomFirstRequestId());
     leadershipTransfer = new LeadershipTransfer(this, peers, proposals::setPaused);
@@ -473,10 +471,6 @@ final class RaftMember extends Participant {
 
   private List<Member> pendingMembers() {
     return membershipReconciler.pendingMembers();
-  }
-
-  private void discardConflictingEntries(SnapshotChunk chunk) {
-    messageFilter.discardConflictingEntries(chunk);
   }
 
   private void admitDeferredProposals() {

@@ -1,16 +1,13 @@
 package io.quorate.consensus.microraft;
 
 import io.microraft.RaftEndpoint;
-import io.microraft.RaftNodeStatus;
 import io.microraft.RaftRole;
-import io.microraft.exception.IndeterminateStateException;
 import io.microraft.impl.RaftNodeImpl;
 import io.microraft.impl.log.RaftLog;
 import io.microraft.impl.state.CandidateState;
 import io.microraft.impl.state.FollowerState;
 import io.microraft.impl.state.RaftState;
 import io.microraft.model.log.LogEntry;
-import io.microraft.model.log.SnapshotChunk;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.AppendEntriesSuccessResponse;
@@ -28,7 +25,6 @@ import io.quorate.consensus.microraft.node.PeerTable;
 import io.quorate.consensus.microraft.node.RaftContext;
 import io.quorate.consensus.microraft.store.LostEntry;
 import io.quorate.consensus.microraft.store.SnapshotFiles;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,12 +35,6 @@ import org.slf4j.LoggerFactory;
  * implement most of the workarounds listed in {@code docs/internals/consensus.md}:
  *
  * <ul>
- *   <li>Responses from an older term are dropped; MicroRaft would count them (workaround 3).
- *   <li>A follower whose ring buffer starts after its snapshot cannot run the consistency check for
- *       an AppendEntries request that starts at or below the snapshot index, and would never catch
- *       up (workaround 4). Its log up to the snapshot is committed, so every leader of this or a
- *       later term has it too (Raft §5.4, Leader Completeness). Such a request is therefore trimmed
- *       to the entries after the snapshot.
  *   <li>Responses from learners do not count towards the leader's quorum check: the clock is
  *       stopped while one is handled (workaround 10).
  *   <li>An AppendEntries rejection carries a hint, the highest index at which the logs may match,
@@ -52,23 +42,15 @@ import org.slf4j.LoggerFactory;
  *   <li>A member whose log holds its own removal may have to lead until that entry commits, but its
  *       own vote does not count (Raft thesis §4.2.2). MicroRaft counts it, so the first vote from
  *       another member is withheld (workaround 23).
- *   <li>MicroRaft keeps entries after a snapshot that conflict with it, and cannot install a
- *       snapshot over a membership change that never committed. These entries are truncated once
- *       the snapshot is durable (workaround 27). A member whose log holds the snapshot's last entry
- *       skips the installation.
  *   <li>A response that duplicates the previous one is not sent (workaround 31).
  *   <li>A member that may have lost the last entry it acknowledged votes as if it still had it; see
  *       {@link LostEntry}.
- *   <li>A member that has requested pre-votes and then receives a request from the leader of its
- *       own term stays a pre-candidate, and would never start another election. It is reset to
- *       follower in the same term (workaround 21).
  * </ul>
  *
  * <p>Confined to the Raft thread.
  */
 final class RaftMessageFilter implements Transport {
   private static final Logger LOG = LoggerFactory.getLogger(RaftMessageFilter.class);
-  private static final long NO_OFFSET = -1;
 
   /** Period during which a duplicate response is suppressed; far below any heartbeat timeout. */
   private static final long DUPLICATE_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -81,7 +63,7 @@ final class RaftMessageFilter implements Transport {
   private final SnapshotFiles snapshotFiles;
   private final LostEntry lostEntry;
   private final ReplicationPipeline pipeline;
-  private long responseIndexOffset = NO_OFFSET;
+
   private @Nullable AppendEntriesRequest currentAppendRequest;
   private @Nullable PeerEndpoint leader;
   private int leaderTerm;
@@ -152,12 +134,6 @@ final class RaftMessageFilter implements Transport {
       }
     } else if (message instanceof AppendEntriesRequest request) {
       context.send(peer, new PeerFrame.Raft(pipeline.rewriteRequest(peer, request), 0));
-    } else if (message instanceof AppendEntriesSuccessResponse success
-        && responseIndexOffset != NO_OFFSET) {
-      context.send(
-          peer,
-          new PeerFrame.Raft(
-              RaftMessageCopies.withLastIndexOffset(success, responseIndexOffset), 0));
     } else if (message instanceof AppendEntriesFailureResponse) {
       context.send(peer, new PeerFrame.Raft(message, rejectionHint()));
     } else if (!(message instanceof AppendEntriesSuccessResponse success)
@@ -254,7 +230,6 @@ final class RaftMessageFilter implements Transport {
       }
       case AppendEntriesRequest request -> {
         recordLeader(from, state, request);
-        leavePreCandidateState(raft, request);
         handleAppendEntries(
             raft, snapshots.hasLogSpace() ? request : RaftMessageCopies.withoutEntries(request));
       }
@@ -262,16 +237,13 @@ final class RaftMessageFilter implements Transport {
         recordLeader(from, state, request);
         if (request.getSnapshotChunk() == null
             || snapshotFiles.incoming().isComplete(request.getSnapshotIndex())) {
-          leavePreCandidateState(raft, request);
-          discardNewerPartialSnapshot(state, request);
-          if (request.getTerm() == state.term() && containsSnapshotEntry(state.log(), request)) {
-            state.snapshotChunkCollector(null);
+          if (request.getTerm() >= state.term()
+              && raft.isSnapshotMatchingLog(
+                  request.getSnapshotIndex(), request.getSnapshotTerm())) {
+            // MicroRaft only advances its commit index and needs no snapshot.
             snapshotFiles.incoming().abort();
-            context.send(
-                from, new PeerFrame.Raft(RaftMessageCopies.snapshotAlreadyInLog(raft, request), 0));
-          } else {
-            scaledTime.runInline(() -> raft.handle(request));
           }
+          scaledTime.runInline(() -> raft.handle(request));
         }
       }
       case PreVoteRequest request -> {
@@ -397,71 +369,13 @@ final class RaftMessageFilter implements Transport {
     return RaftMessageCopies.withNextIndex(failure, nextIndex + 1);
   }
 
-  private static void leavePreCandidateState(RaftNodeImpl raft, RaftMessage request) {
-    RaftState state = raft.state();
-    // A learner also requests pre-votes at startup, and may be promoted to voter later.
-    if (request.getTerm() == state.term() && state.preCandidateState() != null) {
-      raft.toFollower(state.term());
-    }
-  }
-
-  private static boolean containsSnapshotEntry(RaftLog log, InstallSnapshotRequest request) {
-    LogEntry last = entryOrNull(log, request.getSnapshotIndex());
-    return last != null && last.getTerm() == request.getSnapshotTerm();
-  }
-
-  /**
-   * Truncates the entries after a received snapshot that is durable and about to be installed. The
-   * log does not hold the snapshot's last entry, so any later entries follow a conflicting entry
-   * that was never committed (workaround 27).
-   */
-  void discardConflictingEntries(SnapshotChunk snapshot) {
-    RaftNodeImpl raft = context.node();
-    if (raft == null) {
-      return;
-    }
-    RaftState state = raft.state();
-    long firstIndexAfterSnapshot = snapshot.getIndex() + 1;
-    if (state.log().lastLogOrSnapshotIndex() >= firstIndexAfterSnapshot) {
-      state.log().truncateEntriesFrom(firstIndexAfterSnapshot);
-      state.invalidateFuturesFrom(firstIndexAfterSnapshot, new IndeterminateStateException());
-    }
-    if (state.effectiveGroupMembers().getLogIndex()
-        > snapshot.getGroupMembersView().getLogIndex()) {
-      raft.setStatus(RaftNodeStatus.ACTIVE);
-      raft.revertGroupMembers();
-    }
-  }
-
-  private static void discardNewerPartialSnapshot(RaftState state, InstallSnapshotRequest request) {
-    if (state.snapshotChunkCollector() != null
-        && state.snapshotChunkCollector().getSnapshotIndex() > request.getSnapshotIndex()
-        && request.isSenderLeader()
-        && request.getTerm() >= state.term()) {
-      state.snapshotChunkCollector(null);
-    }
-  }
-
   private void handleAppendEntries(RaftNodeImpl raft, AppendEntriesRequest request) {
-    RaftLog log = raft.state().log();
-    long snapshotIndex = log.snapshotIndex();
-    long previousIndex = request.getPreviousLogIndex();
-    boolean checkable =
-        previousIndex > snapshotIndex
-            || previousIndex == log.lastLogOrSnapshotIndex()
-            || (previousIndex > 0 && log.containsLogEntry(previousIndex))
-            || (previousIndex == 0 && (snapshotIndex == 0 || log.containsLogEntry(1)));
     currentAppendRequest = request;
     try {
-      if (checkable) {
-        advanceCommitIndex(raft, request);
-        scaledTime.runInline(() -> raft.handle(request));
-      } else {
-        appendAfterSnapshot(raft, request, snapshotIndex);
-      }
+      advanceCommitIndex(raft, request);
+      scaledTime.runInline(() -> raft.handle(request));
     } finally {
       currentAppendRequest = null;
-      responseIndexOffset = NO_OFFSET;
     }
   }
 
@@ -481,24 +395,5 @@ final class RaftMessageFilter implements Transport {
     } finally {
       suppressResponse = false;
     }
-  }
-
-  private void appendAfterSnapshot(
-      RaftNodeImpl raft, AppendEntriesRequest request, long snapshotIndex) {
-    // One entry is enough to resume replication. More could include two membership changes, and a
-    // trimmed request cannot carry the commit index that they need.
-    List<LogEntry> entriesAfterSnapshot =
-        request.getLogEntries().stream()
-            .filter(e -> e.getIndex() > snapshotIndex)
-            .limit(1)
-            .toList();
-    // MicroRaft responds with previous index + entry count. The trimmed request has previous index
-    // 0, so the response needs this offset.
-    responseIndexOffset =
-        entriesAfterSnapshot.isEmpty()
-            ? request.getPreviousLogIndex() + request.getLogEntries().size()
-            : entriesAfterSnapshot.getFirst().getIndex() - 1;
-    AppendEntriesRequest trimmed = RaftMessageCopies.withEntriesOnly(request, entriesAfterSnapshot);
-    scaledTime.runInline(() -> raft.handle(trimmed));
   }
 }

@@ -319,7 +319,7 @@ final class ReplicationPipeline {
       RaftNodeImpl raft, LeaderState leaderState, PeerEndpoint to, SendWindow window) {
     RaftState state = raft.state();
     long querySequence =
-        leaderState.queryState().queryCount() == 0
+        leaderState.queryState().liveQueriesCount() == 0
             ? 0
             : leaderState.querySequenceNumber(state.isVotingMember(to));
     while (window.replicating

@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +38,7 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
   private final RaftAssertions assertions;
   private final CheckpointSchedule schedule;
   private final BooleanSupplier peerCatchingUp;
-  private final Consumer<SnapshotChunk> onSnapshotReceived;
+
   private final Runnable onCheckpointDurable;
   private final List<CheckpointWaiter> checkpointWaiters = new ArrayList<>();
   private @Nullable DiskRaftStore store;
@@ -57,7 +56,6 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
 
   /**
    * @param peerCatchingUp whether a lagging member is catching up from the log
-   * @param onSnapshotReceived called when a snapshot received from a peer is durable
    * @param onCheckpointDurable called when a checkpoint has become durable, so that deferred
    *     proposals can proceed
    */
@@ -66,13 +64,12 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
       SnapshotFiles snapshotFiles,
       RaftAssertions assertions,
       BooleanSupplier peerCatchingUp,
-      Consumer<SnapshotChunk> onSnapshotReceived,
       Runnable onCheckpointDurable) {
     this.context = context;
     this.snapshotFiles = snapshotFiles;
     this.assertions = assertions;
     this.peerCatchingUp = peerCatchingUp;
-    this.onSnapshotReceived = onSnapshotReceived;
+
     this.onCheckpointDurable = onCheckpointDurable;
     ConsensusConfig config = context.config();
     schedule =
@@ -274,7 +271,7 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
     snapshotMeta = meta;
     if (chunk.getOperation() instanceof SnapshotFileOperation) {
       snapshotFiles.incoming().commit(chunk.getIndex(), meta);
-      onSnapshotReceived.accept(chunk);
+
       return;
     }
     checkpointRequested = false;

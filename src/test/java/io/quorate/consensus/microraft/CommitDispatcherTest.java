@@ -30,12 +30,7 @@ class CommitDispatcherTest {
           context,
           files,
           new SnapshotScheduler(
-              context,
-              files,
-              new RaftAssertions(context, failure -> {}),
-              () -> false,
-              chunk -> {},
-              () -> {}),
+              context, files, new RaftAssertions(context, failure -> {}), () -> false, () -> {}),
           new CommitDispatcher.Listener() {
             @Override
             public void onTermStarted(int term) {}

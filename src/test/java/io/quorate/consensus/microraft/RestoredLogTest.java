@@ -39,12 +39,7 @@ class RestoredLogTest {
       SnapshotFiles.create(disk, context.thread, Runnable::run, context::send, failure -> {});
   private final SnapshotScheduler snapshots =
       new SnapshotScheduler(
-          context,
-          files,
-          new RaftAssertions(context, failure -> {}),
-          () -> false,
-          chunk -> {},
-          () -> {});
+          context, files, new RaftAssertions(context, failure -> {}), () -> false, () -> {});
 
   private DiskRaftStore open() throws IOException {
     DiskRaftStore store =

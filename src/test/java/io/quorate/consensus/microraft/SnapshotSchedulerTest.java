@@ -31,7 +31,6 @@ class SnapshotSchedulerTest {
               disk, context.thread, Runnable::run, context::send, failure -> events.add("failed")),
           new RaftAssertions(context, failure -> events.add("failed")),
           () -> false,
-          chunk -> {},
           () -> events.add("proposals resumed"));
 
   private void open() throws IOException {

@@ -1,6 +1,7 @@
 package io.quorate.consensus.microraft.node;
 
 import io.microraft.RaftNodeStatus;
+import io.microraft.exception.RaftNodeFatalException;
 import io.microraft.impl.RaftNodeImpl;
 import io.microraft.impl.task.RaftNodeStatusAwareTask;
 import java.lang.invoke.MethodHandle;
@@ -49,12 +50,13 @@ public final class RaftAssertions {
   }
 
   /**
-   * Stops the member if {@code failure} was caused by a failed assertion. Null means that the
-   * operation succeeded.
+   * Stops the member if {@code failure} was caused by a failed assertion or is fatal to MicroRaft.
+   * Null means that the operation succeeded.
    */
   public void check(@Nullable Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof AssertionError && !isAfterRemoval(cause)) {
+      if (cause instanceof RaftNodeFatalException
+          || (cause instanceof AssertionError && !isAfterRemoval(cause))) {
         onViolation.accept(cause);
         return;
       }

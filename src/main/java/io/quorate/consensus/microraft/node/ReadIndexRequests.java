@@ -18,10 +18,8 @@ import java.util.concurrent.TimeUnit;
  * peers.
  *
  * <p>Reads are batched into rounds. A round serves the reads that were waiting when it started;
- * later reads share the next round. MicroRaft would let them join a round whose acknowledgements
- * were sent before they arrived (workaround 2), so the leader runs one MicroRaft query at a time. A
- * follower of a distant leader starts overlapping rounds, 5 ms apart. A lost round is retried for
- * the same reads.
+ * later reads share the next round. The leader runs one MicroRaft query at a time. A follower of a
+ * distant leader starts overlapping rounds, 5 ms apart. A lost round is retried for the same reads.
  *
  * <p>A follower's request carries its term. In a cluster of 3, a follower in the leader's term
  * forms a majority with the leader, which then needs no other acknowledgement.

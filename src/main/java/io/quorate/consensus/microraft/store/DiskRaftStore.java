@@ -30,8 +30,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * MicroRaft's persistent state: the log, the current term and vote, and the member's identity.
  *
- * <p>Any disk failure is fatal: it is reported once and nothing more is written. MicroRaft on its
- * own would log the error and remain leader (workaround 6).
+ * <p>Any disk failure is fatal: it is reported once and nothing more is written.
  *
  * <p>Confined to the Raft thread once it is open.
  */
