@@ -27,6 +27,22 @@ public interface Replicator extends AutoCloseable {
    */
   CompletionStage<ProposalResult> propose(Supplier<byte[]> entry);
 
+  /**
+   * Like {@link #propose(Supplier)}, but may wait for {@code delayNanos} before taking the entry.
+   */
+  default CompletionStage<ProposalResult> propose(Supplier<byte[]> entry, long delayNanos) {
+    return propose(entry);
+  }
+
+  /**
+   * Returns the measured disk and network latency in a commit: one fsync plus the round trip to the
+   * nearest other voter. Time spent waiting for the CPU is excluded. 0 if unknown, or if entries
+   * cannot overlap.
+   */
+  default long commitLatencyNanos() {
+    return 0;
+  }
+
   /** Proposes an entry that is already serialized. */
   default CompletionStage<ProposalResult> propose(byte[] entry) {
     return propose(() -> entry);

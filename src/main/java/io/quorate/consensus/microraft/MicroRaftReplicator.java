@@ -50,6 +50,7 @@ public final class MicroRaftReplicator implements Replicator {
 
   private final RaftExecutor thread;
   private final Participant member;
+  private final boolean hasPeers;
   private final List<AutoCloseable> resources;
 
   /**
@@ -70,22 +71,13 @@ public final class MicroRaftReplicator implements Replicator {
       resources.add(DirectoryLock.acquire(config.dataDir()));
       Disk disk = new FileDisk(config.dataDir().resolve("log"), encryption);
       DirectoryIdentity.check(config.dataDir().resolve("log"), config.address().isPresent());
-      ExecutorService background =
-          Executors.newSingleThreadExecutor(
-              task -> {
-                Thread thread = new Thread(task, "quorate-log-background");
-                thread.setDaemon(true);
-                return thread;
-              });
-      resources.add(
-          () -> {
-            background.shutdown();
-            background.awaitTermination(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-          });
+      Executor background = startThread("quorate-log-background", resources);
       FatalErrorHandler fatalHandler = new FatalErrorHandler();
       Transport transport;
       RaftExecutor thread;
+      Executor walThread;
       if (config.address().isPresent()) {
+        walThread = startThread("quorate-wal", resources);
         NettyTransport netty =
             NettyTransport.listen(
                 config.id(), config.address().get(), config.listen(), config.peerAuthentication());
@@ -98,6 +90,7 @@ public final class MicroRaftReplicator implements Replicator {
         raftThread.start();
         transport = Transport.NONE;
         thread = raftThread;
+        walThread = raftThread::execute; // without peers, nothing else waits for this thread
         resources.add(
             () -> {
               raftThread.halt();
@@ -111,6 +104,7 @@ public final class MicroRaftReplicator implements Replicator {
               config,
               thread,
               disk,
+              walThread,
               background,
               new SecureRandom(),
               transport,
@@ -122,6 +116,17 @@ public final class MicroRaftReplicator implements Replicator {
       closeAll(resources);
       throw e;
     }
+  }
+
+  private static Executor startThread(String name, List<AutoCloseable> resources) {
+    ExecutorService executor =
+        Executors.newSingleThreadExecutor(Thread.ofPlatform().name(name).daemon().factory());
+    resources.add(
+        () -> {
+          executor.shutdown();
+          executor.awaitTermination(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        });
+    return executor;
   }
 
   /**
@@ -141,6 +146,7 @@ public final class MicroRaftReplicator implements Replicator {
       ConsensusConfig config,
       RaftExecutor thread,
       Disk disk,
+      Executor walThread,
       Executor background,
       Random random,
       Transport transport,
@@ -149,10 +155,12 @@ public final class MicroRaftReplicator implements Replicator {
       throws IOException {
     this.thread = thread;
     this.resources = resources;
+    hasPeers = config.address().isPresent();
     member =
         runsAsObserver(config, disk)
             ? new ObserverMember(config, thread, disk, background, random, transport, onFailure)
-            : new RaftMember(config, thread, disk, background, random, transport, onFailure);
+            : new RaftMember(
+                config, thread, disk, walThread, background, random, transport, onFailure);
   }
 
   private static boolean runsAsObserver(ConsensusConfig config, Disk disk) throws IOException {
@@ -176,12 +184,22 @@ public final class MicroRaftReplicator implements Replicator {
 
   @Override
   public CompletionStage<ProposalResult> propose(Supplier<byte[]> entry) {
+    return propose(entry, 0);
+  }
+
+  @Override
+  public CompletionStage<ProposalResult> propose(Supplier<byte[]> entry, long delayNanos) {
     CompletableFuture<ProposalResult> future = new CompletableFuture<>();
     if (!member.isRunning()) {
       future.complete(new ProposalResult.Rejected(NOT_RUNNING));
       return future;
     }
-    thread.execute(() -> member.propose(entry.get(), future));
+    Runnable task = () -> member.propose(entry.get(), future);
+    if (delayNanos > 0) {
+      thread.schedule(task, delayNanos);
+    } else {
+      thread.execute(task);
+    }
     // The Raft thread may have been halted between the check above and execute().
     if (member.isTerminated()) {
       future.complete(new ProposalResult.Unknown("this member has stopped"));
@@ -215,6 +233,23 @@ public final class MicroRaftReplicator implements Replicator {
       future.completeExceptionally(new NoQuorumException(NOT_RUNNING));
     }
     return future;
+  }
+
+  @Override
+  public long commitLatencyNanos() {
+    if (!hasPeers) {
+      return 0;
+    }
+    MembershipView view = member.membershipView();
+    long nearestNanos = Long.MAX_VALUE;
+    for (Progress peer : view.progress()) {
+      if (peer.member().id() != view.localId()
+          && peer.member().role() == Role.VOTER
+          && peer.roundTripNanos() >= 0) {
+        nearestNanos = Math.min(nearestNanos, peer.roundTripNanos());
+      }
+    }
+    return member.syncLatencyNanos() + (nearestNanos == Long.MAX_VALUE ? 0 : nearestNanos);
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.impl.RaftNodeImpl;
 import io.microraft.impl.log.RaftLog;
+import io.microraft.impl.task.FlushTask;
 import io.microraft.model.groupop.UpdateRaftGroupMembersOp;
 import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.RaftGroupMembersView;
@@ -85,6 +86,7 @@ final class RaftMember extends Participant {
   private final SnapshotScheduler snapshots;
   private final CommitDispatcher commitDispatcher;
   private final ReplicationPipeline pipeline;
+  private final AppendResponses responses;
   private final RaftMessageFilter messageFilter;
   private final DiskRaftStore store;
   private final TickInterval tickInterval;
@@ -98,6 +100,7 @@ final class RaftMember extends Participant {
       ConsensusConfig config,
       RaftExecutor thread,
       Disk disk,
+      Executor walThread,
       Executor background,
       Random random,
       Transport transport,
@@ -154,6 +157,8 @@ final class RaftMember extends Participant {
     link = new PeerLink(transport, thread, identity);
     pipeline = new ReplicationPipeline(this, peers::roundTripNanos);
     electionGuard = new ElectionGuard(this, random);
+    responses = new AppendResponses(this, store::durableIndex);
+    store.syncInBackground(walThread, thread, this::onSynced);
     messageFilter =
         new RaftMessageFilter(
             this,
@@ -161,7 +166,8 @@ final class RaftMember extends Participant {
             scaledTime,
             electionGuard,
             snapshotFiles,
-            store.lostEntry(),
+            store,
+            responses,
             snapshots,
             pipeline);
     commitDispatcher = new CommitDispatcher(this, snapshotFiles, snapshots, new CommitListener());
@@ -177,6 +183,11 @@ final class RaftMember extends Participant {
     MembershipView view = cachedView;
     return new MembershipView(
         view.clusterId(), view.localId(), commitDispatcher.appliedIndex(), view.progress());
+  }
+
+  @Override
+  public long syncLatencyNanos() {
+    return store.syncLatencyNanos();
   }
 
   @Override
@@ -362,7 +373,7 @@ final class RaftMember extends Participant {
       lastDiskCheckNanos = now;
       snapshots.checkDiskSpace();
     }
-    long lastIndex = store.log().lastIndex();
+    long lastIndex = store.lastIndex();
     boolean isQuiescent =
         leadership().leaderId() != 0
             && commitDispatcher.appliedIndex() >= lastIndex
@@ -453,8 +464,23 @@ final class RaftMember extends Participant {
 
   /** Runs a MicroRaft task, then pipelines any new entries and commit index to remote followers. */
   private void runRaftTask(Runnable task) {
+    if (task instanceof FlushTask) {
+      return; // the store syncs by itself and calls onSynced
+    }
     assertions.run(task);
     pipeline.sendPending();
+  }
+
+  private void onSynced() {
+    RaftNodeImpl raft = node;
+    if (raft == null) {
+      return;
+    }
+    if (raft.state().leaderState() == null) {
+      responses.onSynced(raft.state().term());
+    } else {
+      runWithMajorityQuorum(() -> runRaftTask(new LeaderSyncTask(raft, store.durableIndex())));
+    }
   }
 
   /** Runs a task that may count responses towards a quorum; see {@link MajorityQuorum}. */
@@ -484,7 +510,7 @@ final class RaftMember extends Participant {
 
   private void refreshMembershipView() {
     if (node != null) {
-      cachedView = peers.membershipView(commitDispatcher.appliedIndex(), store.log().lastIndex());
+      cachedView = peers.membershipView(commitDispatcher.appliedIndex(), store.lastIndex());
     }
   }
 

@@ -4,6 +4,7 @@ import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.AppendEntriesRequest;
+import io.microraft.model.message.AppendEntriesSuccessResponse;
 import java.util.List;
 
 /**
@@ -13,6 +14,44 @@ final class RaftMessageCopies {
   private static final RaftModelFactory MODEL = new DefaultRaftModelFactory();
 
   private RaftMessageCopies() {}
+
+  /** Returns the response with another last log index. */
+  static AppendEntriesSuccessResponse withLastIndex(
+      AppendEntriesSuccessResponse response, long lastIndex) {
+    return copy(
+        response,
+        lastIndex,
+        response.getQuerySequenceNumber(),
+        response.getFlowControlSequenceNumber());
+  }
+
+  /** Combines two responses of one term into one that implies both. */
+  static AppendEntriesSuccessResponse merge(
+      AppendEntriesSuccessResponse first, AppendEntriesSuccessResponse second) {
+    return copy(
+        second,
+        Math.max(first.getLastLogIndex(), second.getLastLogIndex()),
+        Math.max(first.getQuerySequenceNumber(), second.getQuerySequenceNumber()),
+        second.getFlowControlSequenceNumber() == 0
+            ? first.getFlowControlSequenceNumber()
+            : second.getFlowControlSequenceNumber());
+  }
+
+  private static AppendEntriesSuccessResponse copy(
+      AppendEntriesSuccessResponse response,
+      long lastIndex,
+      long querySequence,
+      long flowSequence) {
+    return MODEL
+        .createAppendEntriesSuccessResponseBuilder()
+        .setGroupId(response.getGroupId())
+        .setSender(response.getSender())
+        .setTerm(response.getTerm())
+        .setLastLogIndex(lastIndex)
+        .setQuerySequenceNumber(querySequence)
+        .setFlowControlSequenceNumber(flowSequence)
+        .build();
+  }
 
   /** Returns a copy of the rejection with another expected next index. */
   static AppendEntriesFailureResponse withNextIndex(
@@ -36,12 +75,6 @@ final class RaftMessageCopies {
     if (request.getLogEntries().isEmpty()) {
       return request;
     }
-    return commitOnly(
-        request, request.getQuerySequenceNumber(), request.getFlowControlSequenceNumber());
-  }
-
-  static AppendEntriesRequest commitOnly(
-      AppendEntriesRequest request, long querySequence, long flowSequence) {
     return MODEL
         .createAppendEntriesRequestBuilder()
         .setGroupId(request.getGroupId())
@@ -51,8 +84,8 @@ final class RaftMessageCopies {
         .setPreviousLogIndex(request.getPreviousLogIndex())
         .setCommitIndex(Math.min(request.getCommitIndex(), request.getPreviousLogIndex()))
         .setLogEntries(List.of())
-        .setQuerySequenceNumber(querySequence)
-        .setFlowControlSequenceNumber(flowSequence)
+        .setQuerySequenceNumber(request.getQuerySequenceNumber())
+        .setFlowControlSequenceNumber(request.getFlowControlSequenceNumber())
         .build();
   }
 }

@@ -23,9 +23,9 @@ import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.node.PeerTable;
 import io.quorate.consensus.microraft.node.RaftContext;
+import io.quorate.consensus.microraft.store.DiskRaftStore;
 import io.quorate.consensus.microraft.store.LostEntry;
 import io.quorate.consensus.microraft.store.SnapshotFiles;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +42,8 @@ import org.slf4j.LoggerFactory;
  *   <li>A member whose log holds its own removal may have to lead until that entry commits, but its
  *       own vote does not count (Raft thesis §4.2.2). MicroRaft counts it, so the first vote from
  *       another member is withheld (workaround 23).
- *   <li>A response that duplicates the previous one is not sent (workaround 31).
+ *   <li>Entries are appended without waiting for the disk, and acknowledged by {@link
+ *       AppendResponses}.
  *   <li>A member that may have lost the last entry it acknowledged votes as if it still had it; see
  *       {@link LostEntry}.
  * </ul>
@@ -52,16 +53,15 @@ import org.slf4j.LoggerFactory;
 final class RaftMessageFilter implements Transport {
   private static final Logger LOG = LoggerFactory.getLogger(RaftMessageFilter.class);
 
-  /** Period during which a duplicate response is suppressed; far below any heartbeat timeout. */
-  private static final long DUPLICATE_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-
   private final RaftContext context;
   private final PeerTable peers;
   private final ScaledTimeExecutor scaledTime;
   private final ElectionGuard electionGuard;
   private final SnapshotScheduler snapshots;
   private final SnapshotFiles snapshotFiles;
+  private final DiskRaftStore store;
   private final LostEntry lostEntry;
+  private final AppendResponses responses;
   private final ReplicationPipeline pipeline;
 
   private @Nullable AppendEntriesRequest currentAppendRequest;
@@ -70,25 +70,14 @@ final class RaftMessageFilter implements Transport {
   private @Nullable CandidateState withheldVoteElection;
   private @Nullable PeerEndpoint withheldVoteSender;
 
-  /**
-   * Set while MicroRaft handles the commit-only part of a request; only the full request gets a
-   * response.
-   */
-  private boolean suppressResponse;
-
-  /** The last AppendEntries success response sent. The next two fields hold its target and time. */
-  private @Nullable AppendEntriesSuccessResponse lastResponse;
-
-  private @Nullable PeerEndpoint lastResponseTarget;
-  private long lastResponseNanos;
-
   RaftMessageFilter(
       RaftContext context,
       PeerTable peers,
       ScaledTimeExecutor scaledTime,
       ElectionGuard electionGuard,
       SnapshotFiles snapshotFiles,
-      LostEntry lostEntry,
+      DiskRaftStore store,
+      AppendResponses responses,
       SnapshotScheduler snapshots,
       ReplicationPipeline pipeline) {
     this.context = context;
@@ -97,7 +86,9 @@ final class RaftMessageFilter implements Transport {
     this.electionGuard = electionGuard;
     this.snapshots = snapshots;
     this.snapshotFiles = snapshotFiles;
-    this.lostEntry = lostEntry;
+    this.store = store;
+    this.lostEntry = store.lostEntry();
+    this.responses = responses;
     this.pipeline = pipeline;
   }
 
@@ -111,11 +102,6 @@ final class RaftMessageFilter implements Transport {
       return;
     }
     PeerEndpoint peer = (PeerEndpoint) target;
-    if (suppressResponse
-        && (message instanceof AppendEntriesSuccessResponse
-            || message instanceof AppendEntriesFailureResponse)) {
-      return;
-    }
     if (message instanceof PreVoteRequest && !electionGuard.tryStartPreVote()) {
       return;
     }
@@ -133,39 +119,17 @@ final class RaftMessageFilter implements Transport {
         snapshots.requestSnapshot();
       }
     } else if (message instanceof AppendEntriesRequest request) {
-      context.send(peer, new PeerFrame.Raft(pipeline.rewriteRequest(peer, request), 0));
+      AppendEntriesRequest outgoing = pipeline.rewriteRequest(peer, request);
+      if (outgoing != null) {
+        context.send(peer, new PeerFrame.Raft(outgoing, 0));
+      }
     } else if (message instanceof AppendEntriesFailureResponse) {
       context.send(peer, new PeerFrame.Raft(message, rejectionHint()));
-    } else if (!(message instanceof AppendEntriesSuccessResponse success)
-        || shouldSendResponse(peer, success)) {
+    } else if (message instanceof AppendEntriesSuccessResponse success) {
+      responses.respond(peer, success);
+    } else {
       context.send(peer, new PeerFrame.Raft(message, 0));
     }
-  }
-
-  /**
-   * Returns false for a response that duplicates the previous one.
-   *
-   * <p>The leader announces each commit with an empty AppendEntries request, whose response would
-   * repeat the acknowledgement of the entries. MicroRaft waits for a response only if the request
-   * has a flow control sequence number; otherwise it needs just an occasional one to detect
-   * liveness.
-   */
-  private boolean shouldSendResponse(PeerEndpoint leader, AppendEntriesSuccessResponse response) {
-    AppendEntriesSuccessResponse previous = lastResponse;
-    long now = context.nanoTime();
-    if (response.getFlowControlSequenceNumber() == 0
-        && previous != null
-        && leader.equals(lastResponseTarget)
-        && previous.getTerm() == response.getTerm()
-        && previous.getLastLogIndex() == response.getLastLogIndex()
-        && previous.getQuerySequenceNumber() == response.getQuerySequenceNumber()
-        && now - lastResponseNanos < DUPLICATE_WINDOW_NANOS) {
-      return false;
-    }
-    lastResponse = response;
-    lastResponseTarget = leader;
-    lastResponseNanos = now;
-    return true;
   }
 
   @Override
@@ -213,7 +177,7 @@ final class RaftMessageFilter implements Transport {
     switch (frame.message()) {
       case AppendEntriesSuccessResponse success -> {
         if (success.getTerm() == state.term()) {
-          pipeline.onAppendAccepted(from);
+          pipeline.onAppendAccepted(from, success.getLastLogIndex());
           handleResponse(raft, from, success);
         }
       }
@@ -372,28 +336,9 @@ final class RaftMessageFilter implements Transport {
   private void handleAppendEntries(RaftNodeImpl raft, AppendEntriesRequest request) {
     currentAppendRequest = request;
     try {
-      advanceCommitIndex(raft, request);
-      scaledTime.runInline(() -> raft.handle(request));
+      store.runWithoutFlush(() -> scaledTime.runInline(() -> raft.handle(request)));
     } finally {
       currentAppendRequest = null;
-    }
-  }
-
-  /**
-   * Advances the commit index first, with an empty copy of the request. MicroRaft fsyncs new
-   * entries before it applies committed ones, which would delay the clients of the committed ones.
-   */
-  private void advanceCommitIndex(RaftNodeImpl raft, AppendEntriesRequest request) {
-    long commitIndex = Math.min(request.getCommitIndex(), request.getPreviousLogIndex());
-    if (request.getLogEntries().isEmpty() || commitIndex <= raft.state().commitIndex()) {
-      return;
-    }
-    AppendEntriesRequest commitOnly = RaftMessageCopies.commitOnly(request, 0, 0);
-    suppressResponse = true;
-    try {
-      scaledTime.runInline(() -> raft.handle(commitOnly));
-    } finally {
-      suppressResponse = false;
     }
   }
 }

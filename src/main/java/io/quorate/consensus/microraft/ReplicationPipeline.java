@@ -29,8 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>MicroRaft allows one in-flight request per follower. Later entries wait for its response,
  * which adds up to 2 round trips to each write (workaround 33). After each MicroRaft task, this
- * class sends the unsent entries to every follower that has a high round-trip time or many bytes in
- * flight.
+ * class sends the unsent entries to every follower.
  *
  * <p>When a response is slow, MicroRaft resends the same entries plus all newer ones, which can be
  * many megabytes for a follower that is already overloaded (workaround 37). In-flight entries are
@@ -44,18 +43,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Active only on the leader. Confined to the Raft thread.
  */
 final class ReplicationPipeline {
-  /**
-   * Round-trip time from which requests to a follower are pipelined. Below it, MicroRaft's next
-   * request is sent soon enough.
-   */
-  static final long MIN_PIPELINED_RTT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-
-  /**
-   * In-flight bytes from which requests to a nearby follower are pipelined too, because it takes so
-   * long to read them.
-   */
-  private static final long MIN_PIPELINED_IN_FLIGHT_BYTES = 256L << 10;
-
   private static final RaftModelFactory MODEL = new DefaultRaftModelFactory();
   private static final int MAX_ENTRIES_PER_REQUEST = 16;
   private static final long MAX_IN_FLIGHT_BYTES = 4L << 20;
@@ -68,8 +55,10 @@ final class ReplicationPipeline {
 
   private static final int LOSS_TIMEOUT_ROUND_TRIPS = 4;
 
-  /** Limit on pipelined requests to one follower per round trip. */
-  private static final int MAX_REQUESTS_PER_ROUND_TRIP = 32;
+  private static final int MAX_IN_FLIGHT_REQUESTS = 128;
+
+  /** A request that carries nothing new is dropped this soon after the previous one. */
+  private static final long REDUNDANT_WITHIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final RaftContext context;
   private final IntToLongFunction roundTripNanos;
@@ -94,8 +83,10 @@ final class ReplicationPipeline {
     long leaderLastIndexAtSend;
 
     long leaderCommitIndexAtSend;
-    long notBeforeNanos;
-    boolean sendScheduled;
+    long lastSentNanos;
+
+    /** Whether a request may have been lost since MicroRaft was last asked for a new one. */
+    boolean retryNeeded;
 
     /**
      * Whether the follower is assumed to have, or to be about to receive, every entry sent to it.
@@ -109,6 +100,8 @@ final class ReplicationPipeline {
 
     void add(long lastIndex, List<LogEntry> entries, long nowNanos) {
       lastSentIndex = lastIndex;
+      lastSentNanos = nowNanos;
+      retryNeeded = false;
       if (!entries.isEmpty()) {
         int bytes = PeerFrameCodec.sizeOf(entries);
         inFlight.add(new InFlightRequest(lastIndex, bytes, nowNanos));
@@ -118,6 +111,7 @@ final class ReplicationPipeline {
 
     void reset() {
       replicating = false;
+      retryNeeded = true;
       sentCommitIndex = 0;
       inFlight.clear();
       inFlightBytes = 0;
@@ -141,9 +135,14 @@ final class ReplicationPipeline {
       }
     }
 
-    boolean shouldPipeline() {
-      return roundTripNanos >= MIN_PIPELINED_RTT_NANOS
-          || inFlightBytes >= MIN_PIPELINED_IN_FLIGHT_BYTES;
+    boolean isFull() {
+      return inFlightBytes >= MAX_IN_FLIGHT_BYTES || inFlight.size() >= MAX_IN_FLIGHT_REQUESTS;
+    }
+
+    boolean hasUnsent(long lastIndex, long commitIndex, long querySequence) {
+      return lastIndex > lastSentIndex
+          || commitIndex > sentCommitIndex
+          || querySequence > sentQuerySequence;
     }
   }
 
@@ -196,10 +195,13 @@ final class ReplicationPipeline {
     }
   }
 
-  /** Resumes pipelining to a follower that accepted a request of the current term. */
-  void onAppendAccepted(PeerEndpoint from) {
+  /**
+   * Resumes pipelining to a follower that has acknowledged everything that was sent to it. A
+   * follower with a full disk responds too, but accepts no entries.
+   */
+  void onAppendAccepted(PeerEndpoint from, long matchIndex) {
     SendWindow window = windows.get(from);
-    if (window != null) {
+    if (window != null && matchIndex >= window.lastSentIndex) {
       window.replicating = true;
     }
   }
@@ -228,24 +230,38 @@ final class ReplicationPipeline {
     }
   }
 
-  /** Returns the request to send in place of MicroRaft's, omitting entries that are in flight. */
-  AppendEntriesRequest rewriteRequest(PeerEndpoint to, AppendEntriesRequest request) {
+  /**
+   * Returns the request to send in place of MicroRaft's, omitting entries that are in flight, or
+   * null if there is no need to send one.
+   */
+  @Nullable AppendEntriesRequest rewriteRequest(PeerEndpoint to, AppendEntriesRequest request) {
     SendWindow window = windows.get(to);
     RaftNodeImpl raft = context.node();
-    if (window == null || raft == null || window.term != request.getTerm()) {
-      return capCommitIndex(request);
-    }
     AppendEntriesRequest outgoing = capCommitIndex(request);
+    if (window == null || raft == null || window.term != request.getTerm()) {
+      return outgoing;
+    }
+    RaftState state = raft.state();
     if (window.replicating && window.lastSentIndex > request.getPreviousLogIndex()) {
+      long lastIndex =
+          window.isFull() ? window.lastSentIndex : state.log().lastLogOrSnapshotIndex();
+      if (!window.hasUnsent(
+              lastIndex, Math.min(state.commitIndex(), lastIndex), request.getQuerySequenceNumber())
+          && context.nanoTime() - window.lastSentNanos < REDUNDANT_WITHIN_NANOS) {
+        // The responses to the requests in flight are still to come.
+        state.leaderState().getFollowerState(to).resetRequestBackoff();
+        return null;
+      }
       AppendEntriesRequest next =
-          buildRequestAfter(
+          buildRequest(
               window.lastSentIndex,
-              raft.state(),
+              lastIndex,
+              state,
               request.getQuerySequenceNumber(),
               request.getFlowControlSequenceNumber());
       outgoing = next == null ? outgoing : next;
     }
-    recordSent(window, outgoing, raft.state());
+    recordSent(window, outgoing, state);
     return outgoing;
   }
 
@@ -282,8 +298,8 @@ final class ReplicationPipeline {
   }
 
   /**
-   * Sends new entries and the commit index to pipelined followers. Called after each task that may
-   * have changed the log or the commit index.
+   * Sends new entries and the commit index to the followers. Called after each task that may have
+   * changed the log or the commit index.
    */
   void sendPending() {
     RaftNodeImpl raft = context.node();
@@ -301,15 +317,15 @@ final class ReplicationPipeline {
         continue;
       }
       window.acknowledge(follower.matchIndex(), context.nanoTime());
-      if (!window.shouldPipeline()) {
-        continue;
-      }
+
       if (window.replicating) {
         send(raft, leaderState, entry.getKey(), window);
-      } else if (!follower.isRequestBackoffSet()
+      } else if (window.retryNeeded
+          && !follower.isRequestBackoffSet()
           && follower.nextIndex() <= raft.state().log().lastLogOrSnapshotIndex()) {
         // MicroRaft treats the rejection of a pipelined request as stale and does not retry by
         // itself.
+        window.retryNeeded = false;
         raft.sendAppendEntriesRequest(entry.getKey());
       }
     }
@@ -322,55 +338,34 @@ final class ReplicationPipeline {
         leaderState.queryState().liveQueriesCount() == 0
             ? 0
             : leaderState.querySequenceNumber(state.isVotingMember(to));
+    long lastIndex = state.log().lastLogOrSnapshotIndex();
     while (window.replicating
-        && window.inFlightBytes < MAX_IN_FLIGHT_BYTES
-        && (state.log().lastLogOrSnapshotIndex() > window.lastSentIndex
-            || state.commitIndex() > window.sentCommitIndex
-            || querySequence > window.sentQuerySequence)) {
-      long now = context.nanoTime();
-      if (window.notBeforeNanos - now > 0) {
-        scheduleSend(window, window.notBeforeNanos - now);
-        return;
-      }
+        && !window.isFull()
+        && window.hasUnsent(lastIndex, state.commitIndex(), querySequence)) {
       AppendEntriesRequest request =
-          buildRequestAfter(window.lastSentIndex, state, querySequence, 0);
+          buildRequest(window.lastSentIndex, lastIndex, state, querySequence, 0);
       if (request == null) {
         window.reset();
         return;
       }
-      window.notBeforeNanos = now + window.roundTripNanos / MAX_REQUESTS_PER_ROUND_TRIP;
+
       recordSent(window, request, state);
       if (!context.send(to, new PeerFrame.Raft(request, 0))) {
         window.reset();
       }
-      if (window.lastSentIndex > leaderState.flushedLogIndex()) {
-        raft.submitLeaderFlushTask(leaderState);
-      }
-    }
-  }
-
-  private void scheduleSend(SendWindow window, long delayNanos) {
-    if (!window.sendScheduled) {
-      window.sendScheduled = true;
-      context.schedule(
-          () -> {
-            window.sendScheduled = false;
-            sendPending();
-          },
-          delayNanos);
     }
   }
 
   /**
-   * Builds a request for the entries after {@code index}; returns null if the log has been
-   * compacted past it.
+   * Builds a request for the entries after {@code index}, up to {@code maxIndex} at most; returns
+   * null if the log has been compacted past it.
    */
-  private static @Nullable AppendEntriesRequest buildRequestAfter(
-      long index, RaftState state, long querySequence, long flowControlSequence) {
+  private static @Nullable AppendEntriesRequest buildRequest(
+      long index, long maxIndex, RaftState state, long querySequence, long flowControlSequence) {
     RaftLog log = state.log();
     BaseLogEntry previous =
         index == log.snapshotIndex() ? log.snapshotEntry() : log.getLogEntry(index);
-    long lastIndex = Math.min(index + MAX_ENTRIES_PER_REQUEST, log.lastLogOrSnapshotIndex());
+    long lastIndex = Math.min(index + MAX_ENTRIES_PER_REQUEST, maxIndex);
     if (previous == null || lastIndex > index && !log.containsLogEntry(index + 1)) {
       return null;
     }

@@ -177,8 +177,7 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
 
   /** Returns whether proposals must wait for a durable checkpoint. */
   boolean isCheckpointBacklogFull() {
-    return store().log().lastIndex() - durableIndex >= MAX_UNCOVERED_ENTRIES
-        || schedule.isAtLimit();
+    return store().lastIndex() - durableIndex >= MAX_UNCOVERED_ENTRIES || schedule.isAtLimit();
   }
 
   /**

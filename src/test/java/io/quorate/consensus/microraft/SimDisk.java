@@ -31,6 +31,9 @@ final class SimDisk implements Disk {
   private boolean failing;
   private int extraLatencyMs;
 
+  /** Fixed time that each write of the WAL thread waits before it reaches the disk. */
+  int queueMs;
+
   /** Whether 1 in 200 fsyncs stalls for up to 300 ms. */
   boolean stalls = true;
 
@@ -112,6 +115,13 @@ final class SimDisk implements Disk {
   /** Adds up to {@code maxMs} of latency to subsequent fsyncs. */
   void setExtraLatency(int maxMs) {
     extraLatencyMs = maxMs;
+  }
+
+  /** Returns a random time that a write waits before it reaches the disk. */
+  long queueLatencyNanos() {
+    return queueMs * 1_000_000L
+        + random.nextInt(100_000)
+        + extraLatencyMs * (long) random.nextInt(500_000);
   }
 
   /** Makes all subsequent fsyncs fail. */

@@ -106,6 +106,7 @@ public final class Simulation {
   private final Set<Long> blockedLinks = new HashSet<>();
   private long highestAcknowledged;
   private long nowNanos = 1_000_000_000L;
+  private @Nullable SimThread currentThread;
   private long eventOrder;
   private long nextValue;
   private int acks;
@@ -178,7 +179,7 @@ public final class Simulation {
     while (!events.isEmpty() && events.peek().atNanos() <= until) {
       Event event = events.remove();
       SimThread thread = event.thread();
-      if (!thread.alive) {
+      if (!thread.alive || (thread.owner != null && !thread.owner.alive)) {
         continue;
       }
       if (thread.busyUntil > event.atNanos()) {
@@ -192,6 +193,7 @@ public final class Simulation {
         thread.pause((long) (Math.pow(random.nextDouble(), 4) * maxStarvationMs * MS));
       }
       thread.running = true;
+      currentThread = thread;
       try {
         event.task().run();
       } catch (RuntimeException e) {
@@ -201,6 +203,7 @@ public final class Simulation {
         }
       } finally {
         thread.running = false;
+        currentThread = null;
       }
       if (violation != null) {
         throw new AssertionError("seed " + seed + ": " + violation);
@@ -226,6 +229,9 @@ public final class Simulation {
     boolean running;
     long busyUntil;
 
+    /** For a WAL thread, the Raft thread of the same process. */
+    @Nullable SimThread owner;
+
     @Override
     public void execute(Runnable task) {
       scheduleAt(nanoTime(), this, task);
@@ -238,7 +244,9 @@ public final class Simulation {
 
     @Override
     public long nanoTime() {
-      return Math.max(nowNanos, busyUntil);
+      // A WAL thread reads the Raft thread's clock, and wakes it, at its own time.
+      boolean onWalThread = currentThread != null && currentThread.owner == this;
+      return Math.max(nowNanos, onWalThread ? currentThread.busyUntil : busyUntil);
     }
 
     @Override
@@ -373,7 +381,7 @@ public final class Simulation {
           random,
           nanos -> {
             if (process != null) {
-              process.thread.pause(nanos);
+              (process.walThread.running ? process.walThread : process.thread).pause(nanos);
             }
           });
     }
@@ -429,6 +437,7 @@ public final class Simulation {
     /** One run of the member's process, from start to crash. */
     final class SimProcess implements Transport {
       final SimThread thread = new SimThread();
+      final SimThread walThread = new SimThread();
       int framesSent;
       long bytesSent;
       final Map<Integer, Long> lastArrival = new TreeMap<>();
@@ -467,12 +476,22 @@ public final class Simulation {
                 .build();
         Executor background =
             task -> scheduleAt(thread.nanoTime() + random.nextInt(5_000_000), thread, task);
+        walThread.owner = thread;
+        // A task's writes are durable as soon as it starts, so the delay is what a crash can hit.
+        Executor wal =
+            task ->
+                walThread.execute(
+                    () -> {
+                      walThread.pause(disk.queueLatencyNanos());
+                      walThread.execute(task);
+                    });
         try {
           replicator =
               new MicroRaftReplicator(
                   config,
                   thread,
                   disk,
+                  wal,
                   background,
                   new Random(random.nextLong()),
                   this,

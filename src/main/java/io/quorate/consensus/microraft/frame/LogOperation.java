@@ -28,6 +28,7 @@ public sealed interface LogOperation {
     private @Nullable LogReader reader;
     private long index;
     private long location;
+    private boolean evicted;
 
     /** Reads the bytes of an evicted entry back from the write-ahead log. */
     public interface LogReader {
@@ -58,10 +59,14 @@ public sealed interface LogOperation {
       this.reader = reader;
       this.location = location;
       this.index = index;
+      if (evicted) {
+        encoded = null;
+      }
     }
 
-    /** Drops the in-memory bytes, provided that they can be read back from the log. */
+    /** Drops the in-memory bytes as soon as they can be read back from the log. */
     public void evict() {
+      evicted = true;
       if (reader != null) {
         encoded = null;
       }

@@ -79,6 +79,11 @@ public abstract class Participant implements RaftContext {
 
   public abstract DiskHeadroom headroom();
 
+  /** Returns the typical latency of an fsync that a commit waits for; 0 if unknown. */
+  public long syncLatencyNanos() {
+    return 0;
+  }
+
   /** Starts the member, which delivers committed entries to {@code consumer}. */
   public final void start(LogConsumer consumer) {
     lifecycle.markStarted();

@@ -13,6 +13,7 @@ import io.quorate.consensus.microraft.frame.LogOperation;
 import io.quorate.consensus.microraft.frame.OperationCodec;
 import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.node.MemberIdentity;
+import io.quorate.consensus.microraft.node.RaftExecutor;
 import io.quorate.consensus.wal.AtomicFile;
 import io.quorate.consensus.wal.CorruptLogException;
 import io.quorate.consensus.wal.Disk;
@@ -36,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DiskRaftStore implements RaftStore {
   private final WriteAheadLog log;
+  private final LogWriter writer;
   private final AtomicFile termFile;
   private final AtomicFile memberFile;
   private final Consumer<Throwable> onFailure;
@@ -51,6 +53,9 @@ public final class DiskRaftStore implements RaftStore {
    * file.
    */
   private boolean termDirty;
+
+  private boolean flushSuppressed;
+  private boolean failed;
 
   /** Stores snapshots, which the write-ahead log does not hold. */
   public interface SnapshotStore {
@@ -107,6 +112,7 @@ public final class DiskRaftStore implements RaftStore {
     log =
         WriteAheadLog.open(
             disk, options, background, metrics, tail -> lostEntry.beforeTruncate(tail, term));
+    writer = new LogWriter(log, this::fail);
     if (term == 0 && log.lastIndex() > 0) {
       throw new ReplicatorStartupException(
           disk.describe("term")
@@ -141,8 +147,47 @@ public final class DiskRaftStore implements RaftStore {
     return lostEntry;
   }
 
+  /** Returns the log, for recovery and for disk space. Its entries belong to the WAL thread. */
   public WriteAheadLog log() {
     return log;
+  }
+
+  /**
+   * From now on, syncs each appended entry on {@code walThread} without being asked.
+   *
+   * @param walThread runs one task at a time, in order
+   * @param onSynced called on the Raft thread after {@link #durableIndex} has advanced
+   */
+  public void syncInBackground(Executor walThread, RaftExecutor raftThread, Runnable onSynced) {
+    writer.syncInBackground(walThread, raftThread, onSynced);
+  }
+
+  /**
+   * Runs a MicroRaft task without blocking in {@link #flush}. Whatever the task sends must not
+   * acknowledge an entry above {@link #durableIndex}.
+   */
+  public void runWithoutFlush(Runnable task) {
+    flushSuppressed = true;
+    try {
+      task.run();
+    } finally {
+      flushSuppressed = false;
+    }
+  }
+
+  /** Returns the index of the last appended entry, durable or not. */
+  public long lastIndex() {
+    return writer.lastIndex();
+  }
+
+  /** Returns the index up to which all entries are durable. */
+  public long durableIndex() {
+    return writer.durableIndex();
+  }
+
+  /** Returns the typical latency of a background fsync; 0 before the first one. */
+  public long syncLatencyNanos() {
+    return writer.syncLatencyNanos();
   }
 
   public DiskHeadroom headroom() {
@@ -222,10 +267,11 @@ public final class DiskRaftStore implements RaftStore {
     runOrFail(
         () -> {
           for (LogEntry entry : entries) {
-            long location =
-                log.append(
-                    entry.getIndex(), entry.getTerm(), OperationCodec.encode(entry.getOperation()));
-            setLocation(entry.getOperation(), location, entry.getIndex());
+            writer.append(
+                entry.getIndex(),
+                entry.getTerm(),
+                OperationCodec.encode(entry.getOperation()),
+                location -> setLocation(entry.getOperation(), location, entry.getIndex()));
           }
         });
   }
@@ -241,13 +287,13 @@ public final class DiskRaftStore implements RaftStore {
 
   private byte[] read(long location, long index) {
     byte[][] bytes = new byte[1][];
-    runOrFail(() -> bytes[0] = log.read(location, index));
+    runOrFail(() -> bytes[0] = writer.read(location, index));
     return bytes[0];
   }
 
   @Override
   public void truncateLogEntriesFrom(long index) {
-    runOrFail(() -> log.truncateFrom(index));
+    runOrFail(() -> writer.syncAfter(() -> log.truncateFrom(index)));
   }
 
   /**
@@ -257,8 +303,8 @@ public final class DiskRaftStore implements RaftStore {
    */
   @Override
   public void truncateLogEntriesUntil(long index) {
-    if (index > log.lastIndex()) {
-      runOrFail(() -> log.reset(index, snapshots.termOf(index)));
+    if (index > lastIndex()) {
+      runOrFail(() -> writer.syncAfter(() -> log.reset(index, snapshots.termOf(index))));
     }
   }
 
@@ -271,7 +317,7 @@ public final class DiskRaftStore implements RaftStore {
   public void checkpointDurable(long index, long firstRetainedIndex) {
     runOrFail(
         () -> {
-          log.discardUntil(Math.min(index, firstRetainedIndex - 1));
+          writer.discardUntil(Math.min(index, firstRetainedIndex - 1));
           snapshots.onCheckpointDurable(index);
         });
   }
@@ -288,25 +334,28 @@ public final class DiskRaftStore implements RaftStore {
 
   @Override
   public void flush() {
-    runOrFail(log::flush);
+    if (!flushSuppressed) {
+      runOrFail(writer::sync);
+    }
   }
 
   public void close() throws IOException {
-    log.close();
+    writer.close(failed);
   }
 
-  private interface IoAction {
-    void run() throws IOException;
+  private void fail(Throwable cause) {
+    failed = true;
+    onFailure.accept(cause);
   }
 
-  private void runOrFail(IoAction action) {
+  private void runOrFail(LogWriter.IoAction action) {
     try {
       if (termDirty) {
         writeTermFile();
       }
       action.run();
     } catch (Throwable t) {
-      onFailure.accept(t);
+      fail(t);
       throw t instanceof RuntimeException e ? e : new IllegalStateException(t);
     }
   }
