@@ -361,7 +361,7 @@ final class Applier implements LogConsumer {
                 StateMachine.advanceBatch(state, batch.member(), batch.boot(), batch.sequence());
             publish(task.index(), changes);
             if (isLocalBatch && diverged) {
-              batcher.reconcile(state.nextBatches().get(batcher.member()));
+              batcher.onBatchSkipped(batch.sequence(), state.nextBatches().get(batcher.member()));
             } else if (isLocalBatch) {
               batcher.onBatchApplied(batch.sequence(), results);
             }
@@ -369,7 +369,7 @@ final class Applier implements LogConsumer {
           case DUPLICATE, REJECTED -> {
             publish(task.index(), changes);
             if (isLocalBatch) {
-              batcher.reconcile(state.nextBatches().get(batch.member()));
+              batcher.onBatchSkipped(batch.sequence(), state.nextBatches().get(batch.member()));
             }
           }
         }

@@ -10,57 +10,36 @@ import io.quorate.state.codec.EntryCodec;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements group commit: collects queued writes into a batch, which is one log entry. A batch is
- * proposed as soon as the previous one is applied locally and the replicator accepts another entry.
+ * Implements group commit: collects queued writes into batches, each of which is one log entry.
+ * {@link BatchPacer} decides when the next batch starts, and whether it may overlap earlier ones.
  *
- * <p>A replication round costs the same for few writes as for many, and synchronous clients send
- * their next write soon after each response. A batch therefore lingers for up to 2 ms until 60 % of
- * the active clients have written again. When rounds are slow, as between data centres, it waits
- * for 90 % of them, for up to 1/5 of the round time.
- *
- * <p>Only one batch is in flight at a time. A batch that definitely did not reach the log is
- * requeued. A batch that may be in the log is proposed again under the same sequence number while
- * any client waits for it; after that, a batch fence prevents it from being applied late. An
- * abandoned write does not keep its batch alive, because it could overwrite what its client has
- * since written through another member.
+ * <p>Batches have sequence numbers, and the state machine applies only the next one, so they take
+ * effect once and in order however they reach the log. The last batch is requeued if it definitely
+ * did not reach the log. Any other failed batch is proposed again under the same sequence number,
+ * and no new batch starts meanwhile. If no client waits for it any more, a batch fence cancels all
+ * batches in flight, and the writes that are still wanted are requeued. An abandoned write does not
+ * keep its batch alive, because it could overwrite what its client has since written through
+ * another member.
  *
  * <p>Thread-safe. Mutable state is guarded by {@code lock}; futures are completed outside it.
  */
 final class Batcher {
   static final int MAX_OPERATIONS = 256;
   static final int MAX_BYTES = 256 * 1024;
-
-  /**
-   * Percentage of the active clients (those in the previous batch plus those already queued) whose
-   * writes must be queued before the next batch is proposed.
-   */
-  private static final int LINGER_PERCENT = 60;
-
-  /** Replaces {@link #LINGER_PERCENT} after a round of {@link #SLOW_ROUND_MS} or longer. */
-  private static final int SLOW_ROUND_LINGER_PERCENT = 90;
-
-  private static final long SLOW_ROUND_MS = 10;
-
-  /** With fewer active clients than this, a batch does not linger. */
-  private static final int MIN_CLIENTS_TO_LINGER = 8;
-
-  /** Minimum interval between two calls of {@link #checkLinger}. */
-  private static final long MIN_LINGER_CHECK_NANOS = 1_000_000;
-
-  /** Maximum number of linger checks within the duration of one replication round. */
-  private static final int LINGER_CHECKS_PER_ROUND = 10;
 
   private static final int MAX_BOOT_OFFSET = 1 << 20;
 
@@ -69,6 +48,7 @@ final class Batcher {
   private final Clock clock;
   private final Scheduler scheduler;
   private final BooleanSupplier isSingleVoter;
+  private final LongSupplier commitLatencyNanos;
   private final int member;
 
   /**
@@ -84,45 +64,50 @@ final class Batcher {
    */
   private final ArrayDeque<PendingWrite> deferred = new ArrayDeque<>();
 
-  /** Sessions whose writes are currently being failed. Their later writes must not be applied. */
-  private final Set<Long> failingSessions = new HashSet<>();
+  /**
+   * Sessions whose writes are currently being failed, with the number of those writes. Their later
+   * writes must not be applied.
+   */
+  private final Map<Long, Integer> failingSessions = new HashMap<>();
 
+  /** The batches that are proposed but not yet applied, by ascending sequence number. */
+  private final ArrayDeque<InFlightBatch> inFlight = new ArrayDeque<>();
+
+  private final BatchPacer pacer = new BatchPacer();
+
+  /** The sequence number of the next new batch. */
   private long nextSequence;
-  private @Nullable InFlightBatch inFlight;
+
   private boolean stopped;
-
-  /** Number of queued writes that ends the linger; 0 if the next batch does not linger. */
-  private int targetBatchSize;
-
-  private boolean lingerCheckScheduled;
-  private long lingerCheckNanos = MIN_LINGER_CHECK_NANOS;
-  private long sequenceAtLastCheck;
 
   /** Schedules a delayed task. Called on the applier thread, which also runs the task. */
   interface Scheduler {
     void schedule(long delayNanos, Runnable task);
   }
 
-  /** {@link io.quorate.consensus.Replicator#propose(Supplier)}. */
+  /** {@link io.quorate.consensus.Replicator#propose(Supplier, long)}. */
   interface Proposer {
-    CompletionStage<ProposalResult> propose(Supplier<byte[]> entry);
+    CompletionStage<ProposalResult> propose(Supplier<byte[]> entry, long delayNanos);
   }
 
   /**
    * @param isSingleVoter whether this member is the only voter. A replication round is then a
    *     single fsync, and batches do not linger.
+   * @param commitLatencyNanos see {@link io.quorate.consensus.Replicator#commitLatencyNanos}
    */
   Batcher(
       Proposer proposer,
       Clock clock,
       Scheduler scheduler,
       BooleanSupplier isSingleVoter,
+      LongSupplier commitLatencyNanos,
       int member,
       long boot) {
     this.proposer = proposer;
     this.clock = clock;
     this.scheduler = scheduler;
     this.isSingleVoter = isSingleVoter;
+    this.commitLatencyNanos = commitLatencyNanos;
     this.member = member;
     this.boot = boot;
   }
@@ -177,7 +162,7 @@ final class Batcher {
       if (stopped) {
         return CompletableFuture.failedFuture(stopping());
       }
-      if (session != 0 && !failingSessions.isEmpty() && failingSessions.contains(session)) {
+      if (session != 0 && !failingSessions.isEmpty() && failingSessions.containsKey(session)) {
         return CompletableFuture.failedFuture(noQuorum());
       }
       deferred.add(pending);
@@ -221,41 +206,26 @@ final class Batcher {
 
   private void maybeStartBatch() {
     InFlightBatch batch;
-    synchronized (lock) {
-      if (inFlight != null || queue.isEmpty() || !isBatchReady()) {
-        return;
-      }
-      batch = new InFlightBatch(nextSequence, clock.monotonicMs());
-      batch.proposing = true;
-      inFlight = batch;
-      targetBatchSize = 0;
-    }
-    propose(batch);
-  }
-
-  private boolean isBatchReady() {
-    return queue.count() >= targetBatchSize || queue.bytes() >= MAX_BYTES;
-  }
-
-  /**
-   * Ends the linger if no batch has completed since the previous check: clients that have not
-   * written again by now may never do so.
-   */
-  private void checkLinger() {
-    boolean reschedule;
     long delayNanos;
     synchronized (lock) {
-      delayNanos = lingerCheckNanos;
-      reschedule = nextSequence != sequenceAtLastCheck;
-      if (!reschedule) {
-        targetBatchSize = 0;
+      if (queue.isEmpty() || !pacer.mayStart(inFlight, queue)) {
+        return;
       }
-      sequenceAtLastCheck = nextSequence;
-      lingerCheckScheduled = reschedule;
+      delayNanos = pacer.onStart(inFlight, queue, System.nanoTime());
+      batch = new InFlightBatch(boot, nextSequence++);
+      inFlight.add(batch);
+    }
+    propose(batch, delayNanos);
+  }
+
+  private void checkLinger() {
+    boolean reschedule;
+    synchronized (lock) {
+      reschedule = pacer.onLingerCheck();
     }
     maybeStartBatch();
     if (reschedule) {
-      scheduler.schedule(delayNanos, this::checkLinger);
+      scheduler.schedule(BatchPacer.LINGER_CHECK_NANOS, this::checkLinger);
     }
   }
 
@@ -269,111 +239,134 @@ final class Batcher {
       if (batch.entry != null) {
         return batch.entry;
       }
-      writes = queue.take(MAX_OPERATIONS, MAX_BYTES);
-      batch.writes = writes;
+      writes = inFlight.peekLast() == batch ? queue.take(MAX_OPERATIONS, MAX_BYTES) : List.of();
+      batch.fill(writes);
     }
     writes.forEach(pending -> pending.options.trace().onProposed());
     // Encode outside the lock, so that a 1 MB batch does not block threads that only queue a write.
     byte[] entry =
         EntryCodec.encodeBatch(
-            member, boot, batch.sequence, writes.stream().map(p -> p.bytes).toList());
+            member, batch.boot, batch.sequence, writes.stream().map(p -> p.bytes).toList());
     synchronized (lock) {
       batch.entry = entry;
     }
     return entry;
   }
 
-  private void propose(InFlightBatch batch) {
+  private void propose(InFlightBatch batch, long delayNanos) {
     proposer
-        .propose(() -> encodeEntry(batch))
-        .whenComplete(
-            (proposal, failure) ->
-                onProposalResult(
-                    batch,
-                    proposal != null
-                        ? proposal
-                        : new ProposalResult.Unknown(String.valueOf(failure))));
+        .propose(() -> encodeEntry(batch), delayNanos)
+        .whenComplete((proposal, failure) -> onProposalResult(batch, proposal));
   }
 
-  private void onProposalResult(InFlightBatch batch, ProposalResult proposal) {
+  private void onProposalResult(InFlightBatch batch, @Nullable ProposalResult proposal) {
     synchronized (lock) {
       batch.proposing = false;
-      switch (proposal) {
-        case ProposalResult.Committed committed -> {
-          batch.committed = true;
-          batch.maybeLogged = true;
-        }
-        case ProposalResult.Unknown unknown -> batch.maybeLogged = true;
-        case ProposalResult.Rejected rejected -> {
-          if (inFlight == batch && !batch.maybeLogged) {
-            requeue(batch);
-          }
-        }
+      batch.maybeLogged |= !(proposal instanceof ProposalResult.Rejected);
+      batch.failed |= !(proposal instanceof ProposalResult.Committed);
+      while (!inFlight.isEmpty() && inFlight.getLast().isNotLogged()) {
+        InFlightBatch last = inFlight.removeLast();
+        queue.requeue(last.writes);
+        nextSequence = last.sequence;
       }
     }
   }
 
   /**
-   * Fails the writes that have timed out and retries a failed proposal. Called on every {@link
+   * Fails the writes that have timed out and retries failed proposals. Called on every {@link
    * Ticker} tick.
    */
   void tick() {
     long now = clock.monotonicMs();
+    long latencyNanos = commitLatencyNanos.getAsLong();
     List<PendingWrite> overflow;
     List<PendingWrite> notApplied;
     var indeterminate = new ArrayList<PendingWrite>();
-    InFlightBatch retry = null;
+    List<InFlightBatch> retries;
     synchronized (lock) {
-      if (!lingerCheckScheduled) {
-        targetBatchSize = 0;
-      }
+      pacer.tick(latencyNanos);
       overflow = flushDeferred();
       notApplied = queue.takeExpired(now);
-      InFlightBatch current = inFlight;
-      if (current != null) {
-        boolean hasWaitingClient = false;
-        for (PendingWrite pending : current.writes) {
-          if (pending.deadlineMs > now) {
-            hasWaitingClient |= !pending.isAbandoned();
-          } else if (!pending.future.isDone()) {
+      for (InFlightBatch batch : inFlight) {
+        for (PendingWrite pending : batch.writes) {
+          if (pending.deadlineMs <= now && !pending.future.isDone()) {
             indeterminate.add(pending);
           }
         }
-        notApplied.addAll(queue.takeDependents(indeterminate));
-        if (!current.proposing && !current.committed) {
-          if (!hasWaitingClient && !current.fencing) {
-            current.fencing = true;
-            current.entry =
-                EntryCodec.encodeUnsequenced(
-                    List.of(
-                        EntryCodec.encodeSubmission(
-                            Submission.of(
-                                Submission.Author.CLUSTER,
-                                new Command.Fence(member, boot, current.sequence + 1)))));
-          }
-          current.proposing = true;
-          retry = current;
-        }
       }
-      notApplied.forEach(pending -> failingSessions.add(pending.session));
-      indeterminate.forEach(pending -> failingSessions.add(pending.session));
+      notApplied.addAll(queue.takeDependents(indeterminate));
+      retries = takeRetries(now);
+      markFailing(notApplied, indeterminate);
     }
     rejectOverflow(overflow);
+    fail(
+        notApplied,
+        indeterminate,
+        "the write timed out after it was proposed; its outcome is unknown");
+    retries.forEach(batch -> propose(batch, 0));
+    maybeStartBatch();
+  }
+
+  /**
+   * Returns the batches to propose again, in order, once every proposal has a result. The last
+   * batch carries the fence, if there is one. The caller must hold the lock.
+   */
+  private List<InFlightBatch> takeRetries(long nowMs) {
+    if (inFlight.isEmpty() || inFlight.stream().anyMatch(batch -> batch.proposing)) {
+      return List.of();
+    }
+    InFlightBatch last = inFlight.getLast();
+    if (!last.fencing
+        && inFlight.stream().anyMatch(batch -> batch.failed && !batch.hasWaitingClient(nowMs))) {
+      last.fencing = true;
+      last.failed = true;
+      var fence = new Command.Fence(member, boot, last.sequence + 1);
+      last.entry =
+          EntryCodec.encodeUnsequenced(
+              List.of(
+                  EntryCodec.encodeSubmission(Submission.of(Submission.Author.CLUSTER, fence))));
+    }
+    List<InFlightBatch> retries =
+        inFlight.stream()
+            .filter(batch -> batch.failed && (batch == last || !last.fencing))
+            .toList();
+    for (InFlightBatch batch : retries) {
+      batch.failed = false;
+      batch.proposing = true;
+      batch.retried = true;
+    }
+    return retries;
+  }
+
+  /**
+   * Rejects new writes of these sessions until {@link #fail} returns. The caller must hold the
+   * lock.
+   */
+  private void markFailing(List<PendingWrite> notApplied, List<PendingWrite> indeterminate) {
+    notApplied.forEach(pending -> failingSessions.merge(pending.session, 1, Integer::sum));
+    indeterminate.forEach(pending -> failingSessions.merge(pending.session, 1, Integer::sum));
+  }
+
+  /** Fails the writes that were passed to {@link #markFailing}. */
+  private void fail(
+      List<PendingWrite> notApplied, List<PendingWrite> indeterminate, String indeterminateReason) {
+    if (notApplied.isEmpty() && indeterminate.isEmpty()) {
+      return;
+    }
     for (PendingWrite pending : notApplied) {
       pending.future.completeExceptionally(noQuorum());
     }
     for (PendingWrite pending : indeterminate) {
-      pending.future.completeExceptionally(
-          new IndeterminateException(
-              "the write timed out after it was proposed; its outcome is unknown"));
+      pending.future.completeExceptionally(new IndeterminateException(indeterminateReason));
     }
     synchronized (lock) {
-      failingSessions.clear();
+      for (List<PendingWrite> failed : List.of(notApplied, indeterminate)) {
+        for (PendingWrite pending : failed) {
+          failingSessions.computeIfPresent(
+              pending.session, (session, count) -> count == 1 ? null : count - 1);
+        }
+      }
     }
-    if (retry != null) {
-      propose(retry);
-    }
-    maybeStartBatch();
   }
 
   /**
@@ -383,7 +376,7 @@ final class Batcher {
   BitSet beginApply(long sequence) {
     var isolated = new BitSet();
     synchronized (lock) {
-      InFlightBatch batch = inFlight;
+      InFlightBatch batch = inFlight.peekFirst();
       if (batch != null && batch.sequence == sequence) {
         for (int i = 0; i < batch.writes.size(); i++) {
           isolated.set(i, batch.writes.get(i).options.isolated());
@@ -401,35 +394,17 @@ final class Batcher {
   void onBatchApplied(long sequence, List<WriteResult> results) {
     InFlightBatch batch;
     boolean scheduleCheck;
-    long delayNanos;
     synchronized (lock) {
-      batch = inFlight;
+      batch = inFlight.peekFirst();
       if (batch == null || batch.sequence != sequence) {
         return;
       }
-      inFlight = null;
-      nextSequence = sequence + 1;
-      long roundMs = clock.monotonicMs() - batch.startedAtMs;
-      lingerCheckNanos =
-          Math.max(
-              MIN_LINGER_CHECK_NANOS,
-              TimeUnit.MILLISECONDS.toNanos(roundMs) / LINGER_CHECKS_PER_ROUND);
-      delayNanos = lingerCheckNanos;
-      int percent = roundMs < SLOW_ROUND_MS ? LINGER_PERCENT : SLOW_ROUND_LINGER_PERCENT;
-      int activeClients = batch.writes.size() + queue.count();
-      targetBatchSize =
-          activeClients < MIN_CLIENTS_TO_LINGER || isSingleVoter.getAsBoolean()
-              ? 0
-              : Math.min(activeClients * percent / 100, MAX_OPERATIONS);
-      scheduleCheck = !isBatchReady() && !lingerCheckScheduled;
-      if (scheduleCheck) {
-        lingerCheckScheduled = true;
-        sequenceAtLastCheck = nextSequence;
-      }
+      inFlight.removeFirst();
+      scheduleCheck = pacer.onApplied(batch, queue, isSingleVoter.getAsBoolean());
     }
     maybeStartBatch();
     if (scheduleCheck) {
-      scheduler.schedule(delayNanos, this::checkLinger);
+      scheduler.schedule(BatchPacer.LINGER_CHECK_NANOS, this::checkLinger);
     }
     for (int i = 0; i < results.size(); i++) {
       batch.writes.get(i).future.complete(results.get(i));
@@ -441,78 +416,111 @@ final class Batcher {
    * {@code next} can be applied after it.
    */
   void onFenceApplied(long next) {
-    InFlightBatch current;
+    var notApplied = new ArrayList<PendingWrite>();
     synchronized (lock) {
-      current = inFlight;
-      if (current == null || current.sequence >= next) {
-        return;
+      var wanted = new ArrayList<PendingWrite>();
+      var failedSessions = new HashSet<Long>();
+      for (PendingWrite pending : takeWritesBefore(next)) {
+        if (pending.future.isDone()) {
+          failedSessions.add(pending.session);
+        } else if (pending.isAbandoned()
+            || (pending.session != 0 && failedSessions.contains(pending.session))) {
+          // Failing an abandoned write records its outcome in the audit log.
+          failedSessions.add(pending.session);
+          notApplied.add(pending);
+        } else {
+          wanted.add(pending);
+        }
       }
-      inFlight = null;
-      nextSequence = next;
+      notApplied.addAll(
+          queue.takeDependents(
+              notApplied.stream().filter(pending -> !pending.isAbandoned()).toList()));
+      queue.requeue(wanted);
+      markFailing(notApplied, List.of());
     }
-    // The futures of abandoned writes are still incomplete. Failing them records their outcome in
-    // the audit log.
-    current.writes.forEach(pending -> pending.future.completeExceptionally(noQuorum()));
+    fail(notApplied, List.of(), "");
     maybeStartBatch();
   }
 
   /**
-   * Resolves the in-flight batch from the state machine's record of this member's batches. Needed
-   * when the batch did not take the normal apply path: a snapshot that may contain it replaced the
-   * state, or it was rejected or found to be a duplicate.
+   * Removes the batches before {@code sequence} and returns their writes. The caller must hold the
+   * lock.
+   */
+  private List<PendingWrite> takeWritesBefore(long sequence) {
+    var writes = new ArrayList<PendingWrite>();
+    while (!inFlight.isEmpty() && inFlight.getFirst().sequence < sequence) {
+      writes.addAll(inFlight.removeFirst().writes);
+    }
+    return writes;
+  }
+
+  /**
+   * Called when the state machine skipped the local batch {@code sequence}: it is a duplicate, an
+   * earlier batch is missing, or this member's boot ID is outdated.
+   */
+  void onBatchSkipped(long sequence, State.@Nullable NextBatch nextBatch) {
+    reconcile(nextBatch, batch -> batch.sequence == sequence);
+  }
+
+  /**
+   * Resolves the batches in flight from the state machine's record of this member's batches, after
+   * a snapshot that may contain them has replaced the state.
    *
    * @param nextBatch null if the state has no record of a batch from this member
    */
   void reconcile(State.@Nullable NextBatch nextBatch) {
-    var indeterminate = new ArrayList<PendingWrite>();
+    reconcile(nextBatch, batch -> true);
+  }
+
+  /**
+   * @param mayBeSkipped the batches to propose again if they have not been applied
+   */
+  private void reconcile(
+      State.@Nullable NextBatch nextBatch, Predicate<InFlightBatch> mayBeSkipped) {
+    List<PendingWrite> indeterminate = List.of();
+    List<PendingWrite> notApplied = List.of();
     synchronized (lock) {
-      InFlightBatch current = inFlight;
-      if (current == null || nextBatch == null) {
+      if (inFlight.isEmpty()) {
         return;
       }
-      if (nextBatch.boot() > boot) {
-        advanceBoot(nextBatch.boot(), current);
-      } else if (nextBatch.boot() < boot || current.sequence >= nextBatch.next()) {
-        // The batch has not been applied yet, so it is proposed again.
-        current.committed = false;
-        return;
-      } else {
-        indeterminate.addAll(current.writes);
-        inFlight = null;
-        nextSequence = nextBatch.next();
+      if (nextBatch != null && nextBatch.boot() > boot) {
+        advanceBoot(nextBatch.boot());
+      } else if (nextBatch != null && nextBatch.boot() == boot) {
+        boolean mayBeFenced = inFlight.getLast().fencing;
+        indeterminate = takeWritesBefore(nextBatch.next());
+        if (mayBeFenced) {
+          notApplied =
+              queue.takeDependents(
+                  indeterminate.stream().filter(pending -> !pending.future.isDone()).toList());
+        }
       }
+      inFlight.stream().filter(mayBeSkipped).forEach(batch -> batch.failed = true);
+      markFailing(notApplied, indeterminate);
     }
-    for (PendingWrite pending : indeterminate) {
-      pending.future.completeExceptionally(
-          new IndeterminateException(
-              "the cluster accepted the write, but its result was lost while this member was"
-                  + " catching up"));
-    }
+    fail(
+        notApplied,
+        indeterminate,
+        "the cluster accepted the write, but its result was lost while this member was catching"
+            + " up");
     maybeStartBatch();
   }
 
   /**
-   * Moves to a boot ID above {@code previousBoot} and requeues the in-flight batch.
+   * Moves to a boot ID above {@code previousBoot} and requeues the batches in flight.
    *
    * <p>An earlier run of this member used a higher boot ID because its clock was ahead, and the
    * data directory that recorded that ID is lost. No batch under the current ID has been or will be
    * applied. The new ID has a random offset, because another run may have chosen {@code
    * previousBoot + 1} and exited before it was recorded.
    */
-  private void advanceBoot(long previousBoot, InFlightBatch current) {
+  private void advanceBoot(long previousBoot) {
     boot = previousBoot + 1 + ThreadLocalRandom.current().nextInt(MAX_BOOT_OFFSET);
-    requeue(current);
+    queue.requeue(takeWritesBefore(Long.MAX_VALUE));
     nextSequence = 0;
   }
 
-  /** Returns the writes of a batch to the head of the queue. The caller must hold the lock. */
-  private void requeue(InFlightBatch batch) {
-    queue.requeue(batch.writes);
-    inFlight = null;
-  }
-
   /**
-   * Rejects new writes and fails the queued ones. A batch in flight continues; see {@link #isIdle}.
+   * Rejects new writes and fails the queued ones. Batches in flight continue; see {@link #isIdle}.
    */
   void stop() {
     var remaining = new ArrayList<PendingWrite>();
@@ -529,7 +537,7 @@ final class Batcher {
   /** Returns whether no write is queued or in flight. */
   boolean isIdle() {
     synchronized (lock) {
-      return inFlight == null && queue.isEmpty() && deferred.isEmpty();
+      return inFlight.isEmpty() && queue.isEmpty() && deferred.isEmpty();
     }
   }
 }

@@ -150,6 +150,7 @@ public final class QuorateServer implements AutoCloseable {
             options.clock(),
             this::scheduleOnApplier,
             () -> replicator.membership().progress().size() == 1,
+            replicator::commitLatencyNanos,
             options.member(),
             options.boot());
     coordinator =

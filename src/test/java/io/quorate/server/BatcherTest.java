@@ -32,13 +32,14 @@ class BatcherTest {
   private long nowMs;
   private final Batcher batcher =
       new Batcher(
-          entry -> {
+          (entry, delayNanos) -> {
             proposed.add(decodeBatch(entry.get()));
             return CompletableFuture.completedFuture(new ProposalResult.Committed(proposed.size()));
           },
           Clocks.of(() -> nowMs),
           (nanos, task) -> timers.add(task),
           () -> singleMember,
+          () -> 0,
           1,
           1);
 
@@ -63,21 +64,6 @@ class BatcherTest {
     assertThat(proposed.getLast().readSubmissions()).hasSize(CLIENTS * 60 / 100);
     applyLastBatch();
     assertThat(results).allMatch(CompletableFuture::isDone);
-  }
-
-  @Test
-  void batchLingersFor90PercentWhenRoundsAreSlow() {
-    submit(1);
-    submit(CLIENTS);
-    applyLastBatch();
-    nowMs += 100;
-    applyLastBatch();
-
-    submit(CLIENTS * 90 / 100 - 1);
-    batcher.tick();
-    assertThat(proposed).hasSize(2);
-    submit(1);
-    assertThat(proposed).hasSize(3);
   }
 
   @Test
