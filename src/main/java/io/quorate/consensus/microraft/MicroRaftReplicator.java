@@ -2,6 +2,7 @@ package io.quorate.consensus.microraft;
 
 import io.quorate.consensus.LogConsumer;
 import io.quorate.consensus.NoQuorumException;
+import io.quorate.consensus.PeerMetrics;
 import io.quorate.consensus.Replicator;
 import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.node.ConsensusConfig;
@@ -250,6 +251,11 @@ public final class MicroRaftReplicator implements Replicator {
       }
     }
     return member.syncLatencyNanos() + (nearestNanos == Long.MAX_VALUE ? 0 : nearestNanos);
+  }
+
+  @Override
+  public void setPeerMetrics(PeerMetrics metrics) {
+    member.link().setMetrics(metrics);
   }
 
   @Override

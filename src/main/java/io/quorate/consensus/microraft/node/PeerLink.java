@@ -1,10 +1,12 @@
 package io.quorate.consensus.microraft.node;
 
+import io.quorate.consensus.PeerMetrics;
 import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.frame.PeerFrameCodec;
 import io.quorate.consensus.transport.Transport;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -28,6 +30,7 @@ public final class PeerLink {
   private final RaftExecutor thread;
   private volatile MemberIdentity identity;
   private volatile boolean stopped;
+  private volatile PeerMetrics metrics = PeerMetrics.NONE;
 
   /** Handler for incoming frames. */
   public interface Receiver {
@@ -67,6 +70,7 @@ public final class PeerLink {
       LOG.warn("Dropping a peer frame that cannot be decoded", e);
       return;
     }
+    metrics.recordReceived(decoded.header().from(), bytes.length);
     thread.dispatch(
         () -> {
           if (!stopped) {
@@ -88,12 +92,31 @@ public final class PeerLink {
   /** Sends a frame to exactly this incarnation. Returns false only if nothing was sent. */
   boolean send(PeerEndpoint peer, PeerFrame frame) {
     return !stopped
-        && transport.send(peer.id(), PeerFrameCodec.encode(header(peer.incarnation()), frame));
+        && transmit(peer.id(), PeerFrameCodec.encode(header(peer.incarnation()), frame));
   }
 
   /** Sends a {@code Hello} to any incarnation of the member with this ID. */
   void sendHello(int id, PeerFrame.Hello hello) {
-    transport.send(id, PeerFrameCodec.encode(header(UNSPECIFIED), hello));
+    transmit(id, PeerFrameCodec.encode(header(UNSPECIFIED), hello));
+  }
+
+  private boolean transmit(int id, ByteBuffer frame) {
+    int bytes = frame.remaining();
+    boolean sent = transport.send(id, frame);
+    if (sent) {
+      metrics.recordSent(id, bytes);
+    } else {
+      metrics.recordSendFailure(id);
+    }
+    return sent;
+  }
+
+  public void setMetrics(PeerMetrics metrics) {
+    this.metrics = metrics;
+  }
+
+  PeerMetrics metrics() {
+    return metrics;
   }
 
   private PeerFrameCodec.Header header(long targetIncarnation) {

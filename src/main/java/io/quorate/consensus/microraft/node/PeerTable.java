@@ -257,7 +257,10 @@ public final class PeerTable {
     latestHellos.put(
         hello.self().id(),
         new ReceivedHello(hello, context.nanoTime(), previousIncarnationOf(hello.self())));
-    roundTrips.onHello(hello.self().id(), hello.echo(), context.nanoTime());
+    long roundTrip = roundTrips.onHello(hello.self().id(), hello.echo(), context.nanoTime());
+    if (roundTrip != RoundTripTimes.UNKNOWN) {
+      context.link().metrics().recordRoundTrip(hello.self().id(), roundTrip);
+    }
     if (hello.responseRequested()) {
       sendHello(hello.self().id(), false);
     }

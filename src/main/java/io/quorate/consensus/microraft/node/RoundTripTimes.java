@@ -38,15 +38,19 @@ final class RoundTripTimes {
 
   /**
    * Records the timestamps of a {@code Hello} from member {@code id}. There are at most 254 IDs.
+   *
+   * @return the new sample, or {@link #UNKNOWN}
    */
-  void onHello(int id, PeerFrame.Echo echo, long nowNanos) {
+  long onHello(int id, PeerFrame.Echo echo, long nowNanos) {
     PeerSamples peer = peers.computeIfAbsent(id, key -> new PeerSamples());
     peer.peerSentNanos = echo.sentNanos();
     peer.receivedNanos = nowNanos;
     long sample = nowNanos - echo.echoedNanos() - echo.delayNanos();
     if (echo.echoedNanos() != 0 && sample >= 0 && sample <= MAX_SAMPLE_NANOS) {
       peer.samples[peer.sampleCount++ % SAMPLES] = sample;
+      return sample;
     }
+    return UNKNOWN;
   }
 
   /**
