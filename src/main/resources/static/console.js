@@ -149,7 +149,7 @@ byId('goto').addEventListener('submit', (event) => {
 });
 
 addEventListener('keydown', (event) => {
-  const place = event.altKey && event.code.match(/^Digit([1-8])$/);
+  const place = event.altKey && event.code.match(/^Digit([1-9])$/);
   if (place) {
     event.preventDefault();
     document.querySelectorAll('.page-links a')[place[1] - 1].click();

@@ -238,8 +238,13 @@ export class Client extends EventTarget {
   }
 
   /** Asks in SQL; the body is JSON. */
-  async ask(question) {
-    return (await this.#ask('POST', 'query', { ...question, repeatable: true })).document;
+  ask(question, { reveal = false } = {}) {
+    return this.post(reveal ? 'query?reveal=true' : 'query', question);
+  }
+
+  /** Sends a POST that changes nothing, and returns its JSON response. */
+  async post(target, request) {
+    return (await this.#ask('POST', target, { ...request, repeatable: true })).document;
   }
 
   /** Writes, once however often it has to be sent. */

@@ -189,7 +189,7 @@ export function showKeys() {
     ['Insert', 'create a child znode'],
     ['Delete', 'delete the znode'],
     ['Ctrl Enter', 'save'],
-    ['Alt 1…8', 'overview, tree, keys, locks, query, activity, sessions, cluster'],
+    ['Alt 1…9', 'overview, tree, keys, locks, query, activity, sessions, cluster, rules'],
     ['?', 'show keyboard shortcuts'],
   ];
   dialog('Keyboard shortcuts', (form, close) => put(form, [

@@ -7,6 +7,7 @@ import { button, el, notice, since } from './dom.js';
 import { dropDraft, keepDraft } from './drafts.js';
 import { bytesOfFile, size } from './files.js';
 import { nameOf, target } from './paths.js';
+import { DraftValidator } from './rules/violations.js';
 import { faultIn, languageOf } from './syntax.js';
 import { bytesOf, isJson, looks, ofDraft, readable, show, toDraft } from './value.js';
 
@@ -39,6 +40,7 @@ export class Editor {
   #commands = asCommands(() => this.#lines(), true);
   #changes = el('details', { class: 'changes' }, el('summary', {}, 'Preview changes'), el('div', { class: 'conflict-sides' }));
   #problem = el('p', { class: 'problem', role: 'alert', hidden: true });
+  #validator;
   #save;
   #isWriting = false;
   #keeping = 0;
@@ -58,6 +60,7 @@ export class Editor {
     this.#base = node;
     this.#newest = node;
     this.#done = done;
+    this.#validator = new DraftValidator(client, `path=${encodeURIComponent(node.path)}`, () => this.#bytes());
     const draft = kept ?? draftFor(node.bytes);
     this.#form = draft.form;
     this.#newline = draft.newline;
@@ -77,6 +80,7 @@ export class Editor {
       this.#conflict,
       this.#area,
       this.#preview,
+      this.#validator.element,
       this.#problem,
       el('div', { class: 'editor-foot' },
         el('label', { class: 'inline', for: 'draft-type' }, 'Content type ', this.#type),
@@ -213,6 +217,7 @@ export class Editor {
 
   /** Draws what depends on the text, where it can be seen. */
   #refresh() {
+    this.#validator.schedule();
     this.#commands.refresh();
     if (this.#changes.open) {
       try {
@@ -247,7 +252,7 @@ export class Editor {
         throw new SyntaxError('The text still contains conflict markers (<<<<<<<, =======, >>>>>>>). Resolve the conflicts and remove the markers.');
       }
       const { headers, body } = this.#request();
-      if (!(await this.#isSound())) {
+      if (!(await this.#validator.check()) || !(await this.#isSound())) {
         return;
       }
       // A Blob without a type: else the browser would name one, and it would be kept.
@@ -262,7 +267,7 @@ export class Editor {
         this.#showConflict(true);
       } else if (failure instanceof SyntaxError) {
         this.#say(failure.message);
-      } else {
+      } else if (!this.#validator.showRejection(failure)) {
         const message = failure.message.replace(/[^.]$/, '$&.');
         this.#say(failure.outcome === 'unknown'
           ? `${message} The outcome is unknown: the value may have been written.`
@@ -296,7 +301,7 @@ export class Editor {
 
   async #look() {
     try {
-      const { document } = await this.#client.read(target(this.#path, { view: 'node' }));
+      const { document } = await this.#client.read(target(this.#path, { view: 'node', reveal: 'true' }));
       this.#newest = { ...document, bytes: bytesOf(document), etag: `0x${document.stat.mzxid.toString(16)}` };
     } catch (failure) {
       this.#newest = failure.status === 404 ? null : this.#newest;

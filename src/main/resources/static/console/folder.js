@@ -3,6 +3,7 @@
 import { toHex } from './client.js';
 import { button, el, since } from './dom.js';
 import { ROOT, join, toHash } from './paths.js';
+import { maskPreview, secretBadge } from './secrets.js';
 
 const ROWS = 100;
 /** Maximum number of value characters shown in a row. */
@@ -73,7 +74,7 @@ export class Folder {
       const response = await this.#client.ask({
         headers: { 'Content-Type': 'application/json' },
         body: JSON.stringify({
-          sql: `SELECT name, substring(text, 1, ${MAX_PREVIEW_CHARS + 1}) AS text, size, children, changed, owner FROM znodes WHERE parent = ?${
+          sql: `SELECT name, substring(text, 1, ${MAX_PREVIEW_CHARS + 1}) AS text, size, children, changed, owner, secret FROM znodes WHERE parent = ?${
             filter ? ' AND (contains(lower(name), lower(?)) OR contains(lower(text), lower(?)))' : ''
           } ORDER BY ${this.#sort}${this.#isDescending ? ' DESC' : ''}${this.#sort === 'name' ? '' : ', name'} LIMIT ${this.#limit + 1}`,
           parameters: filter ? [this.#path, filter, filter] : [this.#path],
@@ -121,12 +122,13 @@ export class Folder {
       }, { class: 'sort', id: `folder-by-${sort}` }) : heading);
   }
 
-  #row([name, text, size, children, changed, owner], columns) {
+  #row([name, text, size, children, changed, owner, isSecret], columns) {
     const path = join(this.#path, name);
+    const preview = text === null ? null : maskPreview(path, text);
     const cells = [
       el('a', { class: 'path', href: toHash(path), title: path }, el('bdi', {}, name)),
-      size > 0 && (text === null ? el('span', { class: 'null' }, 'binary')
-        : el('span', { class: 'beginning' }, text.length > MAX_PREVIEW_CHARS ? `${text.slice(0, MAX_PREVIEW_CHARS)}…` : text)),
+      size > 0 && (isSecret ? secretBadge() : preview === null ? el('span', { class: 'null' }, 'binary')
+        : el('span', { class: 'beginning' }, preview.length > MAX_PREVIEW_CHARS ? `${preview.slice(0, MAX_PREVIEW_CHARS)}…` : preview)),
       size.toLocaleString('en'),
       children > 0 && children.toLocaleString('en'),
       since(Date.parse(changed)),
@@ -139,5 +141,5 @@ export class Folder {
 
 /** Returns whether a znode serves mainly as a parent, in which case its children are shown before its value. */
 export function isFolder(node) {
-  return node.stat.numChildren > 0 && (node.bytes.length === 0 || node.path === ROOT);
+  return node.stat.numChildren > 0 && (node.stat.dataLength === 0 || node.path === ROOT);
 }

@@ -13,6 +13,7 @@ import { ROOT, lineage, nameOf, parentOf, target, toHash } from './paths.js';
 import { PolicyCard, rightsAt } from './policies.js';
 import { Recipe } from './recipe.js';
 import { rollOut } from './rollout.js';
+import { maskedValue } from './secrets.js';
 import { copySubtree, exportSubtree, importBelow } from './subtree.js';
 import { signInButton } from './signin.js';
 import { Timeline } from './timeline.js';
@@ -27,6 +28,8 @@ export class NodePane extends EventTarget {
   #pane;
   #path = null;
   #node = null;
+  /** The version of a secret that the user has revealed; any other version is masked. */
+  #revealed = null;
   #acl = null;
   /** What the caller may do here, and whether it may delete the znode. */
   #rights = { perms: [] };
@@ -75,6 +78,7 @@ export class NodePane extends EventTarget {
     this.#look = null;
     this.#editor = null;
     this.#node = null;
+    this.#revealed = null;
     this.#recipe = new Recipe(this.#client, path);
     this.#folder = new Folder(this.#client, path);
     this.#timeline = new Timeline(this.#client, path);
@@ -144,7 +148,7 @@ export class NodePane extends EventTarget {
     let zxid;
     try {
       const [node, acl] = await Promise.all([
-        this.#client.read(target(path, { view: 'node' }), reading),
+        this.#client.read(target(path, { view: 'node', reveal: 'false' }), reading),
         this.#client.read(target(path, { view: 'acl' }), reading).catch((failure) => {
           if (failure.name === 'AbortError') {
             throw failure;
@@ -153,7 +157,14 @@ export class NodePane extends EventTarget {
         }),
       ]);
       zxid = node.headers.get('Quorate-Zxid');
-      this.#node = known(node.document);
+      let current = known(node.document);
+      if (current.secret && current.etag === this.#revealed?.etag) {
+        current = { ...current, secret: false, bytes: this.#revealed.bytes };
+      } else if (current.secret && this.#editor) {
+        // The editor shows a concurrent change next to the draft.
+        current = await this.#readRevealed(reading);
+      }
+      this.#node = current;
       this.#acl = acl?.document ?? null;
       this.#failure = null;
     } catch (failure) {
@@ -187,6 +198,30 @@ export class NodePane extends EventTarget {
     return zxid;
   }
 
+  /** Reads the znode with its secret value, which the server audits. */
+  async #readRevealed(reading) {
+    const path = this.#path;
+    const node = known((await this.#client.read(target(path, { view: 'node', reveal: 'true' }), reading)).document);
+    if (path === this.#path) {
+      this.#revealed = node;
+    }
+    return node;
+  }
+
+  async #reveal() {
+    const node = await this.#readRevealed();
+    if (node.path === this.#path) {
+      this.#node = node;
+      this.#draw();
+      this.#pane.querySelector('#hide')?.focus();
+    }
+  }
+
+  #hide() {
+    this.#revealed = null;
+    return this.reload();
+  }
+
   // What hands and keys can ask for
 
   #may(perm) {
@@ -196,12 +231,17 @@ export class NodePane extends EventTarget {
   edit() {
     const kept = draftOf(this.#path);
     if (((this.#node && this.#may('write')) || kept) && !this.#editor) {
+      if (this.#node?.secret) {
+        const path = this.#path;
+        this.#reveal().then(() => path === this.#path && this.edit(), (failure) => notice(failure.message, 'bad'));
+        return;
+      }
       const from = document.activeElement.id;
       const goBack = () => document.activeElement === document.body && document.getElementById(from)?.focus();
       this.#editor = new Editor(this.#client, kept?.base ?? this.#node, kept, {
         done: async () => {
           this.#editor = null;
-          await this.reload();
+          await this.#hide();
           goBack();
         },
         left: () => {
@@ -303,11 +343,11 @@ export class NodePane extends EventTarget {
   /** Made anew only for other buttons, as events come while somebody presses one. */
   #actions() {
     const isEphemeral = this.#node.stat.ephemeralOwner !== 0;
-    const offered = `${this.#path} ${this.#editor !== null} ${isEphemeral} ${this.#rights.perms} ${this.#mayDelete}`;
+    const offered = `${this.#path} ${this.#editor !== null} ${isEphemeral} ${this.#rights.perms} ${this.#mayDelete} ${this.#node.secret === true}`;
     if (this.#offered !== offered) {
       this.#offered = offered;
       this.#buttons = el('div', { class: 'actions' },
-        this.#may('write') && button('Edit', () => this.edit(), { id: 'edit', class: 'primary', disabled: this.#editor !== null, title: 'F2' }),
+        this.#may('write') && button(this.#node.secret ? 'Reveal and edit' : 'Edit', () => this.edit(), { id: 'edit', class: 'primary', disabled: this.#editor !== null, title: 'F2' }),
         this.#may('create') && !isEphemeral && button('New child', () => this.create(), { id: 'create', title: 'Insert' }),
         this.#mayDelete && button('Delete', () => this.remove(), { id: 'delete', class: 'danger', title: 'Delete' }),
         this.#menu());
@@ -335,7 +375,7 @@ export class NodePane extends EventTarget {
     const { bytes } = this.#node;
     const ways = looks(bytes);
     const look = ways.includes(this.#look) ? this.#look : ways[0];
-    const shown = `${this.#path} ${this.#node.etag} ${look}`;
+    const shown = `${this.#path} ${this.#node.etag} ${look} ${this.#node.secret === true}`;
     if (this.#shown !== shown) {
       this.#shown = shown;
       this.#card = this.#valueCard(bytes, ways, look);
@@ -353,8 +393,9 @@ export class NodePane extends EventTarget {
               this.#look = way;
               this.#draw();
             }, { 'aria-pressed': String(way === look) }))),
-        bytes.length > 0 && button('Download', () => download(bytes, nameOf(this.#path), this.#node.contentType ?? ''), { id: 'download', class: 'small' }))),
-      show(bytes, look));
+        bytes.length > 0 && button('Download', () => download(bytes, nameOf(this.#path), this.#node.contentType ?? ''), { id: 'download', class: 'small' }),
+        this.#revealed?.etag === this.#node.etag && button('Hide', () => this.#hide(), { id: 'hide', class: 'small' }))),
+      this.#node.secret ? maskedValue(() => this.#reveal()) : show(bytes, look));
   }
 
   #facts() {

@@ -3,6 +3,7 @@
 import { linesOf } from './chart.js';
 import { el, since } from './dom.js';
 import { every } from './every.js';
+import { maskPreview, secretBadge } from './secrets.js';
 import { card, pathLink, refusal, table } from './table.js';
 
 const POLL_MS = 5_000;
@@ -14,7 +15,7 @@ const MAX_PREVIEW_CHARS = 60;
 /** Index of `path` in a result row. */
 const PATH_COLUMN = 2;
 /** Excludes the frequent writes of locks, queues and the cluster itself. */
-const changesSince = (zxid) => `SELECT time, kind, path, text_after, by FROM changes
+const changesSince = (zxid) => `SELECT time, kind, path, text_after, by, secret FROM changes
   WHERE zxid > ${zxid} AND kind <> 'acl' AND path NOT LIKE '/zookeeper/%' AND path NOT LIKE '%/ready/%' AND path NOT LIKE '%/taken/%'
   AND path NOT LIKE '%-lock-%' ORDER BY zxid DESC LIMIT ${MAX_QUERIED_CHANGES}`;
 
@@ -130,8 +131,8 @@ function locksAndQueuesCard(locks, queues) {
 function latestCard(rows) {
   const short = (text) => (text.length > MAX_PREVIEW_CHARS ? `${text.slice(0, MAX_PREVIEW_CHARS)}…` : text).replaceAll(/\s+/g, ' ');
   return card('Latest changes', null, rows.length === 0 ? el('p', { class: 'quiet pad' }, 'No recent changes.')
-    : el('ol', { class: 'changes' }, rows.map(([time, kind, path, text, by]) => el('li', { class: `change-line change ${kind}` },
+    : el('ol', { class: 'changes' }, rows.map(([time, kind, path, text, by, isSecret]) => el('li', { class: `change-line change ${kind}` },
       pathLink(path),
-      kind === 'deleted' ? 'deleted' : text === null ? `${kind}, binary` : text === '' ? kind : el('span', {}, '→ ', el('bdi', { class: 'mono' }, short(text))),
+      kind === 'deleted' ? 'deleted' : text === null && isSecret ? [kind, secretBadge()] : text === null ? `${kind}, binary` : text === '' ? kind : el('span', {}, '→ ', el('bdi', { class: 'mono' }, short(maskPreview(path, text)))),
       el('span', { class: 'quiet' }, by && [`by `, el('bdi', {}, by.replace(/^\w+:/, '')), ', '], since(Date.parse(time)))))));
 }

@@ -3,12 +3,13 @@
 import { asText } from './client.js';
 import { compared } from './differences.js';
 import { el } from './dom.js';
+import { MASKED, maskPreview, maskedValue, secretBadge } from './secrets.js';
 import { readable } from './value.js';
 
 /** Maximum length of a value that is shown inline, next to its path. */
 const MAX_INLINE_CHARS = 60;
 /** Maximum number of listed changes; the rest are only counted. */
-const MAX_SHOWN = 1_000;
+export const MAX_SHOWN = 1_000;
 /** Number of changes whose values are loaded eagerly; the rest load when expanded. */
 const MAX_PREFETCHED = 10;
 
@@ -20,7 +21,7 @@ const KINDS = {
 
 /**
  * @param changes `{change, path, values}`; `values` is `[before, after]`, each bytes or null, or a function that loads
- *     them
+ *     them. The function's argument says whether to reveal secrets; otherwise it returns `MASKED` for them
  * @param titles headings of the two sides of a diff
  */
 export function planOf(changes, titles) {
@@ -33,7 +34,7 @@ export function planOf(changes, titles) {
 function lineOf({ change, path, values }, titles, prefetch = false) {
   const [kind, sign, name] = KINDS[change];
   const line = [sign && el('span', { class: 'sign', role: 'img', 'aria-label': name }, sign), ' ', el('bdi', {}, path)];
-  const inline = Array.isArray(values) ? inlineDiff(...values) : null;
+  const inline = Array.isArray(values) ? inlineDiff(path, ...values) : null;
   if (inline !== null) {
     return el('li', { class: kind }, line, el('span', { class: 'quiet' }, inline));
   }
@@ -42,7 +43,7 @@ function lineOf({ change, path, values }, titles, prefetch = false) {
   element.addEventListener('toggle', async () => {
     if (element.open && !sides.hasChildNodes()) {
       try {
-        sides.replaceChildren(sidesOf(Array.isArray(values) ? values : await values(), titles));
+        sides.replaceChildren(Array.isArray(values) ? sidesOf(values, titles) : await loadSides(values, titles));
       } catch (failure) {
         sides.replaceChildren(el('p', { class: 'problem' }, failure.message));
       }
@@ -50,20 +51,34 @@ function lineOf({ change, path, values }, titles, prefetch = false) {
   });
   const item = el('li', { class: kind }, element);
   if (prefetch && !Array.isArray(values)) {
-    values().then((read) => element.open || item.replaceWith(lineOf({ change, path, values: read }, titles)), () => {});
+    values(false).then((read) => (read.includes(MASKED) ? element.firstElementChild.append(' ', secretBadge())
+      : element.open || item.replaceWith(lineOf({ change, path, values: read }, titles))), () => {});
   }
   return item;
 }
 
-/** Formats both values on one line, or returns null if one is too long or is not text. */
-function inlineDiff(before, after) {
+/** Formats both values on one line, or returns null if one is too long, is not text or looks secret. */
+function inlineDiff(path, before, after) {
   const texts = [before, after].filter((bytes) => bytes !== null && bytes.length > 0)
     .map((bytes) => (bytes.length > 4 * MAX_INLINE_CHARS ? null : asText(bytes)));
-  if (texts.some((text) => text === null || text.length > MAX_INLINE_CHARS || /[\u0000-\u001f\u007f]/.test(text))) {
+  if (texts.some((text) => text === null || text.length > MAX_INLINE_CHARS || /[\u0000-\u001f\u007f]/.test(text) || maskPreview(path, text) !== text)) {
     return null;
   }
   const quoted = (bytes) => `“${asText(bytes)}”`;
   return before !== null && after !== null ? ` ${quoted(before)} → ${quoted(after)}` : texts.length > 0 ? ` “${texts[0]}”` : '';
+}
+
+/**
+ * Loads and renders a diff. If a value is secret, renders a Reveal button instead, which loads the values again.
+ *
+ * @param {(reveal: boolean) => Promise<(Uint8Array | symbol | null)[]>} load
+ * @param {string[]} titles
+ * @param {(values: (Uint8Array | null)[], titles: string[]) => HTMLElement} [render]
+ * @return {Promise<HTMLElement>}
+ */
+export async function loadSides(load, titles, render = sidesOf) {
+  const values = await load(false);
+  return values.includes(MASKED) ? maskedValue(async () => render(await load(true), titles)) : render(values, titles);
 }
 
 /** Renders a side-by-side diff of two values, or a single value if the other is null. */

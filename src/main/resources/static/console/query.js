@@ -35,14 +35,14 @@ export function queryPage(client, page, given) {
   ]);
   let asked = 0;
 
-  const ask = async () => {
+  const ask = async (reveal = false) => {
     const number = ++asked;
     run.disabled = true;
     problem.hidden = true;
     history.replaceState(null, '', `#query?${encodeURIComponent(sql.value)}`);
     const began = performance.now();
     try {
-      const answer = await client.ask(request());
+      const answer = await client.ask(request(), { reveal });
       if (number === asked) {
         result.replaceChildren(resultCard(answer, performance.now() - began));
       }
@@ -57,7 +57,8 @@ export function queryPage(client, page, given) {
   const form = el('form', { class: 'card query' },
     sql, problem,
     el('div', { class: 'editor-foot' }, examples, el('span', { class: 'grow' }),
-      el('a', { class: 'quiet', href: 'swagger-ui.html#/queries', target: '_blank', rel: 'noreferrer' }, 'Tables: znodes, keys, changes, acls, sessions, members'), run),
+      el('a', { class: 'quiet', href: 'swagger-ui.html#/queries', target: '_blank', rel: 'noreferrer' }, 'Tables: znodes, keys, changes, acls, sessions, members'),
+      button('Run and reveal', () => ask(true), { id: 'run-revealed', title: 'Secret values are otherwise null. Revealing them is audited.' }), run),
     commands);
   form.addEventListener('submit', (event) => {
     event.preventDefault();

@@ -169,7 +169,7 @@ export function releaseButton(client, line, { place, owner }) {
   const path = join(line, place);
   return button('Release', async () => {
     try {
-      const { document } = await client.read(target(path, { view: 'node' }));
+      const { document } = await client.read(target(path, { view: 'node', reveal: 'false' }));
       deleteNode(client, { ...document, etag: `0x${document.stat.mzxid.toString(16)}` },
         `${owner || 'An unnamed client'} is removed from the lock or group ${line}. The client itself keeps running: only a fencing token check stops its writes.`);
     } catch (failure) {

@@ -5,6 +5,7 @@ import { asCommands, quorate } from './commands.js';
 import { button, dialog, el, notice, put } from './dom.js';
 import { target } from './paths.js';
 import { planOf } from './planned.js';
+import { MASKED } from './secrets.js';
 import { bytesOf } from './value.js';
 import { readSubtree } from './walk.js';
 
@@ -37,7 +38,7 @@ export async function goBack(client, path, at) {
         !isSame && ' The restore is atomic and can be undone by another restore.'),
       plan.keys && el('p', { id: 'restore-keys' }, 'etcd keys are not restored with znodes. To restore them: ', el('code', {},
         path === '/' ? quorate('restore', '--all-keys', '--at', zxid) : quorate('restore', '--prefix', `${path}/`, '--at', zxid))),
-      !isSame && planOf(changes.map((change) => ({ ...change, values: () => valuesOf(client, change, zxid) })), TITLES),
+      !isSame && planOf(changes.map((change) => ({ ...change, values: (reveal) => valuesOf(client, change, zxid, reveal) })), TITLES),
       subtreeAt(client, path, zxid, changes),
       errorLine,
       !isSame && asCommands(() => [quorate('restore', path, '--at', zxid),
@@ -72,14 +73,15 @@ export function before(zxid) {
   return `0x${(BigInt(zxid) - 1n).toString(16)}`;
 }
 
-/** Reads a znode's value as of `zxid`, or the current value if `zxid` is omitted. */
-export async function valueAt(client, path, zxid) {
-  return bytesOf((await client.read(target(path, { view: 'node', at: zxid }))).document);
+/** Reads a znode's value as of `zxid`, or the current value if `zxid` is omitted. A secret is `MASKED` unless `reveal` is set. */
+export async function valueAt(client, path, zxid, reveal = false) {
+  const { document } = await client.read(target(path, { view: 'node', at: zxid, reveal: String(reveal) }));
+  return document.secret ? MASKED : bytesOf(document);
 }
 
-function valuesOf(client, { change, path }, at) {
+function valuesOf(client, { change, path }, at, reveal) {
   const read = change === 'acl' ? aclAt : valueAt;
-  return Promise.all([change === 'create' ? null : read(client, path), change === 'delete' ? null : read(client, path, at)]);
+  return Promise.all([change === 'create' ? null : read(client, path, undefined, reveal), change === 'delete' ? null : read(client, path, at, reveal)]);
 }
 
 async function aclAt(client, path, at) {
@@ -101,7 +103,8 @@ function subtreeAt(client, path, at, changes) {
     }
     try {
       const all = await readSubtree(client, path, { at });
-      list.replaceChildren(planOf(all.map((node) => ({ change: 'none', path: node.path, values: [null, bytesOf(node)] })), TITLES));
+      const secretOf = (node) => async (reveal) => [null, reveal ? await valueAt(client, node.path, at, true) : MASKED];
+      list.replaceChildren(planOf(all.map((node) => ({ change: 'none', path: node.path, values: node.secret ? secretOf(node) : [null, bytesOf(node)] })), TITLES));
     } catch (failure) {
       list.replaceChildren(el('p', { class: 'problem' }, failure.message));
     }

@@ -5,10 +5,11 @@ import { asCommands, quorate } from './commands.js';
 import { button, dialog, el, notice, put } from './dom.js';
 import { asZnodes, droppedFiles, selectedFiles } from './directory.js';
 import { ROOT, tidy, toHash } from './paths.js';
-import { planOf } from './planned.js';
-import { before, errorMessage, goBack } from './restore.js';
+import { MAX_SHOWN, planOf } from './planned.js';
+import { before, errorMessage, goBack, valueAt } from './restore.js';
+import { MASKED, secretPaths } from './secrets.js';
 import { bytesOf } from './value.js';
-import { readSubtree } from './walk.js';
+import { hasValue, readSubtree } from './walk.js';
 
 /** Limit on the total size of changed values. No cluster accepts a larger transaction. */
 const MAX_CHANGED_BYTES = 64 << 20;
@@ -116,7 +117,7 @@ export function rollOut(client, root) {
 
 /**
  * Computes the plan, `{changes, ignored}`. Each change has the `change`, `path` and `values` that {@link planOf} takes,
- * and `current`, the znode that it expects to find.
+ * the `bytes` to write, and `current`, the znode that it expects to find.
  */
 async function compare(client, found, root, isDeleting) {
   const existing = new Map();
@@ -137,19 +138,29 @@ async function compare(client, found, root, isDeleting) {
       continue; // a folder does not change the value of its znode
     }
     const bytes = await bytesIn(file, path);
-    if (old && old.length === bytes.length && old.every((byte, i) => byte === bytes[i])) {
+    if (old && await hasValue(client, current, bytes)) {
       continue;
     }
     size += bytes.length;
     if (size > MAX_CHANGED_BYTES) {
       throw new Error('The changes exceed 64 MB, which is too large for one transaction. Apply the subfolders one at a time.');
     }
-    changes.push({ change: current ? 'set' : 'create', path, values: [old, bytes], current });
+    changes.push({ change: current ? 'set' : 'create', path, values: [old, bytes], bytes, current });
   }
   if (isDeleting) {
     changes.push(...deletions(files, ignored, existing, root));
   }
+  await maskSecrets(client, changes.slice(0, MAX_SHOWN));
   return { changes, ignored };
+}
+
+/** Puts the values of the changes to secret znodes, existing or new, behind a Reveal button. */
+async function maskSecrets(client, changes) {
+  const secret = await secretPaths(client, changes.filter(({ bytes, current }) => bytes?.length > 0 || current?.secret).map(({ path }) => path));
+  for (const change of changes.filter(({ path }) => secret.has(path))) {
+    const { path, bytes = null, current } = change;
+    change.values = async (reveal) => (reveal ? [current ? await valueAt(client, path, undefined, true) : null, bytes] : [MASKED, MASKED]);
+  }
 }
 
 function dataOf(node) {
@@ -204,7 +215,7 @@ function planSummary({ changes, ignored }) {
  * @return the zxid of the transaction
  */
 async function apply(client, changes) {
-  const operations = changes.map(({ change, path, values: [, bytes], current }) => ({
+  const operations = changes.map(({ change, path, bytes, current }) => ({
     [change]: path,
     ...(change === 'create' && { parents: true }),
     ...(change === 'set' && current.contentType && { contentType: current.contentType }),

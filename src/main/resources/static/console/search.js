@@ -1,6 +1,7 @@
 /** Finding znodes anywhere in the tree, by their paths and by what is in them. */
 
 import { byId, el } from './dom.js';
+import { maskPreview } from './secrets.js';
 import { pathLink } from './table.js';
 
 const WAIT_MS = 350;
@@ -103,14 +104,18 @@ export class Search {
       el('h2', {}, 'Value matches'),
       values === null ? el('p', { class: 'quiet' }, 'Searching…')
         : values.length === 0 ? el('p', { class: 'quiet' }, 'No matches.')
-          : el('ul', {}, values.map(([path, text]) => el('li', {}, pathLink(path), el('small', {}, around(text, wanted))))),
+          : el('ul', {}, values.map(([path, text]) => el('li', {}, pathLink(path), el('small', {}, around(maskPreview(path, text), wanted))))),
       (values && more(values)) || '');
   }
 }
 
 /** The place in `text` where `wanted` stands. */
 function around(text, wanted) {
-  const at = Math.max(0, text.toLowerCase().indexOf(wanted.toLowerCase()));
+  const at = text.toLowerCase().indexOf(wanted.toLowerCase());
+  if (at < 0) {
+    // The match is in the masked part.
+    return [text.length > AROUND ? '…' : '', text.slice(-AROUND)];
+  }
   const from = Math.max(0, at - AROUND);
   const to = at + wanted.length;
   return [from > 0 ? '…' : '', text.slice(from, at), el('mark', {}, text.slice(at, to)), text.slice(to, to + AROUND), text.length > to + AROUND ? '…' : ''];

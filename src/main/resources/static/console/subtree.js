@@ -5,7 +5,8 @@ import { asCommands, quorate } from './commands.js';
 import { button, dialog, el, notice, put } from './dom.js';
 import { download } from './files.js';
 import { ROOT, join, nameOf, parentOf, toHash } from './paths.js';
-import { readSubtree } from './walk.js';
+import { bytesOf } from './value.js';
+import { hasValue, readSubtree } from './walk.js';
 
 /** Half of what a cluster takes in one transaction with its usual settings. */
 const PART = { operations: 5_000, bytes: 2 << 20 };
@@ -60,6 +61,7 @@ export function copySubtree(client, { path }, isMove) {
         if (number === asked) {
           plan.replaceChildren(`${counted(document.znodes)} with ${document.bytes.toLocaleString('en')} bytes, in one transaction.`,
             document.ephemerals > 0 ? ` ${counted(document.ephemerals, 'ephemeral znode')} ${document.ephemerals === 1 ? 'stays' : 'stay'} at the source path.` : '',
+            document.unmasked ? ` No rule masks ${counted(document.unmasked, 'secret value')} at the destination. Add a rule there first.` : '',
             document.policies.length > 0 ? ` The policy of ${document.policies.join(', ')} does not apply at the destination. Set a policy there.` : '');
         }
       } catch (failure) {
@@ -121,7 +123,7 @@ function counted(number, what = 'znode') {
 /** The file is what `quorate export` writes and `quorate import` reads. */
 export async function exportSubtree(client, { path }) {
   try {
-    const found = await readSubtree(client, path, { include: 'acl' });
+    const found = await readSubtree(client, path, { include: 'acl', reveal: 'true' });
     const all = found.filter((node, i) => i === 0 || isPersistent(node));
     const closed = found.filter(({ code }) => code !== undefined).length;
     const start = path === ROOT ? 0 : path.length;
@@ -201,7 +203,7 @@ export function importBelow(client, { path }) {
 async function compared(client, top, wanted, isOver) {
   const present = new Map();
   try {
-    (await readSubtree(client, top, { include: 'acl' })).forEach((node) => present.set(node.path, node));
+    (await readSubtree(client, top, { include: 'acl', reveal: 'false' })).forEach((node) => present.set(node.path, node));
   } catch (failure) {
     if (failure.status !== 404) {
       throw failure;
@@ -218,7 +220,7 @@ async function compared(client, top, wanted, isOver) {
       changes.push({ create: path, parents: true, ...data(node), ...Object.fromEntries(MORE.filter((name) => name in node).map((name) => [name, node[name]])) });
     } else if (isOver && now.code !== undefined) {
       throw new Error(`You do not have permission to read ${path}, so it cannot be compared. Nothing was changed.`);
-    } else if (isOver && JSON.stringify(data(now)) !== JSON.stringify(data(node))) {
+    } else if (isOver && !(await hasValue(client, now, bytesOf(node)))) {
       const contentType = node.contentType ?? now.contentType;
       changes.push({ set: path, etag: `0x${now.stat.mzxid.toString(16)}`, ...data(node), ...(contentType && { contentType }) });
     }

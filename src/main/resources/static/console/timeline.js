@@ -4,7 +4,8 @@ import { toHex } from './client.js';
 import { button, el, since } from './dom.js';
 import { isFolder } from './folder.js';
 import { ROOT, target } from './paths.js';
-import { sidesOf } from './planned.js';
+import { loadSides } from './planned.js';
+import { purgeButton } from './purge.js';
 import { BEYOND, before, goBack, valueAt } from './restore.js';
 import { pathLink } from './table.js';
 
@@ -38,7 +39,8 @@ export class Timeline {
     this.element = el('details', { class: 'card timeline' },
       el('summary', { class: 'card-head' }, el('h2', {}, 'History')),
       el('form', { class: 'history-of', on: { submit: (event) => this.#goTo(event) } }, this.#choice,
-        el('span', {}, this.#moment, ' ', el('button', { type: 'submit', class: 'small', id: 'moment-look' }, 'View at this time…'))),
+        el('span', {}, this.#moment, ' ', el('button', { type: 'submit', class: 'small', id: 'moment-look' }, 'View at this time…'),
+          client.isOperator && [' ', purgeButton(client, `path=${encodeURIComponent(path)}`, path, () => this.#read())])),
       this.#list);
     this.element.addEventListener('toggle', () => this.element.open && this.#read());
   }
@@ -138,6 +140,7 @@ export class Timeline {
         isBelow && pathLink(path),
         el('span', {}, kind === 'acl' ? 'ACL changed' : kind),
         since(Date.parse(change.time)),
+        change.kept && el('span', { class: 'badge', title: 'Older than the retained history; kept by a rule' }, 'kept version'),
         by?.identity && el('bdi', { title: by.session && `session ${by.session}` }, `by ${by.identity}`),
         version !== undefined && el('span', { class: 'quiet' }, `version ${version}, ${size.toLocaleString('en')} bytes`),
         el('span', { class: 'change-end' },
@@ -150,16 +153,17 @@ export class Timeline {
 
   /** What a change did; of a znode's own, what it was then beside what it is now. */
   async #compared({ zxid, kind }, path, isBelow) {
-    const then = (at) => valueAt(this.#client, path, at);
+    // A side is a zxid, undefined for the current value, or null for none.
+    const compare = (sides, titles) => loadSides((reveal) => Promise.all(sides.map((at) => (at === null ? null : valueAt(this.#client, path, at, reveal)))), titles);
     try {
       if (kind === 'deleted') {
-        return sidesOf([await then(before(zxid)), null], [`Before ${zxid}`, '']);
+        return await compare([before(zxid), null], [`Before ${zxid}`, '']);
       }
       // What the newest change wrote is what is there now.
       const isNewest = kind === 'changed' && zxid === this.#node?.etag;
-      return isBelow || isNewest
-        ? sidesOf([kind === 'created' ? null : await then(before(zxid)), await then(zxid)], ['Before', 'After'])
-        : sidesOf([await then(zxid), this.#node?.bytes ?? null], [`At ${zxid}`, 'Current']);
+      return await (isBelow || isNewest
+        ? compare([kind === 'created' ? null : before(zxid), zxid], ['Before', 'After'])
+        : compare([zxid, this.#node ? undefined : null], [`At ${zxid}`, 'Current']));
     } catch (failure) {
       return el('p', { class: 'problem' }, failure.message);
     }

@@ -1,6 +1,7 @@
 /** Reads a subtree of any size. */
 
 import { join, target } from './paths.js';
+import { bytesOf } from './value.js';
 
 const PAGE = 10_000;
 const TOO_LARGE = 413;
@@ -10,7 +11,7 @@ const TOO_LARGE = 413;
  * in chunks.
  *
  * @param options query parameters of each request: `include: 'acl'` for the fields that a copy needs, `at` for an earlier
- *     state
+ *     state, `reveal: 'true'` for secret values, which are otherwise left out and marked `secret`
  * @return `{path, data or dataBase64, stat…}` for each znode, or `{path, code}` if the caller may not read it
  */
 export async function readSubtree(client, root, { at, ...options } = {}) {
@@ -38,7 +39,7 @@ export async function readSubtree(client, root, { at, ...options } = {}) {
   const readInChunks = async (path) => {
     await read(path, 0);
     for (let after = null, hasMore = true; hasMore;) {
-      const page = await get(path, { view: 'children', include: options.include ? 'data,stat,acl' : 'data,stat', limit: PAGE, after });
+      const page = await get(path, { view: 'children', ...options, include: options.include ? 'data,stat,acl' : 'data,stat', limit: PAGE, after });
       for (const child of page.children) {
         after = child.name;
         if (isComplete(child, options)) {
@@ -52,6 +53,22 @@ export async function readSubtree(client, root, { at, ...options } = {}) {
   };
   await read(root);
   return all;
+}
+
+/**
+ * Returns whether a znode of {@link readSubtree} has the value `bytes`. A masked value of the same size is read for that.
+ *
+ * @param {import('./client.js').Client} client
+ * @param {{path: string, secret?: boolean, stat: {dataLength: number}}} node
+ * @param {Uint8Array} bytes
+ * @return {Promise<boolean>}
+ */
+export async function hasValue(client, node, bytes) {
+  if (node.stat.dataLength !== bytes.length) {
+    return false;
+  }
+  const current = bytesOf(node.secret ? (await client.read(target(node.path, { view: 'node' }))).document : node);
+  return current.length === bytes.length && current.every((byte, i) => byte === bytes[i]);
 }
 
 /** Returns whether a child listing entry has all requested fields. Even a leaf can have a sequence counter and a lifetime. */

@@ -6,8 +6,9 @@ import { draftOf, dropDraft, hasDraft, keepDraft } from '../drafts.js';
 import { bytesOfFile, size } from '../files.js';
 import { sidesOf } from '../planned.js';
 import { errorMessage } from '../restore.js';
+import { DraftValidator } from '../rules/violations.js';
 import { ofDraft, toBase64, toDraft } from '../value.js';
-import { folderOf, label, link } from './names.js';
+import { folderOf, label, link, option } from './names.js';
 import { compareAndSet, readKey } from './requests.js';
 
 /** Longer binary values are replaced by a file, not typed. */
@@ -45,6 +46,7 @@ export class KeyEditor {
   #problem = el('p', { class: 'problem', role: 'alert', hidden: true });
   #save = el('button', { type: 'submit', id: 'key-save', class: 'primary', title: 'Ctrl+Enter' }, 'Save');
   #draftTimer = 0;
+  #validator;
 
   /**
    * @param {Client} client
@@ -57,17 +59,19 @@ export class KeyEditor {
     this.#client = client;
     this.#key = key;
     this.#onClose = onClose;
+    this.#validator = new DraftValidator(client, option('key', key), () => this.#bytes());
     const stored = value ? null : draftOf(draftName(key));
     this.#expected = stored ? stored.base.stat : entry && { modified: entry.modified, lease: entry.lease };
     this.#use(stored ?? draftFor(value ?? entry?.bytes ?? new Uint8Array()));
     const file = el('input', { id: 'key-upload', type: 'file', hidden: true, on: { change: () => this.#upload(file) } });
     this.element = el('form', { class: 'card editor' },
       el('div', { class: 'card-head' }, el('h2', {}, 'Edit value'), this.#hint),
-      this.#conflict, this.#area, this.#problem,
+      this.#conflict, this.#area, this.#validator.element, this.#problem,
       el('div', { class: 'editor-foot' },
         file, button('Load file…', () => file.click()), el('span', { class: 'grow' }),
         button('Discard', () => this.#close(), { id: 'key-discard' }), this.#save));
     this.#area.addEventListener('input', () => {
+      this.#validator.schedule();
       clearTimeout(this.#draftTimer);
       this.#draftTimer = setTimeout(() => this.#storeDraft(), DRAFT_DEBOUNCE_MS);
     });
@@ -88,6 +92,11 @@ export class KeyEditor {
     this.#area.hidden = file !== null;
     this.#hint.textContent = [file ? `${size(file.length)}, binary` : form === 'hex' && 'bytes in hexadecimal', this.#expected?.lease && 'keeps its lease']
       .filter(Boolean).join('; ');
+    this.#validator.schedule();
+  }
+
+  #bytes() {
+    return this.#draft.file ?? ofDraft({ ...this.#draft, content: this.#area.value });
   }
 
   #storeDraft() {
@@ -113,12 +122,15 @@ export class KeyEditor {
 
   #write() {
     return attempt(this.#save, this.#problem, async () => {
-      const value = this.#draft.file ?? ofDraft({ ...this.#draft, content: this.#area.value });
+      const value = this.#bytes();
+      if (!(await this.#validator.check())) {
+        return;
+      }
       if (await compareAndSet(this.#client, this.#key, this.#expected, value)) {
         notice(`Saved ${label(this.#key)}`, 'good');
         this.#close();
       } else {
-        this.#showConflict(await readKey(this.#client, this.#key), value);
+        this.#showConflict(await readKey(this.#client, this.#key, undefined, true), value);
       }
     });
   }
@@ -156,7 +168,7 @@ function draftFor(bytes) {
  * @param {HTMLElement} errorLine
  * @param {() => Promise<void>} action
  */
-async function attempt(submitButton, errorLine, action) {
+export async function attempt(submitButton, errorLine, action) {
   if (submitButton.disabled) {
     return;
   }
@@ -180,7 +192,7 @@ async function attempt(submitButton, errorLine, action) {
  * @param {HTMLButtonElement} submitButton
  * @param {() => Promise<void>} write the dialog stays open if it throws
  */
-function writeDialog(title, content, submitButton, write) {
+export function writeDialog(title, content, submitButton, write) {
   dialog(title, (form, close) => {
     const errorLine = el('p', { class: 'problem', role: 'alert', hidden: true });
     put(form, [content, errorLine, el('div', { class: 'dialog-foot' }, button('Cancel', close), submitButton)]);

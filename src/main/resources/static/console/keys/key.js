@@ -1,8 +1,10 @@
 /** The pane of the selected etcd key: its value, lease and history. */
 
-import { button, el, since, span } from '../dom.js';
+import { button, el, notice, since, span } from '../dom.js';
 import { download, size } from '../files.js';
-import { sidesOf } from '../planned.js';
+import { loadSides, sidesOf } from '../planned.js';
+import { purgeButton } from '../purge.js';
+import { MASKED, maskedValue } from '../secrets.js';
 import { card } from '../table.js';
 import { looks, show } from '../value.js';
 import { KeyEditor, deleteKey, hasKeyDraft } from './editor.js';
@@ -19,6 +21,8 @@ export class KeyPane {
   #onWrite;
   /** @type {import('./requests.js').Entry | null} */
   #entry = null;
+  /** @type {import('./requests.js').Entry | null} the revision of a secret that the user has revealed */
+  #revealed = null;
   #actions = el('div', { class: 'actions' });
   #value = el('div', { id: 'key-value' });
   #details = el('div', { id: 'key-facts' });
@@ -27,7 +31,7 @@ export class KeyPane {
   #isEditing = false;
   #format = '';
   #requests = 0;
-  /** What is currently rendered: the key's mod revision (0 if the key is absent) or an error message. */
+  /** What is currently rendered: the key's mod revision (0 if the key is absent) and whether it is secret, or an error message. */
   #drawn = null;
 
   /**
@@ -46,8 +50,8 @@ export class KeyPane {
     const request = ++this.#requests;
     try {
       const entry = await readKey(this.#client, this.#key);
-      const modified = entry?.modified ?? 0;
-      const history = modified === this.#drawn ? null
+      const version = `${entry?.modified ?? 0} ${entry?.secret}`;
+      const history = version === this.#drawn ? null
         : (await this.#client.read(`keys/history?${option('key', this.#key)}&limit=${MAX_CHANGES}`)).document;
       if (request !== this.#requests) {
         return;
@@ -55,7 +59,7 @@ export class KeyPane {
       this.#entry = entry;
       this.#details.replaceChildren(...(entry ? [detailsCard(entry)] : []));
       if (history) {
-        this.#drawn = modified;
+        this.#drawn = version;
         this.#history.replaceChildren(this.#historyCard(history));
         this.#draw();
       }
@@ -75,20 +79,42 @@ export class KeyPane {
     if (this.#isEditing) {
       return;
     }
-    const entry = this.#entry;
+    const entry = this.#shownEntry();
     this.#actions.hidden = false;
     this.#actions.replaceChildren(
-      button(hasKeyDraft(this.#key) ? 'Continue editing' : entry ? 'Edit' : 'Create', () => this.#edit(), { id: 'key-edit', class: 'primary' }),
+      button(hasKeyDraft(this.#key) ? 'Continue editing' : entry?.secret ? 'Reveal and edit' : entry ? 'Edit' : 'Create', () => this.#edit(), { id: 'key-edit', class: 'primary' }),
       ...(entry ? [button('Delete', () => deleteKey(this.#client, this.#key, entry, this.#onWrite), { id: 'key-delete', class: 'danger' })] : []));
-    this.#value.replaceChildren(entry ? this.#valueCard(entry.bytes) : card('Value', null, el('p', { class: 'quiet pad' }, 'Key not found.')));
+    this.#value.replaceChildren(!entry ? card('Value', null, el('p', { class: 'quiet pad' }, 'Key not found.'))
+      : entry.secret ? card('Value', null, maskedValue(() => this.#reveal())) : this.#valueCard(entry.bytes));
+  }
+
+  /** Returns the current entry, with its value if it is not secret or the user has revealed it. */
+  #shownEntry() {
+    return this.#entry?.secret && this.#entry.modified === this.#revealed?.modified ? this.#revealed : this.#entry;
+  }
+
+  async #reveal() {
+    this.#revealed = await readKey(this.#client, this.#key, undefined, true);
+    this.#entry = this.#revealed && { ...this.#revealed, secret: true };
+    this.#draw();
+    this.#value.querySelector('#hide')?.focus();
+  }
+
+  #hide() {
+    this.#revealed = null;
+    this.#draw();
   }
 
   /** @param {Uint8Array} [value] initial value; defaults to the current one */
   #edit(value) {
+    if (!value && this.#shownEntry()?.secret) {
+      this.#reveal().then(() => this.#edit(), (failure) => notice(failure.message, 'bad'));
+      return;
+    }
     this.#isEditing = true;
-    const editor = new KeyEditor(this.#client, this.#key, this.#entry, value, () => {
+    const editor = new KeyEditor(this.#client, this.#key, this.#shownEntry(), value, () => {
       this.#isEditing = false;
-      this.#draw();
+      this.#hide();
       this.#actions.firstElementChild.focus();
       this.#onWrite();
     });
@@ -110,37 +136,47 @@ export class KeyPane {
       el('div', { class: 'segments', role: 'group', 'aria-label': 'Show as' },
         formats.map((format) => button(FORMAT_NAMES[format], () => choose(format), { 'aria-pressed': String(format === selected) }))),
       button('Download', () => download(bytes, label(this.#key.subarray(folderOf(this.#key).length)) || 'value', 'application/octet-stream'),
-        { id: 'key-download', class: 'small' })],
+        { id: 'key-download', class: 'small' }),
+      this.#entry.secret && button('Hide', () => this.#hide(), { id: 'hide', class: 'small' })],
     show(bytes, selected));
   }
 
   #historyCard({ changes, more, oldestRevision }) {
     const end = more ? `Showing the latest ${MAX_CHANGES} changes.`
       : oldestRevision > 1 && `Revisions before ${oldestRevision} have been compacted.`;
-    return card('History', null,
+    const redraw = () => {
+      this.#drawn = null;
+      this.refresh();
+    };
+    return card('History', this.#client.isOperator && changes.length > 0 && purgeButton(this.#client, option('key', this.#key), label(this.#key), redraw),
       changes.length === 0 ? el('p', { class: 'quiet pad' }, 'No changes in the retained history.')
-        : el('ol', {}, changes.map((change) => el('li', { class: `change ${change.kind}` }, this.#change(change, oldestRevision)))),
+        : el('ol', {}, changes.map((change) => el('li', { class: `change ${change.kind}` }, this.#change(change)))),
       end && el('p', { class: 'more' }, end));
   }
 
   /** Renders one history entry. The values before and after the change are loaded when it is expanded. */
-  #change({ revision, time, kind, size: bytes }, oldestRevision) {
+  #change({ revision, time, kind, size: bytes, kept, by }) {
     const sides = el('div', {});
     const line = el('details', {}, el('summary', { class: 'change-line' },
       el('span', { class: 'sign', 'aria-hidden': 'true' }, { created: '+', changed: '~', deleted: '−' }[kind]),
       `${kind} at revision ${revision}`,
+      by?.identity && el('bdi', {}, `by ${by.identity}`),
+      kept && el('span', { class: 'badge', title: 'Compacted, but kept by a rule' }, 'kept version'),
       el('span', { class: 'change-end quiet' }, kind !== 'deleted' && el('span', {}, size(bytes)), time && since(Date.parse(time)))), sides);
-    const valueAt = async (at) => (at < oldestRevision ? null : (await readKey(this.#client, this.#key, at))?.bytes ?? null);
+    // A revision before the last compaction is readable only if a rule keeps it.
+    const valueAt = async (at, reveal) => {
+      const entry = await readKey(this.#client, this.#key, at, reveal).catch((failure) => (failure.status === 410 ? null : Promise.reject(failure)));
+      return entry?.secret ? MASKED : entry?.bytes ?? null;
+    };
+    const render = ([before, after], titles) => ((after ?? before) === null ? el('p', { class: 'quiet pad' }, 'The value has been compacted or purged.')
+      : el('div', {}, sidesOf([before, after], titles),
+        el('p', { class: 'pad' }, button(after ? `Edit from revision ${revision}` : 'Edit from the deleted value', () => this.#edit(after ?? before), { class: 'small' }))));
     line.addEventListener('toggle', async () => {
       if (!line.open) {
         return;
       }
       try {
-        const [before, after] = await Promise.all([valueAt(revision - 1), valueAt(revision)]);
-        const value = after ?? before;
-        sides.replaceChildren(...(value === null ? [el('p', { class: 'quiet pad' }, 'The deleted value has been compacted.')] : [
-          sidesOf([before, after], ['Before', `Revision ${revision}`]),
-          el('p', { class: 'pad' }, button(after ? `Edit from revision ${revision}` : 'Edit from the deleted value', () => this.#edit(value), { class: 'small' }))]));
+        sides.replaceChildren(await loadSides((reveal) => Promise.all([valueAt(revision - 1, reveal), valueAt(revision, reveal)]), ['Before', `Revision ${revision}`], render));
       } catch (failure) {
         sides.replaceChildren(el('p', { class: 'problem' }, failure.message));
       }

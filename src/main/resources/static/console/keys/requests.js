@@ -8,18 +8,19 @@ import { bytesIn, label, link, option } from './names.js';
 /**
  * @typedef {import('../client.js').Client} Client
  * @typedef {{bytes: Uint8Array, size: number, version: number, created: number, modified: number, lease?: string,
- *     leaseTtlSeconds?: number, leaseRemainingSeconds?: number}} Entry
+ *     leaseTtlSeconds?: number, leaseRemainingSeconds?: number, secret?: boolean}} Entry
  */
 
 /**
  * @param {Client} client
  * @param {Uint8Array} key
  * @param {number} [revision] defaults to the latest revision
+ * @param {boolean} [reveal] whether to read a secret value, which is audited; otherwise the entry is marked `secret`
  * @return {Promise<Entry | null>} null if the key does not exist
  */
-export async function readKey(client, key, revision) {
+export async function readKey(client, key, revision, reveal = false) {
   try {
-    const { document } = await client.read(`keys/entry?${option('key', key)}${revision ? `&revision=${revision}` : ''}`);
+    const { document } = await client.read(`keys/entry?${option('key', key)}${revision ? `&revision=${revision}` : ''}&reveal=${reveal}`);
     return { ...document, bytes: bytesIn(document, 'value') };
   } catch (failure) {
     if (failure.code === 'NONODE') {

@@ -86,6 +86,44 @@ class TracingIT {
   }
 
   @Test
+  void secretIsInNoTraceLogOrAuditRecord() throws Exception {
+    String secret = "hunter2";
+    URI login = member.uri("/znodes/vault/login?parents=true");
+    var rule =
+        HttpRequest.newBuilder(member.uri("/rules?path=/vault"))
+            .header("Content-Type", "application/json")
+            .PUT(BodyPublishers.ofString("{\"secret\":true,\"format\":\"json\"}"));
+    assertThat(HTTP.send(rule.build(), BodyHandlers.discarding()).statusCode()).isEqualTo(200);
+
+    assertThat(send("PUT", login, '"' + secret + '"', sampled)).isEqualTo(201);
+    var invalid = HttpRequest.newBuilder(login).PUT(BodyPublishers.ofString(secret));
+    assertThat(HTTP.send(invalid.build(), BodyHandlers.ofString()).body())
+        .contains("INVALIDVALUE")
+        .doesNotContain(secret);
+    assertThat(send("GET", member.uri("/tree?path=/vault&reveal=true"), "", sampled))
+        .isEqualTo(200);
+
+    awaitSpan("GET /tree");
+    assertThat(collector.spans.toString()).doesNotContain(secret);
+    assertThat(member.output()).doesNotContain(secret);
+    await().atMost(TIMEOUT).until(() -> auditLog().contains("Reveal"));
+    assertThat(auditLog()).contains("/vault/login").doesNotContain(secret);
+  }
+
+  private static String auditLog() throws Exception {
+    var text = new StringBuilder();
+    Path audit = directory.resolve("traced/audit");
+    if (Files.isDirectory(audit)) {
+      try (var files = Files.list(audit)) {
+        for (Path file : files.toList()) {
+          text.append(Files.readString(file));
+        }
+      }
+    }
+    return text.toString();
+  }
+
+  @Test
   void writeThroughTheDispatcherIsTraced() throws Exception {
     send("POST", member.uri("/counters/visits"), "{\"add\":1}", sampled);
 

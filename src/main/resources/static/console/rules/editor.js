@@ -1,0 +1,117 @@
+/** The dialog that adds or edits the rules of one subtree or key prefix. */
+
+import { curl } from '../client.js';
+import { asCommands } from '../commands.js';
+import { button, dialog, el, notice, put } from '../dom.js';
+import { attempt } from '../keys/editor.js';
+import { tidy } from '../paths.js';
+import { faultIn } from '../syntax.js';
+import { reportOf } from './report.js';
+import { bodyOf, nameOf, putRules, requireUnchanged, resourceOf } from './requests.js';
+
+const FORMATS = [['', 'any'], ['json', 'JSON'], ['yaml', 'YAML'], ['properties', 'properties']];
+const PLAIN_TEXT = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' };
+
+/**
+ * @typedef {import('./requests.js').Rule} Rule
+ * @typedef {import('./requests.js').Scope} Scope
+ */
+
+/**
+ * @param {string} text
+ * @param {HTMLElement} input
+ */
+function field(text, input) {
+  return el('label', { class: 'field' }, el('span', {}, text), input);
+}
+
+/**
+ * Returns the form fields of one rule.
+ *
+ * @param {Partial<Rule>} rule
+ * @param {() => void} onRemoved
+ * @return {HTMLElement & {read: () => Rule}}
+ */
+function ruleFields(rule, onRemoved) {
+  const match = el('input', { type: 'text', name: 'match', value: rule.match, placeholder: 'everything, or a glob such as **/*.yml', ...PLAIN_TEXT });
+  const format = el('select', { name: 'format' }, FORMATS.map(([value, text]) => el('option', { value, selected: value === (rule.format ?? '') }, text)));
+  const keepVersions = el('input', { type: 'text', name: 'keepVersions', inputmode: 'numeric', pattern: '\\d*', title: 'A whole number', placeholder: '0', value: rule.keepVersions || '' });
+  const schema = el('textarea', { name: 'schema', rows: rule.schema ? '10' : '3', value: rule.schema, ...PLAIN_TEXT });
+  const secret = el('input', { type: 'checkbox', name: 'secret', checked: rule.secret });
+  const element = el('div', { class: 'rule-fields', role: 'group', 'aria-label': 'Rule' },
+    el('div', { class: 'rule-row' }, field('Match', match), field('Format', format), field('Kept versions', keepVersions)),
+    field('JSON Schema (optional)', schema),
+    el('div', { class: 'rule-foot' },
+      el('label', { class: 'check' }, secret, el('span', {}, 'Secret: mask the values in listings, diffs and queries')),
+      button('Remove', () => {
+        element.remove();
+        onRemoved();
+      }, { class: 'small', 'aria-label': 'Remove this rule' })));
+  element.read = () => ({
+    match: match.value.trim() || undefined,
+    format: format.value || undefined,
+    schema: schema.value.trim() || undefined,
+    secret: secret.checked,
+    keepVersions: Number(keepVersions.value),
+  });
+  return element;
+}
+
+/**
+ * @param {import('../client.js').Client} client
+ * @param {import('./requests.js').RuleSet | null} existing null to add rules to another scope
+ * @param {(scope: Scope, report: import('./requests.js').Report) => void} onSaved
+ */
+export function editRules(client, existing, onSaved) {
+  dialog(existing ? 'Edit rules' : 'Add rules', (form, close) => {
+    const kind = el('select', { id: 'rule-kind' }, el('option', { value: 'path' }, 'Znode subtree'), el('option', { value: 'prefix' }, 'etcd key prefix'));
+    const name = el('input', { id: 'rule-scope', type: 'text', required: true, ...PLAIN_TEXT });
+    const list = el('div', { class: 'rule-list' });
+    const report = el('div', { id: 'rule-report', 'aria-live': 'polite' });
+    const errorLine = el('p', { class: 'problem', role: 'alert', hidden: true });
+    const saveButton = el('button', { type: 'submit', class: 'primary', id: 'rule-save' }, 'Save');
+    const scope = () => existing ?? (kind.value === 'path' ? { path: tidy(name.value) } : { prefix: name.value });
+    const rules = () => [...list.children].map((fields) => fields.read());
+    const commands = asCommands(() => [curl(client, 'PUT', resourceOf(scope()),
+      { headers: { 'Content-Type': 'application/json' }, body: new TextEncoder().encode(bodyOf(rules())) })], true);
+    const onChange = () => {
+      report.replaceChildren();
+      commands.refresh();
+    };
+    const wellFormedRules = async () => {
+      if (list.children.length === 0) {
+        throw new Error('Add at least one rule. To remove all rules, close this dialog and use Delete.');
+      }
+      for (const [i, { schema }] of rules().entries()) {
+        const fault = await faultIn(schema ?? '', 'json');
+        if (fault) {
+          throw new Error(`The schema of rule ${i + 1} is not JSON: line ${fault.line}, column ${fault.column}: ${fault.message}.`);
+        }
+      }
+      return rules();
+    };
+    const checkButton = button('Check existing values', () => form.reportValidity() && attempt(checkButton, errorLine, async () =>
+      report.replaceChildren(reportOf(await putRules(client, scope(), await wellFormedRules(), { dryRun: true })))), { id: 'rule-check' });
+    list.append(...(existing?.rules ?? [{}]).map((rule) => ruleFields(rule, onChange)));
+    put(form, [
+      existing ? el('p', {}, el('bdi', { class: 'mono strong' }, nameOf(existing)))
+        : el('div', { class: 'rule-row scope' }, field('Applies to', kind), field('Path or prefix', name)),
+      list,
+      el('p', {}, button('Add another rule', () => list.append(ruleFields({}, onChange)), { id: 'rule-more', class: 'small' })),
+      report, errorLine, commands,
+      el('div', { class: 'dialog-foot' }, checkButton, el('span', { class: 'grow' }), button('Cancel', close), saveButton)]);
+    form.addEventListener('input', onChange);
+    report.addEventListener('click', (event) => event.target.closest('a') && close());
+    form.addEventListener('submit', (event) => {
+      event.preventDefault();
+      attempt(saveButton, errorLine, async () => {
+        const [target, desired] = [scope(), await wellFormedRules()];
+        await requireUnchanged(client, target);
+        const existingValues = await putRules(client, target, desired);
+        close();
+        notice(`Saved the rules of ${nameOf(target)}`, 'good');
+        onSaved(target, existingValues);
+      });
+    });
+  }).classList.add('wide');
+}

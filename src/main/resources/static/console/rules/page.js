@@ -1,0 +1,106 @@
+/** The rules page: the rule sets of all subtrees and key prefixes. */
+
+import { button, el, notice } from '../dom.js';
+import { every } from '../every.js';
+import { writeDialog } from '../keys/editor.js';
+import { bytesIn, link } from '../keys/names.js';
+import { toHash } from '../paths.js';
+import { secretBadge } from '../secrets.js';
+import { refusal, table } from '../table.js';
+import { editRules } from './editor.js';
+import { reportOf } from './report.js';
+import { nameOf, putRules, readRuleSets, requireUnchanged, resourceOf } from './requests.js';
+
+const POLL_MS = 5_000;
+
+/**
+ * @typedef {import('../client.js').Client} Client
+ * @typedef {import('./requests.js').RuleSet} RuleSet
+ */
+
+/**
+ * @param {Client} client
+ * @param {HTMLElement} page
+ * @return {() => void} stops the page
+ */
+export function rulesPage(client, page) {
+  const list = new RuleSetList(client);
+  page.append(el('h1', {}, 'Rules'),
+    el('p', { class: 'lead' }, 'Rules validate values, mask secrets and keep old versions, on a subtree or an etcd key prefix. They apply to clients of every protocol.'),
+    el('div', { class: 'actions' }, button('Add rules', () => list.edit(null), { id: 'rule-add', class: 'primary' })),
+    list.element);
+  return every(POLL_MS, () => list.refresh());
+}
+
+class RuleSetList {
+  element = el('div', { id: 'rule-sets' });
+  #client;
+  #requests = 0;
+  /** The rendered state. An unchanged list is not redrawn, which would lose the focus and the reports. */
+  #drawn = '';
+
+  /** @param {Client} client */
+  constructor(client) {
+    this.#client = client;
+  }
+
+  async refresh() {
+    const request = ++this.#requests;
+    const sets = await readRuleSets(this.#client).catch((failure) => failure);
+    const state = sets.message ?? JSON.stringify(sets);
+    if (request === this.#requests && state !== this.#drawn) {
+      this.#drawn = state;
+      this.element.replaceChildren(...(!Array.isArray(sets) ? [refusal(sets)]
+        : sets.length === 0 ? [el('p', { class: 'quiet' }, 'No rules.')] : sets.map((set) => this.#card(set))));
+    }
+  }
+
+  /** @param {RuleSet | null} set null to add one */
+  edit(set) {
+    editRules(this.#client, set, async (scope, report) => {
+      await this.refresh();
+      if (report.checked > 0 || report.ignoredKeywords.length > 0) {
+        this.#showReport(scope, report);
+      }
+    });
+  }
+
+  /**
+   * @param {import('./requests.js').Scope} scope
+   * @param {import('./requests.js').Report} report
+   */
+  #showReport(scope, report) {
+    [...this.element.children].find((card) => card.dataset.resource === resourceOf(scope))?.lastElementChild.replaceChildren(reportOf(report));
+  }
+
+  /** @param {RuleSet} set */
+  #card(set) {
+    const isSubtree = set.path !== undefined;
+    const check = () => putRules(this.#client, set, set.rules, { dryRun: true })
+      .then((report) => this.#showReport(set, report), (failure) => notice(failure.message, 'bad'));
+    return el('section', { class: 'card rule-set', 'aria-label': `${isSubtree ? 'Subtree' : 'Key prefix'} ${nameOf(set)}`, data: { resource: resourceOf(set) } },
+      el('div', { class: 'card-head' },
+        el('h2', {}, isSubtree ? 'Subtree ' : 'Key prefix ',
+          el('a', { class: 'path', href: isSubtree ? toHash(set.path) : link(bytesIn(set, 'prefix')) }, el('bdi', {}, nameOf(set)))),
+        el('div', { class: 'card-end' },
+          set.rules.some(({ format, schema }) => format || schema) && button('Check existing values', check, { class: 'small rule-check' }),
+          button('Edit', () => this.edit(set), { class: 'small rule-edit' }),
+          button('Delete', () => this.#delete(set), { class: 'small danger rule-delete' }))),
+      table(['match', 'format', 'schema', 'values', { text: 'kept versions', number: true }], set.rules.map(({ match, format, schema, secret, keepVersions }) => [
+        match === undefined ? 'everything' : el('code', {}, match), format ?? 'any', schema ? 'yes' : 'none', secret ? secretBadge() : 'visible', String(keepVersions)])),
+      el('div', { 'aria-live': 'polite' }));
+  }
+
+  /** @param {RuleSet} set */
+  #delete(set) {
+    writeDialog('Delete rules', [
+      el('p', {}, el('bdi', { class: 'mono strong' }, nameOf(set))),
+      el('p', {}, 'Unless another rule applies, values are no longer validated, secrets become visible, and kept versions are deleted.')],
+    el('button', { type: 'submit', class: 'danger', id: 'rule-delete-now' }, 'Delete'), async () => {
+      await requireUnchanged(this.#client, set);
+      await this.#client.write('DELETE', resourceOf(set));
+      notice(`Deleted the rules of ${nameOf(set)}`, 'good');
+      this.refresh();
+    });
+  }
+}

@@ -1,0 +1,86 @@
+/** Reads and writes rule sets. A schema is handled as JSON text, because a JavaScript number would round large integers. */
+
+import { bytesIn, label, option } from '../keys/names.js';
+import { prettyJson } from '../value.js';
+
+/**
+ * @typedef {import('../client.js').Client} Client
+ * @typedef {{match?: string, format?: string, schema?: string, secret: boolean, keepVersions: number}} Rule
+ * @typedef {{path?: string, prefix?: string, prefixBase64?: string}} Scope
+ * @typedef {Scope & {version: number, rules: Rule[]}} RuleSet
+ * @typedef {{checked: number, complete: boolean, invalidCount: number, ignoredKeywords: string[],
+ *     invalid: {path?: string, key?: string, violations: import('./violations.js').Violation[]}[]}} Report
+ */
+
+/**
+ * @param {Scope} scope
+ * @return {string} the URL of the scope's rules
+ */
+export function resourceOf(scope) {
+  return `rules?${scope.path === undefined ? option('prefix', bytesIn(scope, 'prefix')) : `path=${encodeURIComponent(scope.path)}`}`;
+}
+
+/**
+ * @param {Scope} scope
+ * @return {string}
+ */
+export function nameOf(scope) {
+  return scope.path ?? (label(bytesIn(scope, 'prefix')) || 'all keys');
+}
+
+/**
+ * @param {Client} client
+ * @return {Promise<RuleSet[]>}
+ */
+export async function readRuleSets(client) {
+  const text = await (await client.file('rules')).blob.text();
+  const { rules: sets } = JSON.parse(text, (name, value, context) =>
+    (typeof value === 'number' && context && String(value) !== context.source ? JSON.rawJSON(context.source) : value));
+  return sets.map((set) => ({
+    ...set, rules: set.rules.map((rule) => ({ ...rule, schema: rule.schema === undefined ? undefined : prettyJson(JSON.stringify(rule.schema)) })),
+  }));
+}
+
+/**
+ * @param {Rule[]} rules each schema must be valid JSON
+ * @return {string} the body of a `PUT`
+ */
+export function bodyOf(rules) {
+  return `[${rules.map(({ schema, ...fields }) =>
+    (schema === undefined ? JSON.stringify(fields) : `${JSON.stringify(fields).slice(0, -1)},"schema":${schema}}`)).join(',')}]`;
+}
+
+/**
+ * Replaces the rules of a scope.
+ *
+ * @param {Client} client
+ * @param {Scope} scope
+ * @param {Rule[]} rules
+ * @param {{dryRun?: boolean}} [options]
+ * @return {Promise<Report>} the existing values that violate `rules`
+ */
+export async function putRules(client, scope, rules, { dryRun = false } = {}) {
+  const { document } = await client.write('PUT', `${resourceOf(scope)}${dryRun ? '&dryRun=true' : ''}`, {
+    headers: { 'Content-Type': 'application/json' }, body: bodyOf(rules),
+  });
+  return { ...document.existing, ignoredKeywords: document.ignoredKeywords ?? [] };
+}
+
+/**
+ * Throws unless a scope still has the rules that the user has seen.
+ *
+ * @param {Client} client
+ * @param {Scope & {version?: number}} seen without a version if the scope must have no rules
+ * @return {Promise<void>}
+ */
+export async function requireUnchanged(client, seen) {
+  const current = await client.status(resourceOf(seen)).catch((failure) => {
+    if (failure.status !== 404) {
+      throw failure;
+    }
+  });
+  if (current?.version !== seen.version) {
+    throw new Error(seen.version === undefined ? `${nameOf(seen)} already has rules. Close this dialog and edit them.`
+      : 'Another client changed the rules after they were loaded. Nothing was changed. Close this dialog and review the current rules.');
+  }
+}

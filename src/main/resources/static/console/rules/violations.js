@@ -1,0 +1,91 @@
+/** Shows why a value violates its rules, while it is edited and when a write is rejected. */
+
+import { el } from '../dom.js';
+
+const DEBOUNCE_MS = 400;
+
+/** @typedef {{pointer?: string, line?: number, message: string}} Violation */
+
+/**
+ * @param {Violation[]} violations
+ * @return {HTMLElement}
+ */
+export function violationList(violations) {
+  return el('ul', { class: 'violations' }, violations.map(({ pointer, line, message }) =>
+    el('li', {}, line ? `line ${line}: ` : null, pointer ? [el('code', {}, pointer), ' '] : null, message)));
+}
+
+/** Validates an editor's draft on the server. The write is validated again, so a failed check blocks nothing. */
+export class DraftValidator {
+  element = el('div', { class: 'validation', 'aria-live': 'polite' });
+  #client;
+  #query;
+  #draft;
+  /** False once the server has reported that no rule validates the value. */
+  #hasRules = true;
+  #requests = 0;
+  #timer = 0;
+
+  /**
+   * @param {import('../client.js').Client} client
+   * @param {string} query the parameter that names the znode or key
+   * @param {() => Uint8Array} draft returns the value, or throws while the draft is incomplete hex
+   */
+  constructor(client, query, draft) {
+    this.#client = client;
+    this.#query = query;
+    this.#draft = draft;
+  }
+
+  /** Validates the draft once the user pauses. */
+  schedule() {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.element.isConnected && this.check(), DEBOUNCE_MS);
+  }
+
+  /** @return {Promise<boolean>} false if the draft violates a rule */
+  async check() {
+    clearTimeout(this.#timer);
+    if (!this.#hasRules) {
+      return true;
+    }
+    const request = ++this.#requests;
+    let result;
+    try {
+      result = await this.#client.post(`rules/validate?${this.#query}`, { body: new Blob([this.#draft()]) });
+    } catch {
+      result = null;
+    }
+    if (request === this.#requests) {
+      this.#hasRules = result === null || result.rules.length > 0;
+      if (result?.valid === false) {
+        this.#showViolations(result.violations);
+      } else {
+        this.element.replaceChildren(...(result?.rules.length > 0 ? [el('p', { class: 'good pad' }, 'The value satisfies its rules.')] : []));
+      }
+    }
+    return result?.valid !== false;
+  }
+
+  /**
+   * Shows the violations of a rejected write.
+   *
+   * @param {Error & {problem?: {violations?: Violation[]}}} failure
+   * @return {boolean} false if the write failed for another reason
+   */
+  showRejection(failure) {
+    const violations = failure.problem?.violations;
+    if (violations) {
+      this.#hasRules = true;
+      this.#requests++;
+      this.#showViolations(violations);
+    }
+    return Boolean(violations);
+  }
+
+  /** @param {Violation[]} violations */
+  #showViolations(violations) {
+    this.element.replaceChildren(el('div', { class: 'problem' },
+      el('p', { class: 'strong' }, 'The value violates a rule and cannot be saved:'), violationList(violations)));
+  }
+}
