@@ -63,6 +63,7 @@ final class PlanApplyCommands {
             ignored.stream().limit(MAX_LISTED_FILES).collect(Collectors.joining(", ")),
             ignored.size() > MAX_LISTED_FILES ? " …" : "");
       }
+      PlanValidation.requireValid(this, changes);
       return changes;
     }
 

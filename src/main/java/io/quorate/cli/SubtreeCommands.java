@@ -306,6 +306,7 @@ final class SubtreeCommands {
 
     private void commit(TransactionBuilder transaction) {
       if (isDryRun) {
+        PlanValidation.requireValid(this, transaction);
         return;
       }
       try {

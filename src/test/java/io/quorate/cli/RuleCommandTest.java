@@ -62,4 +62,21 @@ class RuleCommandTest extends CliTestBase {
     assertThat(result.status()).isEqualTo(1);
     assertThat(result.err()).contains("bad" + VIOLATION);
   }
+
+  @Test
+  void planAndApplyReportEveryViolation() throws IOException {
+    runOk("rule", "/shop", "--schema", schema);
+    file("tree/good.yml", "size: 1");
+    file("tree/a.yml", "\nsize: 101");
+    file("tree/sub/b.properties", "\nsize=101");
+    String tree = directory.resolve("tree").toString();
+
+    for (Result result :
+        new Result[] {run("plan", tree, "/shop"), run("apply", tree, "/shop", "--yes")}) {
+      assertThat(result.status()).isEqualTo(1);
+      assertThat(result.err())
+          .contains("/shop/a.yml" + VIOLATION, "/shop/sub/b.properties" + VIOLATION);
+    }
+    assertThat(server.http().get("/znodes/shop").status()).isEqualTo(404);
+  }
 }
