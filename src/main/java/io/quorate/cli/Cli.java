@@ -298,6 +298,7 @@ public final class Cli {
             WriteCommands.Delete.class,
             WriteCommands.Txn.class,
             OperatorCommands.Restore.class,
+            PurgeCommand.class,
             PurgeCommand.class));
     groups.put(
         "Access control commands:", byName(WriteCommands.AclCommand.class, PolicyCommands.class));

@@ -22,10 +22,6 @@ final class KeyRestore {
   private final @Nullable String prefix;
   private final Secrets secrets;
 
-  KeyRestore(CliCommand command, @Nullable String prefix) {
-    this(command, prefix, Secrets.MASKED);
-  }
-
   /**
    * @param prefix null for all keys
    */

@@ -185,7 +185,7 @@ public final class NewClusterDirectory {
             source.level(),
             source.policies())
         .withKeys(keys)
-        .withRules(source.rules());
+        .withRules(source.rules(), source.kept());
   }
 
   /** Returns a revision above any that a lost cluster may have assigned after {@code known}. */

@@ -148,7 +148,13 @@ public final class AuditLog {
       @Nullable Outcome outcome,
       long zxid,
       String result) {
-    if (isInternal(submission.author()) || level == AuditLevel.REFUSED && !isDenial(result)) {
+    boolean isPurge =
+        (submission.command() instanceof Command.Guarded outer
+                ? outer.command()
+                : submission.command())
+            instanceof Command.Purge; // logged at every level
+    if (!isPurge
+        && (isInternal(submission.author()) || level == AuditLevel.REFUSED && !isDenial(result))) {
       return;
     }
     if (protocol == Protocol.ETCD && isDenial(result)) {
@@ -292,7 +298,10 @@ public final class AuditLog {
         && rules.scope() instanceof RuleScope.KeyPrefix(Bytes prefix)) {
       return KeyNames.format(KeyRange.ofPrefix(prefix));
     }
-    ZPath path = command.path();
+    if (command instanceof Command.PurgeKeys purge) {
+      return KeyNames.format(purge.range());
+    }
+    ZPath path = command instanceof Command.PurgeZnodes purge ? purge.root() : command.path();
     return path == null ? "" : path.toString();
   }
 }

@@ -79,7 +79,13 @@ final class KeySchemas {
       @Schema(allowableValues = {"created", "changed", "deleted"}) String kind,
       long version,
       int size,
-      @Schema(description = LEASE) String lease) {}
+      @Schema(description = LEASE) String lease,
+      @Schema(description = "Recorded only for the versions that a rule keeps.") KeyAuthor by,
+      @Schema(description = "Present if the revision is compacted, and the change kept by a rule.")
+          boolean kept) {}
+
+  @Schema(name = "KeyAuthor")
+  record KeyAuthor(String identity, @Schema(nullable = true) String session) {}
 
   @Api.Sample(
       name = "one change",

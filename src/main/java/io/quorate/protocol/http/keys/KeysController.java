@@ -98,7 +98,7 @@ class KeysController implements KeysApi {
     State state = authorizeRead(options, KeyRange.of(key), "this key");
     var documents = new KeyDocuments(state.keys());
     KeyValue keyValue =
-        documents
+        new KeptKeyDocuments(state)
             .find(key, revision)
             .orElseThrow(
                 () -> new Problem(404, "NONODE", "the key does not exist").atZxid(state.zxid()));
@@ -145,11 +145,12 @@ class KeysController implements KeysApi {
     Bytes key = options.key();
     int limit = limit(options);
     State state = authorizeRead(options, KeyRange.of(key), "this key");
-    var documents = new KeyDocuments(state.keys());
+    HttpCaller caller = httpAuthenticator.authenticate(request);
+    var documents = new KeptKeyDocuments(state);
     return ok(state)
         .json(
             LargeResponseLimiter.runLimited(
-                state.keys().historyBytes(), () -> documents.history(key, limit)));
+                state.keys().historyBytes(), () -> documents.history(key, limit, caller)));
   }
 
   @Override

@@ -73,8 +73,9 @@ class DiffController implements DiffApi {
     if (from > to) {
       throw Problem.badArguments("\"from\" must not be greater than \"to\"");
     }
-    ReadView older = ReadViews.at(from, state, pinnedStates);
-    ReadView newer = ReadViews.at(to, state, pinnedStates);
+    ReadView older =
+        ReadViews.at(from, state, pinnedStates, root, ReadViews.Extent.SUBTREE, caller);
+    ReadView newer = ReadViews.at(to, state, pinnedStates, root, ReadViews.Extent.SUBTREE, caller);
     var totals =
         new Object() {
           int count;

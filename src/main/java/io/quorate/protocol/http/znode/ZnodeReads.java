@@ -183,8 +183,14 @@ final class ZnodeReads {
         return LargeResponseLimiter.runLimited(
             state.history().weightBytes(), () -> VersionHistory.of(state, path, limit(), caller));
       }
+      ReadViews.Extent extent =
+          view.equals("tree") || view.equals("children")
+              ? ReadViews.Extent.SUBTREE
+              : ReadViews.Extent.ZNODE;
       ReadView readView =
-          at.isPresent() ? ReadViews.at(at.get(), state, pinnedStates) : ReadView.of(state);
+          at.isPresent()
+              ? ReadViews.at(at.get(), state, pinnedStates, path, extent, caller)
+              : ReadView.of(state);
       Znode node = ReadViews.require(readView, path);
       boolean isAdmin =
           view.equals("acl") && readView.isPermitted(Acl.ADMIN, caller.identities(), path, node);

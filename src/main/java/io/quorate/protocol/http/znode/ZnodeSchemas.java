@@ -205,7 +205,11 @@ final class ZnodeSchemas {
       int version,
       int size,
       String etag,
-      @Schema(description = "The identity and the session that made the change.") Author by) {}
+      @Schema(description = "The identity and the session that made the change.") Author by,
+      @Schema(description = "Present if the change is older than the history, and kept by a rule.")
+          boolean kept,
+      @Schema(description = "Present, in place of size, if an operator has purged the value.")
+          boolean purged) {}
 
   @Schema(
       name = "Condition",
