@@ -12,6 +12,7 @@ import io.quorate.state.EtcdMigration.Member;
 import io.quorate.state.Migration;
 import io.quorate.state.Migration.DigestCheck;
 import io.quorate.state.Migration.Stage;
+import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -57,9 +58,15 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
    * @param directory where etcd's snapshot is stored while it is read
    */
   public EtcdFollower(Coordinator coordinator, EtcdConnector connector, Path directory) {
+    this(coordinator, connector, directory, Encryption.NONE);
+  }
+
+  /** Creates a follower that encrypts etcd's snapshot while it is on disk. */
+  public EtcdFollower(
+      Coordinator coordinator, EtcdConnector connector, Path directory, Encryption encryption) {
     this.coordinator = coordinator;
     this.connector = connector;
-    downloader = new SnapshotDownloader(directory);
+    downloader = new SnapshotDownloader(directory, encryption);
   }
 
   public void start() {

@@ -2,6 +2,7 @@ package io.quorate.migration.etcd;
 
 import io.quorate.migration.etcd.snapshot.EtcdSnapshot;
 import io.quorate.protocol.etcd.client.EtcdEndpoint;
+import io.quorate.storage.encryption.Encryption;
 import io.quorate.storage.files.DiskSpace;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.IOException;
@@ -11,14 +12,17 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Downloads etcd's snapshot to a temporary file, because reading it needs random access. */
 final class SnapshotDownloader {
   private static final String FILE_NAME = "etcd-snapshot.tmp";
 
   private final Path directory;
+  private final Encryption encryption;
 
-  SnapshotDownloader(Path directory) {
+  SnapshotDownloader(Path directory, Encryption encryption) {
+    this.encryption = encryption;
     this.directory = directory;
   }
 
@@ -30,16 +34,20 @@ final class SnapshotDownloader {
       try (FileChannel channel =
               OwnerOnlyFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
           OutputStream out = Channels.newOutputStream(channel)) {
-        source.snapshot(
-            (chunk, remainingBytes) -> {
-              log.state(); // throws once the migration is abandoned
-              if (channel.position() == 0) {
-                requireSpace(chunk.length + remainingBytes);
-              }
-              out.write(chunk);
-            });
+        var isFirstChunk = new AtomicBoolean(true);
+        encryption.write(
+            out,
+            plaintext ->
+                source.snapshot(
+                    (chunk, remainingBytes) -> {
+                      log.state(); // throws once the migration is abandoned
+                      if (isFirstChunk.getAndSet(false)) {
+                        requireSpace(chunk.length + remainingBytes);
+                      }
+                      plaintext.write(chunk);
+                    }));
       }
-      EtcdSnapshot snapshot = EtcdSnapshot.open(file);
+      EtcdSnapshot snapshot = EtcdSnapshot.open(file, encryption);
       if (!snapshot.hasChecksum()) {
         snapshot.close();
         throw new IOException(source.url() + " sent a snapshot without its checksum");

@@ -8,6 +8,7 @@ import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.protocol.http.connection.Https;
 import io.quorate.server.Coordinator;
 import io.quorate.server.cluster.ClusterAdmin;
+import io.quorate.storage.encryption.Encryption;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
@@ -19,9 +20,11 @@ class EtcdMigrationConfiguration {
       Coordinator coordinator,
       MemberConfiguration member,
       Https https,
+      Encryption encryption,
       MigrationService migrations) {
     var follower =
-        new EtcdFollower(coordinator, new GrpcConnector(https.credentials()), member.dataDir());
+        new EtcdFollower(
+            coordinator, new GrpcConnector(https.credentials()), member.dataDir(), encryption);
     migrations.monitor().register(follower);
     return follower;
   }

@@ -21,6 +21,7 @@ import io.quorate.server.monitoring.AuditLog;
 import io.quorate.server.session.SessionService;
 import io.quorate.server.watch.WatchTable;
 import io.quorate.state.ClusterSettings;
+import io.quorate.storage.encryption.Encryption;
 import io.quorate.testing.InMemoryCheckpointStore;
 import io.quorate.testing.InMemoryReplicator;
 import io.quorate.testing.TestServer;
@@ -255,6 +256,11 @@ public final class WebServer implements AutoCloseable {
     @Bean
     ClientMemoryBudget clientMemory(QuorateServer server) {
       return server.clientMemory();
+    }
+
+    @Bean
+    Encryption encryption() {
+      return Encryption.NONE;
     }
 
     @Bean

@@ -15,7 +15,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.quorate.state.tree.Bytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
+import java.nio.channels.SeekableByteChannel;
 import java.security.MessageDigest;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -37,7 +37,7 @@ final class BoltReader {
   private static final int MAX_DEPTH = 64;
   private static final int BUFFER_BYTES = 1 << 18;
 
-  private final FileChannel file;
+  private final SeekableByteChannel file;
   private final boolean hasTrailer;
   private final Meta meta;
   private final Map<String, Entry> buckets = new HashMap<>();
@@ -58,7 +58,7 @@ final class BoltReader {
   private record Meta(int pageBytes, long rootPage, long pageCount, long transaction) {}
 
   /** Verifies the trailer, if there is one, and reads the list of buckets. */
-  BoltReader(FileChannel file) throws IOException {
+  BoltReader(SeekableByteChannel file) throws IOException {
     this.file = file;
     long size = file.size();
     hasTrailer = size % BoltFormat.TRAILER_ALIGNMENT == TRAILER_BYTES;
@@ -79,7 +79,7 @@ final class BoltReader {
   }
 
   /** Returns whether the file starts like a bbolt file. */
-  static boolean hasMagic(FileChannel file) throws IOException {
+  static boolean hasMagic(SeekableByteChannel file) throws IOException {
     return file.size() >= PAGE_HEADER_BYTES + Integer.BYTES
         && readFully(file, PAGE_HEADER_BYTES, Integer.BYTES).getInt() == BoltFormat.MAGIC;
   }
@@ -124,13 +124,13 @@ final class BoltReader {
     return new String(entry.key.backingArray(), ISO_8859_1);
   }
 
-  private static ByteBuffer readFully(FileChannel file, long offset, int length)
+  private static ByteBuffer readFully(SeekableByteChannel file, long offset, int length)
       throws IOException {
     ByteBuffer buffer = BoltFormat.allocate(length);
     while (buffer.position() < length) {
       // The JDK copies through a direct buffer of the requested size, and caches it.
       buffer.limit(Math.min(length, buffer.position() + BUFFER_BYTES));
-      if (file.read(buffer, offset + buffer.position()) < 0) {
+      if (file.position(offset + buffer.position()).read(buffer) < 0) {
         throw corrupt("it ends before byte " + (offset + length));
       }
     }

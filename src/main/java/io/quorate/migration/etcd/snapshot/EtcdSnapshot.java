@@ -15,9 +15,12 @@ import io.quorate.state.mvcc.auth.Accounts;
 import io.quorate.state.mvcc.rows.Row;
 import io.quorate.state.mvcc.rows.RowLayout;
 import io.quorate.state.tree.Bytes;
+import io.quorate.storage.encryption.DecryptingChannel;
+import io.quorate.storage.encryption.Encryption;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,7 +40,7 @@ public final class EtcdSnapshot implements Closeable {
   private static final RevisionRetention UNLIMITED =
       new RevisionRetention(Long.MAX_VALUE, Long.MAX_VALUE);
 
-  private final FileChannel file;
+  private final SeekableByteChannel file;
   private final BoltReader database;
   private final List<String> warnings = new ArrayList<>();
   private final List<String> alarms = new ArrayList<>();
@@ -58,7 +61,7 @@ public final class EtcdSnapshot implements Closeable {
     void accept(KeyStep step) throws IOException;
   }
 
-  private EtcdSnapshot(FileChannel file) throws IOException {
+  private EtcdSnapshot(SeekableByteChannel file) throws IOException {
     this.file = file;
     database = new BoltReader(file);
     if (!database.hasBucket(Buckets.KEY) || !database.hasBucket(Buckets.META)) {
@@ -95,7 +98,12 @@ public final class EtcdSnapshot implements Closeable {
    * @throws InvalidSnapshotException if the file is corrupt or exceeds a limit
    */
   public static EtcdSnapshot open(Path path) throws IOException {
-    FileChannel file = FileChannel.open(path);
+    return open(path, Encryption.NONE);
+  }
+
+  /** Like {@link #open(Path)}, for a file that this member may have encrypted. */
+  public static EtcdSnapshot open(Path path, Encryption encryption) throws IOException {
+    SeekableByteChannel file = DecryptingChannel.open(path, encryption);
     try {
       return new EtcdSnapshot(file);
     } catch (IOException | RuntimeException e) {

@@ -19,6 +19,8 @@ import io.quorate.state.mvcc.auth.Permission;
 import io.quorate.state.mvcc.rows.EtcdHash;
 import io.quorate.state.mvcc.rows.RowLayout;
 import io.quorate.state.tree.Bytes;
+import io.quorate.storage.encryption.Encryption;
+import io.quorate.testing.TestKeys;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -41,6 +43,22 @@ class EtcdSnapshotTest {
 
   static List<String> snapshots() {
     return RecordedSnapshots.names();
+  }
+
+  @Test
+  void encryptedDownloadMatchesEtcd() throws IOException {
+    Encryption encryption = TestKeys.create(dir).encryption();
+    Path file = dir.resolve("encrypted");
+    try (OutputStream out = Files.newOutputStream(file)) {
+      encryption.write(
+          out,
+          plaintext -> plaintext.write(RecordedSnapshots.bytes(RecordedSnapshots.UNCOMPACTED)));
+    }
+
+    try (EtcdSnapshot snapshot = EtcdSnapshot.open(file, encryption)) {
+      assertThat(snapshot.hasChecksum()).isTrue();
+      assertMatches(snapshot.load(), RecordedSnapshots.UNCOMPACTED);
+    }
   }
 
   @ParameterizedTest
