@@ -245,8 +245,9 @@ public final class Simulation {
     @Override
     public long nanoTime() {
       // A WAL thread reads the Raft thread's clock, and wakes it, at its own time.
-      boolean onWalThread = currentThread != null && currentThread.owner == this;
-      return Math.max(nowNanos, onWalThread ? currentThread.busyUntil : busyUntil);
+      SimThread caller = currentThread;
+      return Math.max(
+          nowNanos, caller != null && caller.owner == this ? caller.busyUntil : busyUntil);
     }
 
     @Override
