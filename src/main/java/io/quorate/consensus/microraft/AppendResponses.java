@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * durable.
  *
  * <p>MicroRaft responds as soon as it has appended the entries, while their fsync is still to come
- * (workaround 17). Such a response is held, and after each fsync the leader is told how far the log
+ * (workaround 13). Such a response is held, and after each fsync the leader is told how far the log
  * is durable. A read index confirmation or a heartbeat does not wait for the disk: it gets an
  * immediate response that acknowledges only the durable entries.
  *
@@ -67,7 +67,7 @@ final class AppendResponses {
       isDue = false;
     } else {
       // The response to an empty request that announces a commit would repeat the previous one.
-      // MicroRaft waits only for requests with a flow control sequence number (workaround 31).
+      // MicroRaft waits only for requests with a flow control sequence number (workaround 23).
       isDue = merged.getLastLogIndex() > sentIndex || response.getFlowControlSequenceNumber() != 0;
     }
     if (isDue

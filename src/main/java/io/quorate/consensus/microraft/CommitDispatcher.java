@@ -91,7 +91,7 @@ final class CommitDispatcher implements StateMachine, InternalCommitAware {
     try {
       apply(index, (LogOperation) operation);
     } catch (Throwable t) {
-      // MicroRaft would log the exception and count the entry as applied (workaround 7).
+      // MicroRaft would log the exception and count the entry as applied (workaround 3).
       listener.onFailure(t);
       throw t;
     }
@@ -124,7 +124,7 @@ final class CommitDispatcher implements StateMachine, InternalCommitAware {
 
   /**
    * Receives membership entries, which MicroRaft does not pass to {@link #runOperation} (workaround
-   * 8).
+   * 4).
    */
   @Override
   public void onInternalCommit(long index) {

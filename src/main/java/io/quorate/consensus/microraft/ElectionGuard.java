@@ -11,7 +11,7 @@ import java.util.Random;
  *
  * <p>MicroRaft starts an election whenever it knows no leader, even right after voting for another
  * candidate. With slow members, two candidates can then disrupt each other for many terms
- * (workaround 39). A member that has granted a vote or pre-vote therefore backs off for one
+ * (workaround 31). A member that has granted a vote or pre-vote therefore backs off for one
  * election timeout.
  *
  * <p>Confined to the Raft thread.

@@ -6,7 +6,7 @@ import io.microraft.impl.task.RaftNodeStatusAwareTask;
 
 /**
  * Counts the leader's durable entries towards the quorum after a background fsync. Replaces
- * MicroRaft's {@code FlushTask}, which blocks the Raft thread for the fsync (workaround 17).
+ * MicroRaft's {@code FlushTask}, which blocks the Raft thread for the fsync (workaround 13).
  */
 final class LeaderSyncTask extends RaftNodeStatusAwareTask {
   private final long durableIndex;

@@ -12,7 +12,7 @@ import java.lang.reflect.Field;
  *
  * <p>After a snapshot, MicroRaft sets the head of the buffer to 1/10 of its snapshot interval
  * before the snapshot index, even if the head was already past that index. It then expects entries
- * that the buffer does not hold (workaround 22). This happens whenever two snapshots, or a restart
+ * that the buffer does not hold (workaround 16). This happens whenever two snapshots, or a restart
  * and a snapshot, are less than 1/10 of the interval apart, as they are in Quorate, which triggers
  * snapshots by bytes. The retained range is also a count of entries, regardless of their size.
  * After each snapshot, the head is therefore moved to the first entry that is present, and further

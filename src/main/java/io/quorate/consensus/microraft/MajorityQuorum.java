@@ -8,7 +8,7 @@ import java.lang.reflect.Field;
 
 /**
  * Makes the leader of a cluster with 4 or 6 voters require a strict majority to commit entries,
- * confirm reads and remain leader (workaround 12).
+ * confirm reads and remain leader (workaround 8).
  *
  * <p>MicroRaft accepts half of an even-sized cluster as a quorum, because an election needs one
  * vote more. That is unsafe with single-server membership changes: a partitioned leader whose log

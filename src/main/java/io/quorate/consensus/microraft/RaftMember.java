@@ -61,7 +61,7 @@ final class RaftMember extends Participant {
 
   static {
     // MicroRaft checks its invariants with assertions, which are disabled by default (workaround
-    // 16).
+    // 12).
     MicroRaftReplicator.class.getClassLoader().setPackageAssertionStatus("io.microraft", true);
   }
 

@@ -8,7 +8,8 @@ import io.microraft.model.message.AppendEntriesSuccessResponse;
 import java.util.List;
 
 /**
- * Builds modified copies of MicroRaft messages for the workarounds in {@link RaftMessageFilter}.
+ * Builds modified copies of MicroRaft messages for the workarounds in {@link RaftMessageFilter} and
+ * {@link AppendResponses}.
  */
 final class RaftMessageCopies {
   private static final RaftModelFactory MODEL = new DefaultRaftModelFactory();

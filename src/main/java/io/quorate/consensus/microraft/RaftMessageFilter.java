@@ -36,12 +36,12 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>Responses from learners do not count towards the leader's quorum check: the clock is
- *       stopped while one is handled (workaround 10).
+ *       stopped while one is handled (workaround 6).
  *   <li>An AppendEntries rejection carries a hint, the highest index at which the logs may match,
- *       so that the leader need not decrement the next index once per round trip (workaround 14).
+ *       so that the leader need not decrement the next index once per round trip (workaround 10).
  *   <li>A member whose log holds its own removal may have to lead until that entry commits, but its
  *       own vote does not count (Raft thesis §4.2.2). MicroRaft counts it, so the first vote from
- *       another member is withheld (workaround 23).
+ *       another member is withheld (workaround 17).
  *   <li>Entries are appended without waiting for the disk, and acknowledged by {@link
  *       AppendResponses}.
  *   <li>A member that may have lost the last entry it acknowledged votes as if it still had it; see
@@ -244,7 +244,7 @@ final class RaftMessageFilter implements Transport {
   /**
    * Returns whether a pre-vote rejection reveals a newer term. MicroRaft ignores the term of a
    * rejection, so the only member with an up-to-date log could forever request pre-votes for a term
-   * that the others have passed (workaround 26).
+   * that the others have passed (workaround 20).
    *
    * <p>A pre-vote is for the current term + 1, and a rejection for any other reason carries at most
    * that term. Such a rejection must not raise the term, or every pre-vote of a member with a stale
@@ -259,7 +259,7 @@ final class RaftMessageFilter implements Transport {
 
   /**
    * Returns whether a granted vote may be passed to MicroRaft. A member that is not a voter
-   * withholds the first one, to offset its own vote (workaround 23).
+   * withholds the first one, to offset its own vote (workaround 17).
    */
   private boolean shouldCountVote(
       RaftNodeImpl raft, @Nullable CandidateState election, PeerEndpoint from) {
@@ -305,7 +305,7 @@ final class RaftMessageFilter implements Transport {
 
   /**
    * Applies the follower's hint to its next index, offset by 1 because MicroRaft decrements it on a
-   * rejection (workaround 14).
+   * rejection (workaround 10).
    */
   private static AppendEntriesFailureResponse applyRejectionHint(
       RaftState state, PeerEndpoint from, AppendEntriesFailureResponse failure, long hint) {
@@ -318,7 +318,7 @@ final class RaftMessageFilter implements Transport {
     }
     if (hint < follower.matchIndex()) {
       // The follower's disk was rolled back or lost data. MicroRaft never goes below the match
-      // index, so lower it (workaround 32). Committed entries stay committed.
+      // index, so lower it (workaround 24). Committed entries stay committed.
       LOG.warn(
           "Follower lost acknowledged entries; resending them: member={}, firstIndex={},"
               + " lastIndex={}",

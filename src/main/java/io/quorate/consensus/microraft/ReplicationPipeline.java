@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  * confirmations while earlier requests are still in flight.
  *
  * <p>MicroRaft allows one in-flight request per follower. Later entries wait for its response,
- * which adds up to 2 round trips to each write (workaround 33). After each MicroRaft task, this
+ * which adds up to 2 round trips to each write (workaround 25). After each MicroRaft task, this
  * class sends the unsent entries to every follower.
  *
  * <p>When a response is slow, MicroRaft resends the same entries plus all newer ones, which can be
- * many megabytes for a follower that is already overloaded (workaround 37). In-flight entries are
+ * many megabytes for a follower that is already overloaded (workaround 29). In-flight entries are
  * therefore omitted from its requests until they are presumed lost.
  *
  * <p>Every pipelined request is one that a leader may send at any time: it names an entry of the
@@ -210,7 +210,7 @@ final class ReplicationPipeline {
    * Sends the entries and commit index that are newer than the latest request, after MicroRaft has
    * handled a response. MicroRaft sends more only if the match index advanced, so anything that
    * arrived during a read index confirmation, or after a rejection that it considers stale, would
-   * wait for a timer (workaround 40).
+   * wait for a timer (workaround 32).
    */
   void onResponseHandled(PeerEndpoint from) {
     RaftNodeImpl raft = context.node();

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * <p>While the Raft thread is stalled on CPU or disk, it receives no heartbeats, which MicroRaft
  * would take for failures of its peers. The clock therefore counts only a small part of such a
  * pause, and a timer that fires late yields to the frames that arrived in the meantime (workaround
- * 38).
+ * 30).
  *
  * <p>Confined to the Raft thread.
  */

@@ -136,7 +136,7 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
       return;
     }
     // A newer snapshot would invalidate the one being sent to a peer, and compact the log that the
-    // peer needs afterwards (workaround 30).
+    // peer needs afterwards (workaround 22).
     boolean serving = snapshotFiles.outgoing().isServing() || peerCatchingUp.getAsBoolean();
     boolean due =
         (serving
@@ -149,7 +149,7 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
           .whenComplete(
               (report, failure) -> {
                 snapshotInProgress = false;
-                // If an election started in the meantime, the next tick retries (workaround 34).
+                // If an election started in the meantime, the next tick retries (workaround 26).
                 if (raft.state().role() != RaftRole.CANDIDATE) {
                   assertions.check(failure);
                 }

@@ -77,7 +77,7 @@ public final class LeadershipTransfer {
 
   /**
    * Starts a transfer once all appended entries are committed, because MicroRaft aborts a transfer
-   * while any entry is uncommitted (workaround 9).
+   * while any entry is uncommitted (workaround 5).
    */
   public void transferTo(PeerEndpoint target, CompletableFuture<Void> done) {
     inProgress = true;

@@ -58,7 +58,7 @@ public final class MembershipReconciler {
   /**
    * Incarnations removed since this process started. They must not be added again: such a member
    * would find its own removal in the log, where MicroRaft terminates it regardless of later
-   * entries (workaround 24).
+   * entries (workaround 18).
    */
   private final Set<PeerEndpoint> removed = new HashSet<>();
 
@@ -228,7 +228,7 @@ public final class MembershipReconciler {
   /**
    * Also checks MicroRaft's state, because it may keep retrying after {@link LeadershipTransfer}
    * has timed out. One of its assertions fails if the target has been removed by then (workaround
-   * 36).
+   * 28).
    */
   private boolean isTransferringLeadership(RaftNodeImpl raft) {
     return leadershipTransfer.isInProgress() || raft.state().leadershipTransferState() != null;
@@ -432,7 +432,7 @@ public final class MembershipReconciler {
 
   /**
    * Marks a learner as having just responded, before its promotion. Responses from learners do not
-   * count towards the quorum check (workaround 10), so its last response time is that of its
+   * count towards the quorum check (workaround 6), so its last response time is that of its
    * addition. A leader that needs the new voter for a quorum would otherwise step down before its
    * first response.
    */

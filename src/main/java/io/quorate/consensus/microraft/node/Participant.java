@@ -46,7 +46,7 @@ public abstract class Participant implements RaftContext {
 
   /**
    * Returns a random first request ID, so that a late response to a request sent before a restart
-   * does not match a request of this process (workaround 25).
+   * does not match a request of this process (workaround 19).
    */
   protected final long randomFirstRequestId() {
     return random.nextLong() >>> 2;

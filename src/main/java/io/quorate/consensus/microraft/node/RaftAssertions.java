@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stops the member when an assertion inside MicroRaft fails. MicroRaft checks its invariants with
- * assertions, but catches and logs the errors and continues (workaround 16).
+ * assertions, but catches and logs the errors and continues (workaround 12).
  *
  * <p>Confined to the Raft thread.
  */

@@ -164,7 +164,7 @@ public record RestoredLog(
       throw new IllegalStateException("the cluster has not been bootstrapped");
     }
     // The member may have crashed after storing a snapshot that promotes it to voter but before
-    // persisting the promotion (workaround 35).
+    // persisting the promotion (workaround 27).
     boolean voting =
         identity.voting()
             || (snapshot != null
