@@ -44,6 +44,8 @@ tags:
   description: "The etcd key-value store, over HTTP."
 - name: policies
   description: "Access policies for subtrees, and identities."
+- name: rules
+  description: "Schemas, secrets and kept versions for subtrees and key prefixes."
 - name: cluster
   description: "Membership, settings, backups and mirroring."
 - name: diagnostics
@@ -1212,6 +1214,12 @@ paths:
         description: "Comma-separated list of stat, data and acl. Default: stat,data."
         schema:
           type: string
+      - name: reveal
+        in: query
+        description: "true includes secret values, and audits each. Default: they\
+          \ are masked."
+        schema:
+          type: boolean
       - name: limit
         in: query
         description: "Maximum number of children per page, 1 to 10000. Default: 1000."
@@ -1322,6 +1330,12 @@ paths:
         schema:
           type: string
         example: /app
+      - name: reveal
+        in: query
+        description: "For a secret: false masks the value, and true audits the read.\
+          \ Default: the value is returned as for any other znode."
+        schema:
+          type: boolean
       - name: at
         in: query
         description: "Reads the state as of this zxid, which must be within the retained\
@@ -1506,6 +1520,12 @@ paths:
         description: "acl adds the ACL, mode, ttl and sequence of each znode."
         schema:
           type: string
+      - name: reveal
+        in: query
+        description: "true includes secret values, and audits each. Default: they\
+          \ are masked."
+        schema:
+          type: boolean
       - name: at
         in: query
         description: "Reads the state as of this zxid, which must be within the retained\
@@ -1976,6 +1996,160 @@ paths:
           $ref: "#/components/responses/Forbidden"
         "404":
           $ref: "#/components/responses/NotFound"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+    delete:
+      tags:
+      - history
+      summary: Purge the old values of a subtree or of etcd keys
+      description: "For operators. Erases replaced and deleted values from the history\
+        \ and from the kept versions; current values stay. Requires exactly one of\
+        \ the parameters. For keys, compacts the history of all keys through the last\
+        \ such change."
+      operationId: purgeHistory
+      parameters:
+      - name: path
+        in: query
+        description: "A znode, with its descendants."
+        schema:
+          type: string
+        example: /leaked
+      - name: key
+        in: query
+        description: An etcd key.
+        schema:
+          type: string
+      - name: keyBase64
+        in: query
+        description: "An etcd key, in Base64."
+        schema:
+          type: string
+      - name: prefix
+        in: query
+        description: A prefix of etcd keys.
+        schema:
+          type: string
+      - name: prefixBase64
+        in: query
+        description: "A prefix of etcd keys, in Base64."
+        schema:
+          type: string
+      responses:
+        "200":
+          description: The old values were purged.
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Purged"
+              examples:
+                a znode:
+                  description: a znode
+                  value:
+                    path: /leaked
+                    zxid: "0x2c"
+                    remaining: The old values remain …
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+  /secrets/match:
+    post:
+      tags:
+      - znodes
+      summary: Find the paths that a rule marks as secret
+      description: "The znodes need not exist, so a tool can mask the values that\
+        \ it is about to write. Reads only the rules and requires no permission."
+      operationId: matchSecrets
+      parameters:
+      - name: consistency
+        in: query
+        description: "Read consistency. linearizable (default): reflects every write\
+          \ acknowledged before the request. session: at least as recent as Quorate-Min-Zxid.\
+          \ local: this member's current state, which may be stale."
+        schema:
+          type: string
+          enum:
+          - linearizable
+          - session
+          - local
+      - name: Quorate-Min-Zxid
+        in: header
+        description: "With consistency=session: the minimum zxid to read, taken from\
+          \ the Quorate-Zxid header of an earlier response."
+        schema:
+          type: string
+      - name: Quorate-Max-Staleness
+        in: header
+        description: "With consistency=local or session: the maximum staleness, such\
+          \ as 2s. Returns 503 if this member's data may be older."
+        schema:
+          type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/SecretCandidates"
+            examples:
+              two paths:
+                description: two paths
+                value:
+                  paths:
+                  - /app/config
+                  - /app/password
+        required: true
+      responses:
+        "200":
+          description: "The secret paths, in request order."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SecretMatches"
+              examples:
+                one secret:
+                  description: one secret
+                  value:
+                    secret:
+                    - /app/password
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
+        "413":
+          $ref: "#/components/responses/TooLarge"
         "429":
           $ref: "#/components/responses/TooManyRequests"
         "503":
@@ -3877,6 +4051,12 @@ paths:
         description: "zxid of the newer state. Default: the current zxid."
         schema:
           type: string
+      - name: reveal
+        in: query
+        description: "true includes secret values, and audits each. Default: they\
+          \ are masked."
+        schema:
+          type: boolean
       - name: consistency
         in: query
         description: "Read consistency. linearizable (default): reflects every write\
@@ -4134,6 +4314,12 @@ paths:
         \ on path limits the scan to that part of the tree."
       operationId: query
       parameters:
+      - name: reveal
+        in: query
+        description: "true includes secret values, and audits each. Default: they\
+          \ are null."
+        schema:
+          type: boolean
       - name: consistency
         in: query
         description: "Read consistency. linearizable (default): reflects every write\
@@ -4224,6 +4410,12 @@ paths:
       summary: Run a SQL query and return CSV
       operationId: queryCsv
       parameters:
+      - name: reveal
+        in: query
+        description: "true includes secret values, and audits each. Default: they\
+          \ are null."
+        schema:
+          type: boolean
       - name: consistency
         in: query
         description: "Read consistency. linearizable (default): reflects every write\
@@ -4422,6 +4614,12 @@ paths:
         description: "Revision to read at. Default: the current revision."
         schema:
           type: string
+      - name: reveal
+        in: query
+        description: "For a secret: false masks the value, and true audits the read.\
+          \ Default: the value is returned as for any other key."
+        schema:
+          type: boolean
       - name: consistency
         in: query
         description: "Read consistency. linearizable (default): reflects every write\
@@ -5090,6 +5288,371 @@ paths:
           $ref: "#/components/responses/Forbidden"
         "404":
           $ref: "#/components/responses/NotFound"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+  /rules:
+    get:
+      tags:
+      - rules
+      summary: List the rules
+      description: "Lists the subtrees and prefixes that the caller may read, write\
+        \ or administer. With ?path= or ?prefix=, returns only the entry for it, or\
+        \ 404."
+      operationId: rules
+      parameters:
+      - name: consistency
+        in: query
+        description: "Read consistency. linearizable (default): reflects every write\
+          \ acknowledged before the request. session: at least as recent as Quorate-Min-Zxid.\
+          \ local: this member's current state, which may be stale."
+        schema:
+          type: string
+          enum:
+          - linearizable
+          - session
+          - local
+      - name: Quorate-Min-Zxid
+        in: header
+        description: "With consistency=session: the minimum zxid to read, taken from\
+          \ the Quorate-Zxid header of an earlier response."
+        schema:
+          type: string
+      - name: Quorate-Max-Staleness
+        in: header
+        description: "With consistency=local or session: the maximum staleness, such\
+          \ as 2s. Returns 503 if this member's data may be older."
+        schema:
+          type: string
+      responses:
+        "200":
+          description: The rules.
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RuleSets"
+              examples:
+                all:
+                  description: all
+                  value:
+                    rules:
+                    - path: /config/shop
+                      version: 1
+                      rules:
+                      - match: '**/*.yml'
+                        format: yaml
+                        schema:
+                          required:
+                          - pool
+                        secret: false
+                        keepVersions: 20
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+    put:
+      tags:
+      - rules
+      summary: Set the rules of a subtree or key prefix
+      description: Replaces the rules that are set exactly there. The rules of enclosing
+        subtrees and prefixes apply too. Existing values stay as they are; the response
+        lists those that violate the new rules. Requires the admin permission.
+      operationId: setRules
+      parameters:
+      - name: path
+        in: query
+        description: Root of the subtree. Give either this or a prefix.
+        schema:
+          type: string
+        example: /config/shop
+      - name: dryRun
+        in: query
+        description: "Checks the rules and the existing values, but stores nothing."
+        schema:
+          type: boolean
+      - name: prefix
+        in: query
+        description: Prefix of etcd keys; empty for all keys.
+        schema:
+          type: string
+      - name: prefixBase64
+        in: query
+        description: "The prefix in Base64, if it is not text."
+        schema:
+          type: string
+      requestBody:
+        description: "One rule, or several in the field rules. A bare list is accepted\
+          \ too."
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/NewRules"
+            examples:
+              yaml:
+                description: yaml
+                value:
+                  match: '**/*.yml'
+                  format: yaml
+                  schema:
+                    required:
+                    - pool
+                  secret: false
+                  keepVersions: 20
+        required: true
+      responses:
+        "200":
+          description: "The rules, in effect from the response's zxid."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RulesSet"
+              examples:
+                yaml:
+                  description: yaml
+                  value:
+                    path: /config/shop
+                    version: 1
+                    rules:
+                    - match: '**/*.yml'
+                      format: yaml
+                      schema:
+                        required:
+                        - pool
+                      secret: false
+                      keepVersions: 20
+                    existing:
+                      checked: 1
+                      unreadable: 0
+                      complete: true
+                      invalidCount: 1
+                      invalid:
+                      - path: /config/shop/application.yml
+                        violations:
+                        - pointer: /pool
+                          line: 1
+                          message: required property 'pool' not found
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
+        "413":
+          $ref: "#/components/responses/TooLarge"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+    delete:
+      tags:
+      - rules
+      summary: Remove the rules of a subtree or key prefix
+      operationId: removeRules
+      parameters:
+      - name: path
+        in: query
+        description: Root of the subtree. Give either this or a prefix.
+        schema:
+          type: string
+        example: /config/shop
+      - name: prefix
+        in: query
+        description: Prefix of etcd keys; empty for all keys.
+        schema:
+          type: string
+      - name: prefixBase64
+        in: query
+        description: "The prefix in Base64, if it is not text."
+        schema:
+          type: string
+      responses:
+        "204":
+          description: The rules were removed.
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content: {}
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+  /rules/validate:
+    post:
+      tags:
+      - rules
+      summary: Validate a value without writing it
+      description: Requires the permission to read or to write the znode or key.
+      operationId: validateValue
+      parameters:
+      - name: path
+        in: query
+        description: "Path of the znode, which need not exist. Give either this or\
+          \ a key."
+        schema:
+          type: string
+        example: /config/shop/application.yml
+      - name: key
+        in: query
+        description: The etcd key.
+        schema:
+          type: string
+      - name: keyBase64
+        in: query
+        description: "The key in Base64, if it is not text."
+        schema:
+          type: string
+      requestBody:
+        description: The value.
+        content:
+          application/octet-stream:
+            schema:
+              type: string
+              format: binary
+      responses:
+        "200":
+          description: "The result, for an invalid value too."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Validation"
+              examples:
+                invalid:
+                  description: invalid
+                  value:
+                    valid: false
+                    violations:
+                    - pointer: /pool
+                      line: 1
+                      message: required property 'pool' not found
+                    rules:
+                    - path: /config/shop
+                      match: '**/*.yml'
+                      format: yaml
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
+        "413":
+          $ref: "#/components/responses/TooLarge"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+  /rules/validate-all:
+    post:
+      tags:
+      - rules
+      summary: Validate the values of several znodes without writing them
+      description: Skips the znodes that the caller may neither read nor write.
+      operationId: validateValues
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/ValuesToValidate"
+            examples:
+              one:
+                description: one
+                value:
+                  values:
+                  - path: /config/shop/application.yml
+                    data: "port: 80"
+        required: true
+      responses:
+        "200":
+          description: The invalid values.
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/InvalidValues"
+              examples:
+                one:
+                  description: one
+                  value:
+                    invalidCount: 1
+                    invalid:
+                    - path: /config/shop/application.yml
+                      violations:
+                      - pointer: /pool
+                        line: 1
+                        message: required property 'pool' not found
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
+        "413":
+          $ref: "#/components/responses/TooLarge"
         "429":
           $ref: "#/components/responses/TooManyRequests"
         "503":
@@ -5916,11 +6479,13 @@ paths:
     post:
       tags:
       - migration
-      summary: Start a migration from ZooKeeper
-      description: "This cluster, which must have no znodes, joins the ZooKeeper ensemble\
-        \ as an observer and replicates its tree, preserving zxids. The cluster is\
-        \ read-only during the migration. The ensemble needs no configuration change.\
-        \ Operators only."
+      summary: Start a migration from ZooKeeper or etcd
+      description: "From ZooKeeper: this cluster, which must have no znodes, joins\
+        \ the ZooKeeper ensemble as an observer and replicates its tree, preserving\
+        \ zxids. The cluster is read-only during the migration. The ensemble needs\
+        \ no configuration change. From etcd: this cluster, which must have no etcd\
+        \ keys, leases or users, replicates them with their revisions, and serves\
+        \ no etcd clients until the cutover. Its znodes stay writable. Operators only."
       operationId: startMigration
       requestBody:
         content:
@@ -5980,12 +6545,43 @@ paths:
       tags:
       - migration
       summary: Abort the migration
-      description: Returns the cluster to the empty state that it had before the migration.
-        Operators only.
+      description: "Deletes the replicated data. After a migration from etcd, unfreezes\
+        \ etcd; etcd clients stay locked out of this cluster until release is set.\
+        \ Operators only."
       operationId: abandonMigration
+      parameters:
+      - name: release
+        in: query
+        description: Serve etcd clients again. No client may know the addresses of
+          both clusters.
+        schema:
+          type: boolean
       responses:
+        "202":
+          description: "The leader cannot reach etcd to unfreeze it, and keeps trying."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/MigrationStatus"
+              examples:
+                status:
+                  description: status
+                  value:
+                    phase: following
+                    from: "zk1:2181,zk2:2181,zk3:2181"
+                    zxid: "0x500000007"
+                    lagTransactions: 0
+                    znodes: 1200
+                    sessions: 14
+                    digest: equal
+                    problems: []
         "204":
-          description: The cluster has stopped replicating from the ensemble.
+          description: The cluster has stopped replicating from the source.
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
@@ -6013,10 +6609,12 @@ paths:
     get:
       tags:
       - migration
-      summary: Export the state in ZooKeeper's format
-      description: "Returns a tar archive from which a ZooKeeper ensemble can start:\
-        \ unpack it in the dataDir of every server. The Quorate-Zxid header gives\
-        \ the zxid of the export. Does not block writes. Operators only."
+      summary: Export the state in ZooKeeper's or etcd's format
+      description: "With format=zookeeper, returns a tar archive from which a ZooKeeper\
+        \ ensemble can start: unpack it in the dataDir of every server. With format=etcd,\
+        \ returns the keys, leases, users and roles as a snapshot for etcdutl snapshot\
+        \ restore. The Quorate-Zxid header gives the zxid of the export. Does not\
+        \ block writes. Operators only."
       operationId: export
       parameters:
       - name: format
@@ -6026,10 +6624,11 @@ paths:
           type: string
           enum:
           - zookeeper
+          - etcd
         example: zookeeper
       responses:
         "200":
-          description: The tar archive.
+          description: "The tar archive, or with format=etcd the snapshot (application/octet-stream)."
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
@@ -6037,8 +6636,16 @@ paths:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Content-Disposition:
               $ref: "#/components/headers/Content-Disposition"
+            Quorate-Backup-Bytes:
+              $ref: "#/components/headers/Quorate-Backup-Bytes"
             Quorate-Keys:
               $ref: "#/components/headers/Quorate-Keys"
+            Quorate-Znodes:
+              $ref: "#/components/headers/Quorate-Znodes"
+            Quorate-Revision:
+              $ref: "#/components/headers/Quorate-Revision"
+            Quorate-Passwords-Omitted:
+              $ref: "#/components/headers/Quorate-Passwords-Omitted"
           content:
             application/x-tar:
               schema:
@@ -6065,8 +6672,8 @@ paths:
     post:
       tags:
       - migration
-      summary: Migrate back to ZooKeeper
-      description: "Makes this cluster read-only and returns the same archive as GET\
+      summary: Migrate back to ZooKeeper or etcd
+      description: "Makes this cluster read-only and returns the same file as GET\
         \ /export, so that the export contains every write. DELETE /migration makes\
         \ the cluster writable again. Operators only."
       operationId: leave
@@ -6078,10 +6685,11 @@ paths:
           type: string
           enum:
           - zookeeper
+          - etcd
         example: zookeeper
       responses:
         "200":
-          description: The tar archive.
+          description: "The tar archive, or with format=etcd the snapshot (application/octet-stream)."
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
@@ -6089,8 +6697,16 @@ paths:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Content-Disposition:
               $ref: "#/components/headers/Content-Disposition"
+            Quorate-Backup-Bytes:
+              $ref: "#/components/headers/Quorate-Backup-Bytes"
             Quorate-Keys:
               $ref: "#/components/headers/Quorate-Keys"
+            Quorate-Znodes:
+              $ref: "#/components/headers/Quorate-Znodes"
+            Quorate-Revision:
+              $ref: "#/components/headers/Quorate-Revision"
+            Quorate-Passwords-Omitted:
+              $ref: "#/components/headers/Quorate-Passwords-Omitted"
           content:
             application/x-tar:
               schema:
@@ -6122,12 +6738,12 @@ paths:
     post:
       tags:
       - migration
-      summary: Cut over from the ZooKeeper ensemble
-      description: "Rejected with 409 unless the tree has been verified to match the\
-        \ ensemble's. While this request is pending, the problems field of GET /migration\
-        \ names the ZooKeeper server to stop next. If Quorate cannot detect that a\
-        \ server has stopped, confirm it in a second request with the stopped field.\
-        \ Operators only."
+      summary: Cut over from ZooKeeper or etcd
+      description: "Rejected with 409 unless the data has been verified to match the\
+        \ source's. etcd is frozen first. While this request is pending, the problems\
+        \ field of GET /migration names the server to stop next. If Quorate cannot\
+        \ detect that a server has stopped, confirm it in a second request with the\
+        \ stopped field. Operators only."
       operationId: finishMigration
       requestBody:
         content:
@@ -6159,8 +6775,8 @@ paths:
                     znodes: 1200
                     zxid: "0x1000500000000"
         "202":
-          description: Some ZooKeeper servers are still running. Repeat the request
-            to keep waiting.
+          description: Some of the source's servers are still running. Repeat the
+            request to keep waiting.
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
@@ -6271,6 +6887,21 @@ components:
           type: string
         replication:
           type: string
+    AppliedRule:
+      type: object
+      properties:
+        path:
+          type: string
+        prefix:
+          type: string
+        prefixBase64:
+          type: string
+        match:
+          type: string
+        format:
+          type: string
+      required:
+      - format
     Author:
       type: object
       properties:
@@ -6325,6 +6956,9 @@ components:
           type: string
         dataBase64:
           type: string
+        secret:
+          type: boolean
+          description: true if the value is a secret and was left out; otherwise absent.
         contentType:
           type: string
         stat:
@@ -6487,6 +7121,11 @@ components:
             destination.
           items:
             type: string
+        unmasked:
+          type: integer
+          format: int32
+          description: "Number of secret values that no rule masks at the destination;\
+            \ absent if 0, and in the response to an idempotent retry."
         zxid:
           type: string
     CopyRequest:
@@ -6610,6 +7249,33 @@ components:
       properties:
         token:
           type: string
+    ExistingValues:
+      type: object
+      properties:
+        checked:
+          type: integer
+          format: int32
+        unreadable:
+          type: integer
+          format: int32
+          description: Values that were skipped because the caller may not read them.
+        complete:
+          type: boolean
+          description: False if the check stopped at its limit.
+        invalidCount:
+          type: integer
+          format: int32
+        invalid:
+          type: array
+          description: The first 100 invalid values.
+          items:
+            $ref: "#/components/schemas/InvalidValue"
+      required:
+      - checked
+      - complete
+      - invalid
+      - invalidCount
+      - unreadable
     FailedTransaction:
       type: object
       description: A problem details document with a result for each operation of
@@ -6772,6 +7438,35 @@ components:
       required:
       - identities
       - operator
+    InvalidValue:
+      type: object
+      properties:
+        path:
+          type: string
+        key:
+          type: string
+        keyBase64:
+          type: string
+        violations:
+          type: array
+          items:
+            $ref: "#/components/schemas/Violation"
+      required:
+      - violations
+    InvalidValues:
+      type: object
+      properties:
+        invalidCount:
+          type: integer
+          format: int32
+        invalid:
+          type: array
+          description: The first 100 invalid values.
+          items:
+            $ref: "#/components/schemas/InvalidValue"
+      required:
+      - invalid
+      - invalidCount
     ItemLease:
       type: object
       properties:
@@ -6801,6 +7496,15 @@ components:
           format: int32
         session:
           $ref: "#/components/schemas/OpenedSession"
+    KeyAuthor:
+      type: object
+      properties:
+        identity:
+          type: string
+        session:
+          type:
+          - string
+          - "null"
     KeyChange:
       type: object
       properties:
@@ -6826,6 +7530,13 @@ components:
         lease:
           type: string
           description: Lease ID in hexadecimal; absent if the key has no lease.
+        by:
+          $ref: "#/components/schemas/KeyAuthor"
+          description: Recorded only for the versions that a rule keeps.
+        kept:
+          type: boolean
+          description: "Present if the revision is compacted, and the change kept\
+            \ by a rule."
     KeyEntry:
       type: object
       properties:
@@ -6856,6 +7567,9 @@ components:
           type: string
           description: Base64; replaces the string field if the bytes are not valid
             UTF-8.
+        secret:
+          type: boolean
+          description: true if reveal=false left a secret value out.
         revision:
           type: integer
           format: int64
@@ -7224,20 +7938,25 @@ components:
         stopped:
           type: array
           description: "IDs of ZooKeeper servers that have stopped permanently, for\
-            \ cases where Quorate cannot detect it."
+            \ cases where Quorate cannot detect it. For etcd, the members' names or\
+            \ hexadecimal IDs as strings."
           example:
           - 2
           - 3
-          items:
-            type: integer
-            format: int64
+          items: {}
     MigrationSource:
       type: object
-      description: The ZooKeeper ensemble to migrate from.
+      description: The ZooKeeper ensemble or etcd cluster to migrate from.
       properties:
+        kind:
+          type: string
+          description: The default is zookeeper.
+          enum:
+          - zookeeper
+          - etcd
         from:
           type: string
-          description: The ensemble's client addresses.
+          description: "The ensemble's client addresses, or etcd's client URLs."
           example: "zk1:2181,zk2:2181,zk3:2181"
         quorum:
           type: string
@@ -7250,6 +7969,18 @@ components:
           $ref: "#/components/schemas/QuorumLogin"
           description: "Credentials for quorum SASL authentication, if the ensemble\
             \ uses it."
+        user:
+          type: string
+          description: "etcd only: NAME:PASSWORD of a user with the role root."
+        cacert:
+          type: string
+          description: "etcd only: path of the CA file on every member."
+        cert:
+          type: string
+          description: "etcd only: path of the client certificate on every member."
+        key:
+          type: string
+          description: "etcd only: path of the certificate's key on every member."
     MigrationStatus:
       type: object
       description: The status of a migration.
@@ -7262,6 +7993,7 @@ components:
           - taking-over
           - done
           - leaving
+          - abandoned
         from:
           type: string
         zxid:
@@ -7277,10 +8009,31 @@ components:
         sessions:
           type: integer
           format: int32
+        kind:
+          type: string
+          description: "Present only for etcd, whose status has revision, keys and\
+            \ leases in place of zxid, znodes and sessions."
+          enum:
+          - etcd
+        revision:
+          type: integer
+          format: int64
+        keys:
+          type: integer
+          format: int32
+        leases:
+          type: integer
+          format: int32
+        frozen:
+          type: boolean
+          description: "etcd only: whether etcd is frozen and verified, so that its\
+            \ members can be stopped."
+        cancelled:
+          type: string
+          description: "etcd only: why the latest cutover was cancelled."
         digest:
           type: string
-          description: Result of comparing this cluster's tree with the ensemble's
-            digest.
+          description: Result of comparing this cluster's data with the source's digest.
           enum:
           - equal
           - unknown
@@ -7374,6 +8127,37 @@ components:
           enum:
           - voter
           - observer
+    NewRules:
+      type: object
+      properties:
+        match:
+          type: string
+          description: "A glob for names relative to the path or prefix, with * **\
+            \ ? and {a,b}. Default: all."
+        format:
+          type: string
+          description: "The syntax of the values. With only a schema, the name's extension\
+            \ decides, or else json."
+          enum:
+          - json
+          - yaml
+          - properties
+        schema:
+          type: object
+          additionalProperties: {}
+          description: A JSON Schema (2020-12) without external references.
+        secret:
+          type: boolean
+          description: Whether values are masked where they are shown in passing.
+        keepVersions:
+          type: integer
+          format: int32
+          description: The number of versions that outlive the history.
+        rules:
+          type: array
+          description: "Several rules, in place of the other fields."
+          items:
+            $ref: "#/components/schemas/Rule"
     Node:
       type: object
       properties:
@@ -7385,6 +8169,9 @@ components:
         dataBase64:
           type: string
           description: "The data in Base64, if it is not valid UTF-8."
+        secret:
+          type: boolean
+          description: true if the value is a secret and was left out; otherwise absent.
         contentType:
           type: string
         stat:
@@ -7563,6 +8350,13 @@ components:
         by:
           $ref: "#/components/schemas/Author"
           description: The identity and the session that made the change.
+        kept:
+          type: boolean
+          description: "Present if the change is older than the history, and kept\
+            \ by a rule."
+        purged:
+          type: boolean
+          description: "Present, in place of size, if an operator has purged the value."
       required:
       - kind
       - time
@@ -7656,6 +8450,11 @@ components:
           enum:
           - not-applied
           - unknown
+        violations:
+          type: array
+          description: "With the code INVALIDVALUE: why the value violates its rules."
+          items:
+            $ref: "#/components/schemas/Violation"
     PromotedMirror:
       type: object
       properties:
@@ -7681,6 +8480,28 @@ components:
           - integer
           - "null"
           format: int64
+    Purged:
+      type: object
+      properties:
+        path:
+          type: string
+        key:
+          type: string
+        keyBase64:
+          type: string
+        prefix:
+          type: string
+        prefixBase64:
+          type: string
+        zxid:
+          type: string
+        oldestRevision:
+          type: integer
+          format: int64
+          description: "For keys: the oldest revision that is still readable."
+        remaining:
+          type: string
+          description: "Where copies of the old values remain, and until when."
     Query:
       type: object
       properties:
@@ -7854,6 +8675,106 @@ components:
       required:
       - at
       - path
+    Rule:
+      type: object
+      properties:
+        match:
+          type: string
+          description: "A glob for names relative to the path or prefix, with * **\
+            \ ? and {a,b}. Default: all."
+        format:
+          type: string
+          description: "The syntax of the values. With only a schema, the name's extension\
+            \ decides, or else json."
+          enum:
+          - json
+          - yaml
+          - properties
+        schema:
+          type: object
+          additionalProperties: {}
+          description: A JSON Schema (2020-12) without external references.
+        secret:
+          type: boolean
+          description: Whether values are masked where they are shown in passing.
+        keepVersions:
+          type: integer
+          format: int32
+          description: The number of versions that outlive the history.
+    RuleSet:
+      type: object
+      properties:
+        path:
+          type: string
+        prefix:
+          type: string
+        prefixBase64:
+          type: string
+        version:
+          type: integer
+          format: int64
+        rules:
+          type: array
+          items:
+            $ref: "#/components/schemas/Rule"
+      required:
+      - rules
+      - version
+    RuleSets:
+      type: object
+      properties:
+        rules:
+          type: array
+          items:
+            $ref: "#/components/schemas/RuleSet"
+      required:
+      - rules
+    RulesSet:
+      type: object
+      properties:
+        path:
+          type: string
+        prefix:
+          type: string
+        prefixBase64:
+          type: string
+        version:
+          type: integer
+          format: int64
+          description: Increases with every change of any rules. Absent in a dry run.
+        rules:
+          type: array
+          items:
+            $ref: "#/components/schemas/Rule"
+        ignoredKeywords:
+          type: array
+          description: Keywords of the schemas that have no effect; possibly typos.
+          items:
+            type: string
+        existing:
+          $ref: "#/components/schemas/ExistingValues"
+      required:
+      - existing
+      - rules
+    SecretCandidates:
+      type: object
+      properties:
+        paths:
+          type: array
+          description: At most 1000 znode paths.
+          items:
+            type: string
+      required:
+      - paths
+    SecretMatches:
+      type: object
+      properties:
+        secret:
+          type: array
+          items:
+            type: string
+      required:
+      - secret
     Session:
       type: object
       properties:
@@ -7902,6 +8823,9 @@ components:
           type: string
         dataBase64:
           type: string
+        secret:
+          type: boolean
+          description: true if the value is a secret and was left out; otherwise absent.
         stat:
           $ref: "#/components/schemas/Stat"
     SlowRequest:
@@ -8052,6 +8976,9 @@ components:
           type: string
         dataBase64:
           type: string
+        secret:
+          type: boolean
+          description: true if the value is a secret and was left out; otherwise absent.
         contentType:
           type: string
         stat:
@@ -8081,6 +9008,60 @@ components:
       - path
       - stat
       - zxid
+    Validation:
+      type: object
+      properties:
+        valid:
+          type: boolean
+        violations:
+          type: array
+          items:
+            $ref: "#/components/schemas/Violation"
+        rules:
+          type: array
+          description: The rules against which the value was validated.
+          items:
+            $ref: "#/components/schemas/AppliedRule"
+      required:
+      - rules
+      - valid
+      - violations
+    ValueToValidate:
+      type: object
+      properties:
+        path:
+          type: string
+        data:
+          type: string
+        dataBase64:
+          type: string
+      required:
+      - path
+    ValuesToValidate:
+      type: object
+      properties:
+        values:
+          type: array
+          items:
+            $ref: "#/components/schemas/ValueToValidate"
+      required:
+      - values
+    Violation:
+      type: object
+      properties:
+        pointer:
+          type: string
+          description: JSON Pointer of the field; empty for the value as a whole.
+        line:
+          type: integer
+          format: int32
+          description: "Line in the value, counted from 1."
+        message:
+          type: string
+          description: What was expected. Never quotes the value.
+      required:
+      - message
+      - pointer
     Written:
       type: object
       description: The result of a write.
@@ -8278,7 +9259,8 @@ components:
             code: TOOLARGE
             outcome: not-applied
     KeyReused:
-      description: The Idempotency-Key was already used for a different request.
+      description: "The Idempotency-Key was already used for a different request (KEYREUSED),\
+        \ or a value violates a rule (INVALIDVALUE); see the violations field."
       headers:
         Quorate-Zxid:
           $ref: "#/components/headers/Quorate-Zxid"
@@ -8429,12 +9411,25 @@ components:
       schema:
         type: string
         example: not exported
+    Quorate-Passwords-Omitted:
+      description: "With format=etcd: the number of users whose PBKDF2 passwords etcd\
+        \ cannot verify, if any."
+      schema:
+        type: integer
+        format: int32
+        example: 1
     Quorate-Problem:
       description: "Error code and detail, percent-encoded. Replaces the problem document\
         \ in responses to HEAD."
       schema:
         type: string
         example: "NONODE: there is no /app"
+    Quorate-Revision:
+      description: "With format=etcd: the revision of the snapshot."
+      schema:
+        type: integer
+        format: int32
+        example: 42
     Quorate-Staleness-Ms:
       description: "Upper bound on the staleness of the response, in milliseconds.\
         \ Sent by observers, and for reads with consistency=local or session."
@@ -8460,6 +9455,12 @@ components:
         type: integer
         format: int32
         example: 3
+    Quorate-Znodes:
+      description: "With format=etcd: present if the cluster has znodes, which the\
+        \ export does not include."
+      schema:
+        type: string
+        example: not exported
     Quorate-Zxid:
       description: The zxid of the state that the response reflects.
       schema:
