@@ -57,6 +57,7 @@ nav:
       - Watches: docs/using/watches.md
       - Sessions: docs/using/sessions.md
       - Locks and queues: docs/using/locks.md
+      - Rules: docs/using/rules.md
       - SQL queries: docs/using/queries.md
       - Command line: docs/using/command-line.md
       - CLI reference: docs/using/cli-reference.md
@@ -80,6 +81,7 @@ nav:
       - Helm chart: deploy/helm/quorate/README.md
       - Configuration: docs/operating/configuration.md
       - Security: docs/operating/security.md
+      - Encryption at rest: docs/operating/encryption.md
       - Monitoring: docs/operating/monitoring.md
       - Limits: docs/operating/limits.md
       - Troubleshooting: docs/operating/troubleshooting.md
@@ -87,6 +89,7 @@ nav:
       - Upgrading: docs/operating/upgrading.md
       - Multiple data centres: docs/operating/data-centres.md
       - Migrating from ZooKeeper: docs/operating/from-zookeeper.md
+      - Migrating from etcd: docs/operating/from-etcd.md
   - Contributing:
       - Contributing: CONTRIBUTING.md
       - Security policy: SECURITY.md
