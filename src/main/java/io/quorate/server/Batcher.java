@@ -250,6 +250,7 @@ final class Batcher {
     synchronized (lock) {
       batch.entry = entry;
     }
+    maybeStartBatch(); // for the writes that did not fit
     return entry;
   }
 

@@ -87,6 +87,16 @@ class PipelinedBatcherTest {
   }
 
   @Test
+  void writesThatDoNotFitOneBatchFollowItAtOnce() {
+    for (int i = 0; i <= Batcher.MAX_OPERATIONS; i++) {
+      submit(1, Long.MAX_VALUE, 0);
+    }
+    takeEntries();
+
+    assertThat(sent).hasSize(2);
+  }
+
+  @Test
   void batchesInFlightAreLimited() {
     for (int i = 0; i < 2 * BatchPacer.MAX_BATCHES_IN_FLIGHT; i++) {
       send(i + 1, Long.MAX_VALUE);

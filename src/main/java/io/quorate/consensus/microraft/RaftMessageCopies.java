@@ -1,10 +1,12 @@
 package io.quorate.consensus.microraft;
 
+import io.microraft.impl.RaftNodeImpl;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.AppendEntriesSuccessResponse;
+import io.microraft.model.message.InstallSnapshotRequest;
 import java.util.List;
 
 /**
@@ -24,6 +26,20 @@ final class RaftMessageCopies {
         lastIndex,
         response.getQuerySequenceNumber(),
         response.getFlowControlSequenceNumber());
+  }
+
+  /** Responds to a snapshot below the commit index, up to which the log matches every leader's. */
+  static AppendEntriesSuccessResponse alreadyCommitted(
+      RaftNodeImpl raft, InstallSnapshotRequest request) {
+    return MODEL
+        .createAppendEntriesSuccessResponseBuilder()
+        .setGroupId(raft.getGroupId())
+        .setSender(raft.getLocalEndpoint())
+        .setTerm(raft.state().term())
+        .setLastLogIndex(raft.state().commitIndex())
+        .setQuerySequenceNumber(request.getQuerySequenceNumber())
+        .setFlowControlSequenceNumber(request.getFlowControlSequenceNumber())
+        .build();
   }
 
   /** Combines two responses of one term into one that implies both. */

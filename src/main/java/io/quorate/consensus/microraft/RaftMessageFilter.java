@@ -199,7 +199,11 @@ final class RaftMessageFilter implements Transport {
       }
       case InstallSnapshotRequest request -> {
         recordLeader(from, state, request);
-        if (request.getSnapshotChunk() == null
+        if (request.getTerm() == state.term() && request.getSnapshotIndex() < state.commitIndex()) {
+          // This member has committed more than it has acknowledged. MicroRaft would not respond.
+          snapshotFiles.incoming().abort();
+          responses.respond(from, RaftMessageCopies.alreadyCommitted(raft, request));
+        } else if (request.getSnapshotChunk() == null
             || snapshotFiles.incoming().isComplete(request.getSnapshotIndex())) {
           if (request.getTerm() >= state.term()
               && raft.isSnapshotMatchingLog(

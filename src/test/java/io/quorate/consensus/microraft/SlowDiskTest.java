@@ -2,6 +2,7 @@ package io.quorate.consensus.microraft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.microraft.impl.log.RaftLog;
 import io.quorate.consensus.Replicator.Leadership;
 import io.quorate.consensus.Replicator.ProposalResult;
 import io.quorate.consensus.microraft.Simulation.SimMember;
@@ -125,6 +126,31 @@ class SlowDiskTest extends SimulatedClusterTestBase {
     simulation.healAndVerify();
 
     assertThat(leader().running().logConsumer.state()).containsAll(committed);
+  }
+
+  @Test
+  void followerThatCommittedPastTheLeadersSnapshotNeedsNone() {
+    SimMember slow = follower();
+    slow.disk.queueMs = 1_000;
+    proposeAt(leader(), 5);
+    simulation.runFor(100);
+    leader().running().replicator.requestCheckpoint();
+    simulation.runFor(100);
+    proposeAt(leader(), 5);
+    simulation.runFor(100);
+    // The acknowledgements are lost, and the leader has nothing before its snapshot.
+    simulation.blockLink(slow.id, leader().id);
+    simulation.runFor(2_000);
+    RaftLog log = nodeOf(leader()).state().log();
+    new LogRingBuffer(log).trim(log.snapshotIndex(), 0);
+    simulation.heal();
+    slow.disk.queueMs = 0;
+
+    proposeAt(leader(), 1);
+
+    simulation.await(
+        "the follower catches up", 5_000, () -> slow.running().logConsumer.state().size() == 11);
+    assertThat(simulation.snapshotInstalls).isZero();
   }
 
   private CompletableFuture<ProposalResult> propose(SimMember member) {
