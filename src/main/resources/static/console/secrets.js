@@ -8,7 +8,7 @@ export const MASKED = Symbol('masked');
 const DOTS = '••••••';
 const SECRET_WORD = /password|passwd|passphrase|secret|token|credential|(?:^|[^a-z]|api|access|private)(?:keys?|pwd|pass)(?![a-z])/;
 /** The end of a field name in JSON, YAML, properties, XML or a `name`/`value` pair, or the user name of a URL. */
-const FIELD = /(?<![\w.-])([\w.-]+)(?:["'\s,]{1,20}value)?[\\"' \t]{0,20}[:=>][ \t]?|:\/\/[^\s/:@]{0,200}:(?!\d+(?:[/\s"',?]|$))/g;
+const FIELD = /(?<![\w.-])([\w.-]+)(?:["'\s,]{1,20}value)?[\\"' \t]{0,20}(?::(?!\/\/)|[=>])[ \t]?|:\/\/[^\s/:@]{0,200}:(?!\d+(?:[/\s"',?]|$))/g;
 
 /**
  * Returns whether a path, key or field name suggests a secret, such as `/db/password` or `apiKey`, but not `keyboard`.

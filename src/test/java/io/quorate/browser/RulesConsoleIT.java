@@ -70,15 +70,16 @@ class RulesConsoleIT extends ConsoleTestBase {
     awaitText("#result", MARKER + "-new");
 
     open("#/vault/login");
+    assertMasked(".value-card .reveal");
+    click(".value-card .reveal");
+    awaitText(".value-card", MARKER + "-new");
+    click("#hide");
+    assertMasked(".value-card .reveal");
     click(".timeline summary");
     click(".timeline .change [aria-expanded]");
     assertMasked(".timeline .reveal");
     assertAccessible();
     captureAndCheckLayout("secret");
-    click(".value-card .reveal");
-    awaitText(".value-card", MARKER + "-new");
-    click("#hide");
-    assertMasked(".value-card .reveal");
     click(".timeline .reveal");
     awaitText(".timeline .side.yours", MARKER + "-old");
   }
