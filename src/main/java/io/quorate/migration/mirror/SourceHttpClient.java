@@ -1,24 +1,35 @@
 package io.quorate.migration.mirror;
 
 import io.quorate.protocol.http.connection.Https;
+import io.quorate.security.tls.ReloadingCredentials;
 import java.net.http.HttpClient;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.List;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
 /**
  * Provides the HTTP client for source clusters. For HTTPS it trusts the CAs in {@code
- * quorate.tls.trusted}, where clusters keep their private CAs, and the JDK's default CAs.
+ * quorate.tls.trusted}, where clusters keep their private CAs, and the JDK's default CAs, and
+ * presents this member's certificate.
  */
 @Component
 final class SourceHttpClient {
+  private static final List<String> KEY_TYPES = List.of("EC", "RSA", "RSASSA-PSS", "EdDSA");
+
+  // Object identifiers of extended key usages (RFC 5280).
+  private static final String CLIENT_AUTH_USAGE = "1.3.6.1.5.5.7.3.2";
+  private static final String ANY_USAGE = "2.5.29.37.0";
+
   private final Https https;
   private @Nullable HttpClient client;
 
@@ -39,27 +50,39 @@ final class SourceHttpClient {
               .version(HttpClient.Version.HTTP_1_1)
               .followRedirects(HttpClient.Redirect.NEVER)
               .connectTimeout(SourceCluster.TIMEOUT);
-      https
-          .credentials()
-          .ifPresent(credentials -> builder.sslContext(sslContext(credentials.trustManager())));
+      https.credentials().ifPresent(credentials -> builder.sslContext(sslContext(credentials)));
       httpClient = builder.build();
       client = httpClient;
     }
     return httpClient;
   }
 
-  private static SSLContext sslContext(X509TrustManager configured) {
+  private static SSLContext sslContext(ReloadingCredentials credentials) {
     try {
       var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       factory.init((KeyStore) null);
       var jdk = (X509TrustManager) factory.getTrustManagers()[0];
       var context = SSLContext.getInstance("TLS");
-      context.init(null, new TrustManager[] {new CompositeTrustManager(configured, jdk)}, null);
+      X509ExtendedKeyManager keys = credentials.keyManager();
+      context.init(
+          allowsClientAuth(keys) ? new KeyManager[] {keys} : null,
+          new TrustManager[] {new CompositeTrustManager(credentials.trustManager(), jdk)},
+          null);
       return context;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException(
           "TLS is not available, although the Java platform requires it", e);
     }
+  }
+
+  /** A server-only certificate would fail the handshake even with a source that requires none. */
+  private static boolean allowsClientAuth(X509ExtendedKeyManager keys) throws CertificateException {
+    String alias = keys.chooseEngineClientAlias(KEY_TYPES.toArray(String[]::new), null, null);
+    if (alias == null) {
+      return false;
+    }
+    List<String> usages = keys.getCertificateChain(alias)[0].getExtendedKeyUsage();
+    return usages == null || usages.contains(CLIENT_AUTH_USAGE) || usages.contains(ANY_USAGE);
   }
 
   /**
