@@ -3,6 +3,7 @@ package io.quorate.app;
 import io.quorate.config.ConfigValues;
 import io.quorate.config.MemberConfiguration;
 import java.nio.file.Files;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -23,10 +24,18 @@ final class EarlyMemberStarter implements ApplicationListener<SpringApplicationE
   /** Time to serve the first requests of clients that were waiting for the port to open. */
   private static final long FIRST_REQUESTS_MS = 300;
 
+  private final Map<String, String> environment;
   private @Nullable FutureTask<RunningMember> startup;
 
   /** Whether the data directory had a write-ahead log. If not, no clients are waiting. */
   private volatile boolean isRestart;
+
+  /**
+   * @param environment the variables to check for etcd's settings
+   */
+  EarlyMemberStarter(Map<String, String> environment) {
+    this.environment = environment;
+  }
 
   @Override
   public void onApplicationEvent(SpringApplicationEvent event) {
@@ -55,6 +64,10 @@ final class EarlyMemberStarter implements ApplicationListener<SpringApplicationE
 
   private RunningMember start(ConfigValues values) {
     MemberConfiguration configuration = MemberConfiguration.from(values);
+    EtcdSettingsGuard.checkEnvironment(
+        environment,
+        ForeignDataDirectory.isOwn(configuration.dataDir()),
+        configuration.tls().files().isPresent());
     ForeignDataDirectory.reject(configuration.dataDir());
     isRestart = Files.exists(configuration.dataDir().resolve("log"));
     var member = new RunningMember(configuration);

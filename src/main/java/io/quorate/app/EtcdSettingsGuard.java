@@ -1,11 +1,11 @@
 package io.quorate.app;
 
 import io.quorate.config.EtcdFlags;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.slf4j.LoggerFactory;
 
 /**
  * Detects etcd's server flags and their {@code ETCD_*} variables. If they were ignored, a member
@@ -13,37 +13,62 @@ import java.util.TreeMap;
  * authentication. Values are never printed, because some are secrets.
  */
 final class EtcdSettingsGuard {
+  private static final String REMEDY =
+      "Remove them. \"quorate etcd-config FILE\" translates a flag list, env file, YAML file or"
+          + " Kubernetes manifest into application.yaml.";
+
   private EtcdSettingsGuard() {}
 
+  /** Returns the error message if the command line has etcd's flags. */
+  static Optional<String> checkArguments(List<String> arguments) {
+    if (!hasFlagBeforeCommand(arguments)) {
+      return Optional.empty();
+    }
+    var lines = new StringBuilder();
+    for (String argument : arguments) {
+      flagName(argument).ifPresent(flag -> lines.append(line("--" + flag, flag)));
+    }
+    return Optional.of(
+        "quorate: the member was not started, because these are settings of etcd:\n"
+            + lines
+            + REMEDY);
+  }
+
   /**
-   * Returns the error message if etcd's settings are present.
+   * Rejects etcd's variables. A member that has data only warns, because earlier releases started
+   * with them. It still fails if they require client certificates and TLS is off, since the data
+   * may have just been restored from etcd.
    *
-   * @param environment empty for a CLI command, which may run beside etcd
+   * @throws StartupException with the equivalent of each variable
    */
-  static Optional<String> check(List<String> arguments, Map<String, String> environment) {
-    var lines = new ArrayList<String>();
-    if (hasFlagBeforeCommand(arguments)) {
-      for (String argument : arguments) {
-        flagName(argument).ifPresent(flag -> lines.add(line("--" + flag, flag)));
-      }
+  static void checkEnvironment(Map<String, String> environment, boolean hasData, boolean hasTls) {
+    var settings = new TreeMap<>(environment);
+    settings
+        .keySet()
+        .removeIf(
+            name -> !name.startsWith("ETCD_") || !EtcdFlags.isKnown(EtcdFlags.ofVariable(name)));
+    settings.values().removeIf(String::isEmpty); // as in etcd
+    if (settings.isEmpty()) {
+      return;
     }
-    for (var variable : new TreeMap<>(environment).entrySet()) {
-      // etcd ignores an empty variable too.
-      if (variable.getKey().startsWith("ETCD_") && !variable.getValue().isEmpty()) {
-        String flag = EtcdFlags.ofVariable(variable.getKey());
-        if (EtcdFlags.isKnown(flag)) {
-          lines.add(line(variable.getKey(), flag));
-        }
-      }
+    boolean requiresCertificates =
+        settings.containsKey("ETCD_TRUSTED_CA_FILE")
+            || settings.getOrDefault("ETCD_CLIENT_CERT_AUTH", "").matches("(?i)1|t|true");
+    if (hasData && (hasTls || !requiresCertificates)) {
+      LoggerFactory.getLogger("quorate")
+          .warn(
+              "Ignoring settings of etcd in the environment: names={}. {}",
+              settings.keySet(),
+              REMEDY);
+      return;
     }
-    return lines.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            "quorate: the member was not started, because these are settings of etcd:\n"
-                + String.join("", lines)
-                + "Remove them from the command line and the environment. \"quorate etcd-config"
-                + " FILE\" translates a flag list, env file, YAML file or Kubernetes manifest into"
-                + " application.yaml.");
+    var lines = new StringBuilder();
+    settings.keySet().forEach(name -> lines.append(line(name, EtcdFlags.ofVariable(name))));
+    throw new StartupException(
+        "The environment is invalid, because these are settings of etcd:\n"
+            + lines.toString().stripTrailing(),
+        REMEDY,
+        null);
   }
 
   /** A flag after a word is an option of a CLI command, unless an etcd flag came first. */

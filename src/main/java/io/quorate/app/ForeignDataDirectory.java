@@ -22,7 +22,7 @@ final class ForeignDataDirectory {
    * @throws StartupException with the commands that migrate the data
    */
   static void reject(Path dataDir) {
-    if (Files.isRegularFile(dataDir.resolve("boot"))) {
+    if (isOwn(dataDir)) {
       return;
     }
     for (Path directory : selfAndSubdirectories(dataDir)) {
@@ -48,6 +48,11 @@ final class ForeignDataDirectory {
             null);
       }
     }
+  }
+
+  /** Whether a member or a restore has used the directory. */
+  static boolean isOwn(Path dataDir) {
+    return Files.isRegularFile(dataDir.resolve("boot"));
   }
 
   private static boolean isEtcdMember(Path directory) {

@@ -2,7 +2,6 @@ package io.quorate.app;
 
 import java.security.Security;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -28,9 +27,8 @@ public final class Main {
       System.exit(1);
     }
     boolean isTrainingRun = args.length == 3 && args[0].equals("rehearse");
-    if (!isTrainingRun && !Boolean.getBoolean("spring.aot.processing")) {
-      Optional<String> etcdSettings =
-          EtcdSettingsGuard.check(List.of(args), isCommand(args) ? Map.of() : System.getenv());
+    if (!isTrainingRun) {
+      Optional<String> etcdSettings = EtcdSettingsGuard.checkArguments(List.of(args));
       if (etcdSettings.isPresent()) {
         System.err.println(etcdSettings.get());
         System.exit(1);

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Properties;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.Banner;
@@ -25,6 +26,10 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
     })
 public class Quorate {
   static void main(String[] args) {
+    start(args, System.getenv());
+  }
+
+  private static void start(String[] args, Map<String, String> environment) {
     if (Boolean.getBoolean("spring.aot.processing")) {
       application().run(args); // AOT processing during the build: no member is started
       return;
@@ -43,7 +48,7 @@ public class Quorate {
     application.addListeners(
         new LiteralPropertyValues(),
         new UnknownKeyValidator(),
-        new EarlyMemberStarter(),
+        new EarlyMemberStarter(environment),
         new AotInitialization());
     try {
       application.run(args);
@@ -56,7 +61,7 @@ public class Quorate {
 
   static void runTraining(String directory, long seconds) {
     var trainingRun = new TrainingRun(Path.of(directory));
-    main(trainingRun.arguments());
+    start(trainingRun.arguments(), Map.of());
     trainingRun.runWorkload(seconds, values -> new RunningMember(MemberConfiguration.from(values)));
   }
 

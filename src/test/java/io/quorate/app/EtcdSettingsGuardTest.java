@@ -1,6 +1,8 @@
 package io.quorate.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import java.util.Map;
@@ -18,24 +20,36 @@ class EtcdSettingsGuardTest {
         "--quorate.id=1 --data-dir /var/lib/etcd --client-cert-auth"
       })
   void flagIsRejectedInEverySpelling(String commandLine) {
-    assertThat(EtcdSettingsGuard.check(List.of(commandLine.split(" ")), Map.of()).orElseThrow())
+    assertThat(EtcdSettingsGuard.checkArguments(List.of(commandLine.split(" "))).orElseThrow())
         .contains("--client-cert-auth: use quorate.tls.clients=need", "quorate etcd-config");
   }
 
   @Test
-  void allSettingsAreListedWithoutValues() {
-    String message =
-        EtcdSettingsGuard.check(
-                List.of("--experimental-watch-progress-notify-interval=5s"),
-                Map.of("ETCD_INITIAL_CLUSTER_TOKEN", "hunter2", "ETCD_CONFIG_FILE", "/etcd.yml"))
-            .orElseThrow();
+  void variablesAreListedWithoutValues() {
+    var environment =
+        Map.of(
+            "ETCD_INITIAL_CLUSTER_TOKEN",
+            "hunter2",
+            "ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL",
+            "5s");
 
-    assertThat(message)
-        .contains(
+    assertThatThrownBy(() -> EtcdSettingsGuard.checkEnvironment(environment, false, true))
+        .hasMessageContainingAll(
             "quorate.etcd.progress-interval",
-            "ETCD_INITIAL_CLUSTER_TOKEN: use quorate.members-secret",
-            "ETCD_CONFIG_FILE: use application.yaml")
-        .doesNotContain("hunter2");
+            "ETCD_INITIAL_CLUSTER_TOKEN: use quorate.members-secret")
+        .hasMessageNotContaining("hunter2");
+  }
+
+  @Test
+  void memberWithDataStartsUnlessClientAuthenticationWouldBeLost() {
+    var certificates = Map.of("ETCD_CLIENT_CERT_AUTH", "true");
+
+    assertThatCode(() -> EtcdSettingsGuard.checkEnvironment(Map.of("ETCD_NAME", "a"), true, false))
+        .doesNotThrowAnyException();
+    assertThatCode(() -> EtcdSettingsGuard.checkEnvironment(certificates, true, true))
+        .doesNotThrowAnyException();
+    assertThatThrownBy(() -> EtcdSettingsGuard.checkEnvironment(certificates, true, false))
+        .hasMessageContaining("quorate.tls.clients=need");
   }
 
   @ParameterizedTest
@@ -54,12 +68,14 @@ class EtcdSettingsGuardTest {
         "ETCD_DISCOVERY_SERVICE_PORT"
       })
   void variableThatIsNoServerSettingIsAccepted(String name) {
-    assertThat(EtcdSettingsGuard.check(List.of(), Map.of(name, "x"))).isEmpty();
+    assertThatCode(() -> EtcdSettingsGuard.checkEnvironment(Map.of(name, "x"), false, false))
+        .doesNotThrowAnyException();
   }
 
   @Test
   void emptyVariableIsAccepted() {
-    assertThat(EtcdSettingsGuard.check(List.of(), Map.of("ETCD_NAME", ""))).isEmpty();
+    assertThatCode(() -> EtcdSettingsGuard.checkEnvironment(Map.of("ETCD_NAME", ""), false, false))
+        .doesNotThrowAnyException();
   }
 
   @ParameterizedTest
@@ -73,6 +89,6 @@ class EtcdSettingsGuardTest {
         "-o json ls --data-dir"
       })
   void ownOptionsAndCommandArgumentsAreAccepted(String commandLine) {
-    assertThat(EtcdSettingsGuard.check(List.of(commandLine.split(" ")), Map.of())).isEmpty();
+    assertThat(EtcdSettingsGuard.checkArguments(List.of(commandLine.split(" ")))).isEmpty();
   }
 }
