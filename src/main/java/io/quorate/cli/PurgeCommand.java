@@ -1,9 +1,8 @@
 package io.quorate.cli;
 
+import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,8 +50,7 @@ final class PurgeCommand extends CliCommand {
                 + " for good, and compact the history of all keys?",
         yes);
     String parameter = path != null ? "path" : key != null ? "key" : "prefix";
-    String query =
-        parameter + "=" + URLEncoder.encode(target, StandardCharsets.UTF_8).replace("+", "%20");
+    String query = parameter + "=" + CliClient.urlEncode(target);
     JsonNode result = client().send(Request.of("DELETE", "/history?" + query)).json();
     print(result, "purged at " + result.path("zxid").asString(""));
     warn(result.path("remaining").asString(""));

@@ -147,4 +147,14 @@ record Mirror(
     return new Mirror(
         from, path, into, user, position, lastSnapshotPath, initialSyncDone, keys, sourceZxid);
   }
+
+  /** Maps a path in the mirrored subtree of the source to its path on this cluster. */
+  ZPath toLocalPath(ZPath source) {
+    String relativePath =
+        path.isRoot() ? source.toString() : source.toString().substring(path.toString().length());
+    if (relativePath.isEmpty() || relativePath.equals("/")) {
+      return into;
+    }
+    return into.isRoot() ? ZPath.of(relativePath) : ZPath.of(into + relativePath);
+  }
 }

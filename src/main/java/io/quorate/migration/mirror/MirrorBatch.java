@@ -201,33 +201,24 @@ final class MirrorBatch {
     boolean isMirrored =
         source.isWithin(mirror.path())
             && MirroredTree.isMirrored(ZPath.ROOT, source)
-            && MirroredTree.isMirrored(mirror.into(), toLocalPath(source));
-    if (initial ? isMirrored && !deleteStaleBefore(toLocalPath(source)) : !finishSnapshot()) {
+            && MirroredTree.isMirrored(mirror.into(), mirror.toLocalPath(source));
+    if (initial
+        ? isMirrored && !deleteStaleBefore(mirror.toLocalPath(source))
+        : !finishSnapshot()) {
       return false;
     }
     if (isMirrored) {
       bytes += source.toString().length();
       String kind = event.path("event").asString("");
       if (kind.equals("deleted")) {
-        delete(toLocalPath(source));
+        delete(mirror.toLocalPath(source));
       } else {
-        put(toLocalPath(source), event, kind.equals("created"));
+        put(mirror.toLocalPath(source), event, kind.equals("created"));
       }
     }
     mirror =
         initial ? mirror.withSnapshotProgress(pos, source.toString()) : mirror.withPosition(pos);
     return true;
-  }
-
-  private ZPath toLocalPath(ZPath source) {
-    String relativePath =
-        mirror.path().isRoot()
-            ? source.toString()
-            : source.toString().substring(mirror.path().toString().length());
-    if (relativePath.isEmpty() || relativePath.equals("/")) {
-      return mirror.into();
-    }
-    return mirror.into().isRoot() ? ZPath.of(relativePath) : ZPath.of(mirror.into() + relativePath);
   }
 
   private boolean exists(ZPath path) {
@@ -357,13 +348,13 @@ final class MirrorBatch {
     }
     boolean isFirst = mirror.lastSnapshotPath().isEmpty();
     return deleteStaleBetween(
-        isFirst ? mirror.into() : toLocalPath(ZPath.of(mirror.lastSnapshotPath())), next);
+        isFirst ? mirror.into() : mirror.toLocalPath(ZPath.of(mirror.lastSnapshotPath())), next);
   }
 
   private boolean finishSnapshot() {
     return mirror.followsZnodes()
         || mirror.lastSnapshotPath().isEmpty()
-        || deleteStaleBetween(toLocalPath(ZPath.of(mirror.lastSnapshotPath())), null);
+        || deleteStaleBetween(mirror.toLocalPath(ZPath.of(mirror.lastSnapshotPath())), null);
   }
 
   /** Returns false if there are more znodes to delete than fit in one batch. */

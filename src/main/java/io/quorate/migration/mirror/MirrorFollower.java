@@ -7,18 +7,23 @@ import io.quorate.server.LeaderRpc;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.WriteResult;
 import io.quorate.server.cluster.ClusterAdmin;
+import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
+import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.tree.Znode;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.stereotype.Component;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Replicates the source cluster into this cluster while this member is the leader. Runs on a
@@ -34,6 +39,9 @@ final class MirrorFollower implements SmartLifecycle {
    * How often a mirror without keys checks whether it can add them, for example after an upgrade.
    */
   private static final long KEYS_RETRY_MS = 30_000;
+
+  /** How often the source's rules are copied. They are not part of its event streams. */
+  private static final long RULES_INTERVAL_MS = 5_000;
 
   private final Coordinator coordinator;
   private final ClusterAdmin cluster;
@@ -142,7 +150,13 @@ final class MirrorFollower implements SmartLifecycle {
             coordinator, server.clock(), source, progress, state, mirror, keyFeedStart)) {
       keyFeedStart = MirrorConnection.KeyFeedStart.REVISION;
       state = null; // do not pin this state for the life of the connection, which can be months
+      copyRules(mirror, source); // before any data, so that secrets are masked from the start
+      long lastRulesCopyMs = now();
       while (isRunning() && activeMirrorId() == currentMirrorId && connection.poll()) {
+        if (now() - lastRulesCopyMs >= RULES_INTERVAL_MS) {
+          lastRulesCopyMs = now();
+          copyRules(mirror, source);
+        }
         if (now() - lastKeysCheckMs >= KEYS_RETRY_MS) {
           lastKeysCheckMs = now();
           if (canAddKeys(mirror, coordinator.state(), source)) {
@@ -153,6 +167,28 @@ final class MirrorFollower implements SmartLifecycle {
     } catch (MirrorConnection.DivergedException e) {
       keyFeedStart = MirrorConnection.KeyFeedStart.SNAPSHOT;
       throw e;
+    }
+  }
+
+  /** A rule that cannot be copied is logged, and does not stop the replication of data. */
+  private void copyRules(Mirror mirror, SourceCluster source) {
+    if (coordinator.state().level() < FormatLevel.RULES) {
+      return;
+    }
+    try {
+      Optional<JsonNode> rules = source.rules();
+      if (rules.isEmpty() || activeMirrorId() != currentMirrorId) {
+        return;
+      }
+      for (Command change :
+          MirroredRules.changes(mirror, rules.get(), coordinator.state().rules())) {
+        WriteResult result = coordinator.submit(Submission.of(Author.CLUSTER, change)).join();
+        if (result.outcome() instanceof Outcome.Rejected rejected) {
+          LOG.warn("Mirroring a rule failed and will be retried: reason={}", rejected.detail());
+        }
+      }
+    } catch (IOException | CompletionException e) {
+      LOG.warn("Mirroring a rule failed and will be retried: reason={}", e.getMessage());
     }
   }
 

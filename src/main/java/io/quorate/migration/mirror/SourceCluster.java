@@ -3,6 +3,7 @@ package io.quorate.migration.mirror;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
+import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.ZPath;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A client for the public HTTP API of the mirror's source cluster.
@@ -34,6 +36,9 @@ import java.util.concurrent.TimeUnit;
 final class SourceCluster {
   static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final int MAX_RESPONSE_BYTES = 1 << 20;
+
+  /** Leaves space for JSON's field names and escapes. */
+  private static final int MAX_RULES_BYTES = 4 * Rules.MAX_BYTES;
 
   private final HttpClient client;
   private final URI from;
@@ -78,6 +83,19 @@ final class SourceCluster {
         throw new IOException("the source returned HTTP " + response.statusCode());
       }
       return Json.parse(body.readNBytes(MAX_RESPONSE_BYTES)).path("clusterId").asString("");
+    } catch (Problem e) {
+      throw new IOException("the source's response is not a valid Quorate response", e);
+    }
+  }
+
+  /** Fetches the source's rules; empty if it predates rules or cannot serve them right now. */
+  Optional<JsonNode> rules() throws IOException {
+    HttpResponse<InputStream> response = send(request("/rules").build());
+    try (InputStream body = response.body()) {
+      return response.statusCode() == 200
+          ? Optional.of(Json.parse(body.readNBytes(MAX_RULES_BYTES)))
+              .filter(document -> document.path("rules").isArray())
+          : Optional.empty();
     } catch (Problem e) {
       throw new IOException("the source's response is not a valid Quorate response", e);
     }

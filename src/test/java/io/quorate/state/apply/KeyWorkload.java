@@ -37,13 +37,14 @@ import java.util.function.Predicate;
  * Generates random writes of keys, leases and permissions for the simulation, and checks each
  * committed write against a reference model. Deterministic for a given seed.
  *
- * <p>Each key prefix has one role, named after the prefix.
+ * <p>Each key prefix has one role, named after the prefix. Includes a {@link RuleWorkload}.
  */
 public final class KeyWorkload {
   private static final List<String> USERS = List.of("ann", "bob");
   private static final List<String> PREFIXES = List.of("a", "b");
 
   private final Random random;
+  private final RuleWorkload rules;
   private int nextValueId;
 
   // Model state after the commands checked so far.
@@ -64,6 +65,12 @@ public final class KeyWorkload {
 
   public KeyWorkload(long seed) {
     random = new Random(seed);
+    rules = new RuleWorkload(seed + 1);
+  }
+
+  /** Whether a write was rejected because of a newer rule, and a replaced value was kept. */
+  public boolean hasExercisedRules() {
+    return rules.outdated > 0 && rules.kept > 0;
   }
 
   /**
@@ -74,11 +81,13 @@ public final class KeyWorkload {
     if (random.nextInt(12) == 0) {
       submissions.add(fromCluster(new Command.RaiseLevel(FormatLevel.NEWEST)));
       submissions.addAll(accounts());
+      submissions.addAll(rules.administration());
     } else {
       Submission write = random.nextInt(4) == 0 ? maintenance() : write();
       submissions.add(fromCluster(new Command.RaiseLevel(write.command().requiredLevel())));
       submissions.add(write);
     }
+    submissions.add(rules.write());
     return submissions;
   }
 
@@ -168,6 +177,11 @@ public final class KeyWorkload {
    * @return a description of how the state machine differs from the model, or empty if they match
    */
   public Optional<String> check(Submission submission, Outcome outcome, State after) {
+    Optional<String> ofRules = rules.check(submission, outcome, after);
+    return checkKeys(submission, outcome, after).or(() -> ofRules);
+  }
+
+  private Optional<String> checkKeys(Submission submission, Outcome outcome, State after) {
     if (!(submission.command() instanceof Command.OfKeys(KeyCommand command))) {
       return Optional.empty();
     }

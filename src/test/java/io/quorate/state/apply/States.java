@@ -58,6 +58,23 @@ public final class States {
     describeInto(state.nextBatches(), lines);
     describeInto(state.keys(), lines);
     lines.add("policies " + state.policies());
+    lines.add(state.rules() + ", metadata digest " + state.metadataDigest());
+    state
+        .kept()
+        .forEachWithin(
+            ZPath.ROOT,
+            (path, timeline) ->
+                timeline
+                    .versions()
+                    .forEach(
+                        version ->
+                            lines.add(
+                                path
+                                    + " "
+                                    + List.of(version.position(), version.kind())
+                                    + version.changedBy()
+                                    + describe(version.value()))));
+    describeInto(state.kept().keys().timelines(), lines);
     lines.add(
         state.idempotencyCache().size()
             + " cached results, weightBytes "

@@ -1,0 +1,56 @@
+package io.quorate.migration.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.protocol.http.RawHttpClient;
+import io.quorate.protocol.http.WebServer;
+import io.quorate.state.State;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.ZPath;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+
+class MirroredRulesTest {
+  private static RawHttpClient operator(WebServer server) {
+    return server.http().as("admin:secret").with("Content-Type", "application/json");
+  }
+
+  private static void await(WebServer server, Predicate<State> condition) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
+    while (!condition.test(server.member.coordinator().state())) {
+      assertThat(System.nanoTime()).isLessThan(deadline);
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+    }
+  }
+
+  @Test
+  void standbyFollowsTheRulesAndKeepsItsOwnVersions() {
+    ZPath path = ZPath.of("/shop/a");
+    try (WebServer source = WebServer.start();
+        WebServer standby = WebServer.start()) {
+      operator(source).put("/znodes/shop/a?parents=true", "written before the rule");
+      operator(source)
+          .put("/rules?path=/shop", "{\"schema\":{\"type\":\"object\"},\"keepVersions\":3}");
+      operator(source).put("/rules?prefix=app/", "{\"secret\":true}");
+      operator(standby)
+          .post(
+              "/mirror",
+              "{\"from\":\"http://127.0.0.1:%d\",\"user\":\"admin:secret\"}"
+                  .formatted(source.port));
+      await(standby, state -> state.find(path) != null);
+      operator(source).put("/znodes/shop/a", "{}");
+      await(standby, state -> state.find(path).version() > 0);
+
+      State mirrored = standby.member.coordinator().state();
+      assertThat(mirrored.rules().isSecret(Bytes.utf8("app/x"))).isTrue();
+      assertThat(mirrored.rules().matching(path))
+          .isEqualTo(source.member.coordinator().state().rules().matching(path));
+      assertThat(mirrored.kept().znodes().get(Bytes.utf8("/shop/a")).versions()).hasSize(2);
+
+      operator(source).delete("/rules?path=/shop");
+      await(standby, state -> state.rules().matching(path).isEmpty());
+    }
+  }
+}
