@@ -493,7 +493,10 @@ final class Applier implements LogConsumer {
       recordDigest();
     }
     checkpointer.recordReplacedBytes(state.keys().replacedBytesAfter(publishedKeys.revision()));
-    if (!changes.isEmpty() || state.policies() != publishedPolicies) {
+    // A purge replaces the history without a change, and watches must not read the retired one.
+    if (!changes.isEmpty()
+        || state.policies() != publishedPolicies
+        || state.history() != publishedHistory) {
       publishedPolicies = state.policies();
       listener.onChanges(state, changes);
     }
