@@ -7,6 +7,7 @@ import io.quorate.protocol.http.WebServer;
 import io.quorate.state.State;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
@@ -41,13 +42,16 @@ class MirroredRulesTest {
                   .formatted(source.port));
       await(standby, state -> state.find(path) != null);
       operator(source).put("/znodes/shop/a", "{}");
-      await(standby, state -> state.find(path).version() > 0);
+      await(standby, state -> Objects.requireNonNull(state.find(path)).version() > 0);
 
       State mirrored = standby.member.coordinator().state();
       assertThat(mirrored.rules().isSecret(Bytes.utf8("app/x"))).isTrue();
       assertThat(mirrored.rules().matching(path))
           .isEqualTo(source.member.coordinator().state().rules().matching(path));
-      assertThat(mirrored.kept().znodes().get(Bytes.utf8("/shop/a")).versions()).hasSize(2);
+      assertThat(
+              Objects.requireNonNull(mirrored.kept().znodes().get(Bytes.utf8("/shop/a")))
+                  .versions())
+          .hasSize(2);
 
       operator(source).delete("/rules?path=/shop");
       await(standby, state -> state.rules().matching(path).isEmpty());

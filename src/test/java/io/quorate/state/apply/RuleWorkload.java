@@ -174,7 +174,7 @@ final class RuleWorkload {
         count += version.kind() == KeptVersion.Kind.DELETED ? 0 : 1;
         KeyValue written = keysByRevision.get(List.of(timelines.key(), version.position()));
         if (count > limits.getOrDefault(KEYS, 0)
-            || (version.value() != null && !version.value().equals(written))) {
+            || (version.value() != null && !Objects.equals(version.value(), written))) {
           return Optional.of("wrong kept versions of a key: " + timelines.value());
         }
       }
