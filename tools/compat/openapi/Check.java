@@ -42,7 +42,7 @@ public final class Check {
   private static void values(ZnodesApi znodes) throws Exception {
     znodes.putText(TEXT, null, null, null, true, null, null, null, null, null, "blue");
     expect("blue", znodes.readText(TEXT, null, null, null, null, null, null));
-    expect("blue", znodes.readNode(TEXT, null, null, null, null).getData());
+    expect("blue", znodes.readNode(TEXT, null, null, null, null, null).getData());
 
     byte[] bytes = {0, (byte) 0xff, '"'};
     File file = Files.write(Files.createTempFile("value", ""), bytes).toFile();
