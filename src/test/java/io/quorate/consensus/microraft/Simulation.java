@@ -628,7 +628,7 @@ public final class Simulation {
       List<Object> keyDigest =
           List.of(
               keys.digest(),
-              keys.metadataDigest(),
+              tree.metadataDigest(),
               keys.revision(),
               keys.compactRevision(),
               keys.historyBytes(),
