@@ -8,7 +8,9 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
+import io.quorate.state.EtcdMigration;
 import io.quorate.state.KeyPermissions;
+import io.quorate.state.Migration;
 import io.quorate.state.State;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.InetAddress;
@@ -46,7 +48,7 @@ public final class OperatorAuthorizer {
    * @throws Problem if the caller is not an operator
    */
   public void require(HttpServletRequest request, String action) {
-    require(request, action, stateFor(request));
+    requireWithZnodeAccess(request, action, stateFor(request));
   }
 
   /**
@@ -54,6 +56,30 @@ public final class OperatorAuthorizer {
    * from.
    */
   public void require(HttpServletRequest request, String action, State state) {
+    requireWithZnodeAccess(request, action, state);
+    if (!hasConfiguredOperators && holdsProtectedEtcdCopy(state)) {
+      throw new Problem(
+          403,
+          "NOAUTH",
+          "during a migration from an etcd cluster with authentication, only an operator in"
+              + " quorate.operators "
+              + action
+              + "; set that key, or wait until the migration has ended");
+    }
+  }
+
+  /** Whether the state holds keys or credentials that etcd does not give to every local client. */
+  private static boolean holdsProtectedEtcdCopy(State state) {
+    Migration migration = state.migration();
+    EtcdMigration etcd = migration.etcd();
+    return etcd != null
+        && migration.locksOutEtcdClients()
+        && (state.keys().accounts().enabled()
+            || !migration.source().user().isEmpty()
+            || !etcd.tls().cert().isEmpty());
+  }
+
+  private void requireWithZnodeAccess(HttpServletRequest request, String action, State state) {
     requireInState(request, action, state);
     if (isRootRestrictedByPolicies(state)) {
       throw new Problem(
