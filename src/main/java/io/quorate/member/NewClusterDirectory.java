@@ -185,6 +185,7 @@ public final class NewClusterDirectory {
             source.level(),
             source.policies())
         .withKeys(keys)
+        .withMigration(source.migration().forRestoredCluster())
         .withRules(source.rules(), source.kept());
   }
 

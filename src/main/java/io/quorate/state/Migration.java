@@ -279,6 +279,21 @@ public record Migration(
     return none(attempt, replacements);
   }
 
+  /**
+   * Returns the migration of a cluster that is restored from this state. etcd may still be running,
+   * so an unfinished migration from it counts as abandoned and keeps its clients locked out. The
+   * credentials and the freeze belong to the original cluster.
+   */
+  public Migration forRestoredCluster() {
+    if (etcd == null || !locksOutEtcdClients()) {
+      return NONE;
+    }
+    return NONE.started(
+            new Source(source.clients(), "", source.tls(), "", ""),
+            etcd.with(EtcdMigration.Freeze.NONE))
+        .with(Stage.ABANDONED);
+  }
+
   /** A migration step, which the leader proposes through the log. */
   public sealed interface Step {
 

@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
+import io.quorate.state.EtcdMigration;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.LeaderStamp;
+import io.quorate.state.Migration;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
@@ -28,6 +30,27 @@ class NewClusterDirectoryTest {
   @TempDir Path dir;
 
   /** Otherwise clients of the first cluster would miss writes to the second. */
+  @Test
+  void restoreDuringAMigrationFromEtcdKeepsItsClientsLockedOut() {
+    var etcd =
+        new EtcdMigration(
+            1,
+            EtcdMigration.TlsPaths.NONE,
+            List.of(),
+            -1,
+            new EtcdMigration.Freeze(7, 1, false),
+            "");
+    var source = new Migration.Source("http://e1:2379", "", false, "root", "s3cr3t");
+    State backup =
+        State.initial(ClusterSettings.DEFAULT).withMigration(Migration.NONE.started(source, etcd));
+
+    Migration restored = NewClusterDirectory.initialState(backup, 1_000).migration();
+
+    assertThat(restored.stage()).isEqualTo(Migration.Stage.ABANDONED);
+    assertThat(restored.locksOutEtcdClients()).isTrue();
+    assertThat(restored.source().password()).isEmpty();
+  }
+
   @Test
   void secondRestoreStartsAboveZxidsOfFirst() throws Exception {
     NewClusterDirectory.create(dir.resolve("first"), 1, BACKUP);
