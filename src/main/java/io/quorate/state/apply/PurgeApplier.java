@@ -29,7 +29,8 @@ final class PurgeApplier {
   }
 
   private Outcome purge(ZPath root) {
-    context.spend(draft.history.changeCount() * WorkBudget.UNITS_PER_ZNODE);
+    // The limit, not the actual count: a replay from the archive starts with an empty history.
+    context.spend((long) draft.settings.historyMaxEvents() * WorkBudget.UNITS_PER_ZNODE);
     draft.history =
         PurgedValues.purge(draft.history, root, context.tree(), draft.settings.historyLimits());
     draft.kept.forEachWithin(
