@@ -36,7 +36,7 @@ final class KeyRotation implements MeterBinder, AutoCloseable {
   private static final int MAX_LOGGED_FILES = 5;
 
   /** An ID that no key has. */
-  private static final long UNKNOWN_KEY = -1;
+  private static final long UNKNOWN_KEY = DataDirectoryKeys.UNKNOWN_KEY;
 
   private final Encryption encryption;
   private final Path dataDir;

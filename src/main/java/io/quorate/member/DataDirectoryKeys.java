@@ -9,6 +9,7 @@ import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -25,6 +26,9 @@ import java.util.stream.Stream;
  * and offsets.
  */
 public final class DataDirectoryKeys {
+  /** Stands for the key of a file that cannot be read. */
+  public static final long UNKNOWN_KEY = -1;
+
   private static final Pattern SEGMENT = Pattern.compile("\\d+\\.log");
   private static final Pattern SEGMENT_OR_SPARE = Pattern.compile("\\d+\\.log.*|spare-.*");
   private static final Pattern RECEIVED_SNAPSHOT = Pattern.compile("image-\\d+");
@@ -92,9 +96,13 @@ public final class DataDirectoryKeys {
       Path directory, Pattern names, HeaderParser parser, Map<String, Long> keyIds)
       throws IOException {
     for (Path file : list(directory, names)) {
-      byte[] head = readHead(file);
-      if (head.length > 0) {
-        parser.keyIdOf(head).ifPresent(keyId -> keyIds.put(file.toString(), keyId));
+      try {
+        byte[] head = readHead(file);
+        if (head.length > 0) {
+          parser.keyIdOf(head).ifPresent(keyId -> keyIds.put(file.toString(), keyId));
+        }
+      } catch (AccessDeniedException unreadable) {
+        keyIds.put(file.toString(), UNKNOWN_KEY);
       }
     }
   }
