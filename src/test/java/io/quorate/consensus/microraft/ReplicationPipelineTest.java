@@ -122,7 +122,8 @@ class ReplicationPipelineTest {
             .build();
 
     var pipeline = new ReplicationPipeline(new TestContext(), id -> ROUND_TRIP_MS * MS);
-    assertThat(pipeline.rewriteRequest(peer, request).getCommitIndex()).isEqualTo(40);
+    assertThat(Objects.requireNonNull(pipeline.rewriteRequest(peer, request)).getCommitIndex())
+        .isEqualTo(40);
   }
 
   private SimMember follower() {
