@@ -265,12 +265,25 @@ final class Batcher {
       batch.proposing = false;
       batch.maybeLogged |= !(proposal instanceof ProposalResult.Rejected);
       batch.failed |= !(proposal instanceof ProposalResult.Committed);
-      while (!inFlight.isEmpty() && inFlight.getLast().isNotLogged()) {
+      while (!inFlight.isEmpty() && inFlight.getLast().isNotLogged() && !followsTimedOutWrite()) {
         InFlightBatch last = inFlight.removeLast();
         queue.requeue(last.writes);
         nextSequence = last.sequence;
       }
     }
+  }
+
+  /**
+   * Returns whether a write before the last batch has timed out. That batch then stays in flight,
+   * so that a fence cancels the write together with the later writes of its session. The caller
+   * must hold the lock.
+   */
+  private boolean followsTimedOutWrite() {
+    long now = clock.monotonicMs();
+    return inFlight.stream()
+        .limit(inFlight.size() - 1)
+        .flatMap(batch -> batch.writes.stream())
+        .anyMatch(pending -> pending.deadlineMs <= now);
   }
 
   /**

@@ -150,11 +150,27 @@ class PipelinedBatcherTest {
   }
 
   @Test
+  void rejectedBatchDoesNotOvertakeATimedOutWriteOfItsSession() {
+    send(1, 1_000);
+    Write dependent = send(1, 5_000);
+    nowMs = 2_000;
+    batcher.tick();
+
+    sent.removeLast().result.complete(REJECTED);
+    sent.removeFirst().result.complete(UNKNOWN);
+    batcher.tick();
+    commitAll();
+
+    assertThat(applied).isEmpty();
+    assertThat(dependent.future.exceptionNow()).isInstanceOf(NotAppliedException.class);
+  }
+
+  @Test
   void writesApplyOnceAndInSessionOrderUnderRandomFaults() {
     long firstSeed = Long.getLong("quorate.seed", System.nanoTime());
     System.out.println("PipelinedBatcherTest: seeds from " + firstSeed);
     int acknowledged = 0;
-    for (long seed = firstSeed; seed < firstSeed + 300; seed++) {
+    for (long seed = firstSeed; seed < firstSeed + Long.getLong("quorate.seeds", 300); seed++) {
       acknowledged += new PipelinedBatcherTest().runWithFaults(seed);
     }
     assertThat(acknowledged).isGreaterThan(3_000);
