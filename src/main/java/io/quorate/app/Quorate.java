@@ -45,6 +45,8 @@ public class Quorate {
     ClassLoader.getSystemClassLoader().setPackageAssertionStatus("io.microraft", true);
     Quorate.class.getClassLoader().setPackageAssertionStatus("io.microraft", true);
     SpringApplication application = application();
+    // Spring would look for a method named main on the stack, which a training run lacks.
+    application.setMainApplicationClass(Quorate.class);
     application.addListeners(
         new LiteralPropertyValues(),
         new UnknownKeyValidator(),
