@@ -138,8 +138,9 @@ final class CheckpointFile implements AutoCloseable {
   static CheckpointFile open(
       Path path, long lengthBytes, CheckpointThrottle throttle, Encryption encryption)
       throws IOException {
-    FileCipher cipher = cipherOf(path, encryption);
+    FileCipher cipher;
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
+      cipher = cipherOf(path, encryption); // a wrong key must fail before the truncation
       if (file.size() < lengthBytes) {
         throw new IOException("the file has " + file.size() + " bytes, expected " + lengthBytes);
       }
