@@ -34,7 +34,8 @@ import tools.jackson.databind.node.ObjectNode;
     },
     footer = {
       "Examples:",
-      "quorate rule /config/shop --match '**/*.yml' --schema shop.schema.json --keep-versions 20",
+      "quorate rule /config/shop --match '**/*.yml' --schema shop.schema.json",
+      "quorate rule /config/flags --format json --keep-versions 20",
       "quorate rule --prefix app/credentials/ --secret",
       "quorate rule /config/shop/application.yml --validate application.yml"
     })
