@@ -19,7 +19,7 @@ class DocumentedCommandsTest {
   /** Matches a command in a code block or inline code. Text after {@code --} is a child command. */
   private static final Pattern COMMAND =
       Pattern.compile(
-          "(?:`|\\$ |^ {4}|\\| |tools/)quorate ([a-z]+)\\b([^`\\n|<]*)", Pattern.MULTILINE);
+          "(?:`|\\$ |^ {4}|\\| |tools/)quorate ([a-z][a-z-]*)\\b([^`\\n|<]*)", Pattern.MULTILINE);
 
   private static final Pattern OPTION = Pattern.compile("(?<= )(--[a-z][a-z.-]*)");
 

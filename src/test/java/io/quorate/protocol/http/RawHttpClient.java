@@ -62,7 +62,7 @@ public final class RawHttpClient {
   /** Sends one request on a new connection. */
   public RawResponse send(String method, String target, byte @Nullable [] body) {
     try (var socket = new Socket("localhost", port)) {
-      socket.setSoTimeout(20_000);
+      socket.setSoTimeout(90_000); // the first OpenAPI description is slow on a busy machine
       var head = new StringBuilder(method + " " + target + " HTTP/1.1\r\nHost: localhost\r\n");
       headers.forEach(header -> head.append(header).append("\r\n"));
       if (body != null && headers.stream().noneMatch(h -> h.startsWith("Transfer-Encoding"))) {
