@@ -88,7 +88,10 @@ public final class EtcdServer implements AutoCloseable {
 
   private static final int WINDOW_BYTES = 1 << 20;
   private static final long LEADER_CHECK_INTERVAL_MS = 1_000;
-  private static final long START_TIMEOUT_SECONDS = 30;
+
+  /** Generous, because a start that times out on a busy machine closes the port for good. */
+  private static final long START_TIMEOUT_SECONDS = 300;
+
   private static final long STOP_TIMEOUT_SECONDS = 3;
 
   private static final int EVENT_LOOP_THREADS =

@@ -179,7 +179,11 @@ class AuthorizationMatrixIT {
   /** Creates the users and the policy, and returns the leader's ID. */
   private int setUpCallers() throws Exception {
     EtcdGateway unauthenticated = EtcdGateway.at(ports(1).etcd());
-    await().ignoreExceptions().until(() -> unauthenticated.put("ready", "yes") > 0);
+    for (int id : members.keySet()) { // each member starts its etcd server for the first client
+      await()
+          .ignoreExceptions()
+          .until(() -> EtcdGateway.at(ports(id).etcd()).put("ready", "yes") > 0);
+    }
     unauthenticated.addUser(PERMITTED.user(), "password", "app/", "app0");
     unauthenticated.addUser(REVOKED.user(), "password", "app/", "app0");
     unauthenticated.call("auth/user/add", Map.of("name", OPERATOR.user(), "password", "password"));
