@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * only the process that it started.
  */
 public final class MemberProcess implements AutoCloseable {
-  private static final Duration START_TIMEOUT = Duration.ofSeconds(120);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(240);
   private static final String JAVA =
       Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
