@@ -846,7 +846,7 @@
       </activation>
       <properties>
         <!-- More than processors: some tests wait for timers. -->
-        <testJvms>4</testJvms>
+        <testJvms>3</testJvms>
         <unitTestJvms>4</unitTestJvms>
       </properties>
     </profile>
