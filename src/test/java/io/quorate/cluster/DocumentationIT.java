@@ -121,6 +121,7 @@ class DocumentationIT {
     String page = readFile(Path.of("docs/operating/monitoring.md"));
     String rules = readFile(Path.of("docs/dashboard/alerts.yml"));
     TreeSet<String> documented = findAll("(?m)^\\| `(quorate_\\w+)`", page);
+    documented.removeIf(name -> name.startsWith("quorate_encryption_")); // only with a key file
     assertThat(documented)
         .isEqualTo(findAll("(?m)^# TYPE (quorate_\\w+?)(?:_max)? \\w+$", metrics));
     String dashboard = readFile(Path.of("docs/dashboard/quorate.json"));
