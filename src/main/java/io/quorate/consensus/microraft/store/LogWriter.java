@@ -28,8 +28,11 @@ final class LogWriter {
 
   private static final long NOT_DURABLE = -1;
 
-  /** The latency estimate drops at once, and rises by this fraction of the difference. */
-  private static final int LATENCY_RISE_DIVISOR = 16;
+  /**
+   * The latency estimate drops at once, and rises by this fraction of the difference. It thus stays
+   * near the recent minimum: on a busy machine, most samples include a wait for the CPU.
+   */
+  private static final int LATENCY_RISE_DIVISOR = 128;
 
   private final WriteAheadLog log;
   private final Consumer<Throwable> onFailure;

@@ -111,6 +111,17 @@ class LogWriterTest {
     assertThat(writer.syncLatencyNanos()).isEqualTo(FSYNC_NANOS);
   }
 
+  @Test
+  void latencyEstimateStaysNearTheMinimumWhenMostSyncsWaitForTheCpu() throws IOException {
+    for (int index = 1; index <= 199; index++) {
+      fsyncNanos = index % 20 == 0 ? FSYNC_NANOS : 5 * FSYNC_NANOS;
+      append(index, 10);
+      runAll();
+    }
+
+    assertThat(writer.syncLatencyNanos()).isBetween(FSYNC_NANOS, 2 * FSYNC_NANOS);
+  }
+
   private void append(long index, int bytes) throws IOException {
     writer.append(index, 1, new byte[bytes], locations::add);
   }
