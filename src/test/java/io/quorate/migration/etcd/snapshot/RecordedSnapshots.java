@@ -32,7 +32,13 @@ public final class RecordedSnapshots {
         "3.7.5-5-emptied",
         "3.4.16-6-uncompacted",
         "3.4.16-7-compacted",
-        "3.4.16-8-compacted-at-delete");
+        "3.4.16-8-compacted-at-delete",
+        "3.5.36-18-uncompacted",
+        "3.5.36-19-compacted",
+        "3.5.36-20-compacted-at-delete",
+        "3.6.17-12-uncompacted",
+        "3.6.17-13-compacted",
+        "3.6.17-14-compacted-at-delete");
   }
 
   public static Path copy(String name, Path target) throws IOException {
