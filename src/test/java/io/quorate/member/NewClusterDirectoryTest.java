@@ -4,20 +4,38 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.backup.BackupFile;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
 import io.quorate.state.EtcdMigration;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.LeaderStamp;
 import io.quorate.state.Migration;
+import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.apply.StateMachine;
+import io.quorate.state.kept.KeptVersion;
+import io.quorate.state.kept.KeptVersions;
+import io.quorate.state.kept.VersionStore;
+import io.quorate.state.mvcc.KeyCommand;
+import io.quorate.state.mvcc.Txn;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Lifetime;
+import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -26,6 +44,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class NewClusterDirectoryTest {
   private static final State BACKUP = State.initial(ClusterSettings.DEFAULT);
+  private static final ZPath SETTING = ZPath.of("/setting");
+  private static final Bytes SETTING_KEY = Bytes.utf8("setting");
 
   @TempDir Path dir;
 
@@ -90,6 +110,62 @@ class NewClusterDirectoryTest {
 
     assertThat(restored.zxid()).isGreaterThan(backup.zxid());
     assertThat(restored.keys().revision()).isEqualTo(backup.keys().revision() + 1_000_000_000);
+  }
+
+  @Test
+  void keptVersionsSurviveABackupAndContinueInTheRestoredCluster() throws IOException {
+    var rules = List.of(new Rule(null, null, null, false, 5));
+    State source =
+        apply(
+            BACKUP,
+            new Command.RaiseLevel(FormatLevel.NEWEST),
+            new Command.SetRules(new RuleScope.Subtree(SETTING), rules),
+            new Command.SetRules(new RuleScope.KeyPrefix(SETTING_KEY), rules));
+    State first = writeSetting(source, "first");
+    var file = new ByteArrayOutputStream();
+    BackupFile.write(writeSetting(first, "second"), "a-cluster", file);
+
+    State backup = BackupFile.read(new ByteArrayInputStream(file.toByteArray())).state();
+    State restored =
+        writeSetting(NewClusterDirectory.initialState(backup, 1_800_000_000_000L), "third");
+
+    assertThat(versions(restored.kept().znodes(), KeptVersions.nameOf(SETTING)))
+        .map(version -> Optional.ofNullable(version.value()).flatMap(Znode::data))
+        .containsExactly(
+            Optional.of(Bytes.utf8("first")), Optional.of(Bytes.utf8("second")), Optional.empty());
+    assertThat(versions(restored.kept().keys(), SETTING_KEY))
+        .hasSize(3)
+        .startsWith(versions(backup.kept().keys(), SETTING_KEY).getFirst());
+    assertThat(restored.kept().keys().at(SETTING_KEY, first.keys().revision(), null))
+        .isEqualTo(new VersionStore.Past<>(first.keys().keys().get(SETTING_KEY)));
+  }
+
+  private static <V> List<KeptVersion<V>> versions(VersionStore<V> store, Bytes name) {
+    return Objects.requireNonNull(store.get(name)).versions();
+  }
+
+  private static State writeSetting(State state, String value) {
+    return apply(
+        state,
+        new Command.Put(
+            SETTING,
+            Bytes.utf8(value),
+            null,
+            Precondition.NONE,
+            Acl.OPEN,
+            Lifetime.PERSISTENT,
+            Command.Parents.CREATED),
+        new Command.OfKeys(
+            new KeyCommand.Transact(Txn.of(Txn.Put.of(SETTING_KEY, Bytes.utf8(value))))));
+  }
+
+  private static State apply(State initial, Command... commands) {
+    State state = initial;
+    for (Command command : commands) {
+      var submission = Submission.of(Author.CLUSTER, command);
+      state = StateMachine.apply(state, submission, new LeaderStamp(1)).state();
+    }
+    return state;
   }
 
   private static long zxid(Path dataDir) {

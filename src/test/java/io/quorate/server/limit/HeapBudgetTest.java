@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.state.Command;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
+import io.quorate.state.kept.KeptVersions;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
@@ -59,6 +62,27 @@ class HeapBudgetTest {
       assertThat(full.hasCapacityFor(set("/small", null), SMALL, state)).isTrue();
       var setAcl = new Command.SetAcl(ZPath.of("/small"), Acl.OPEN, Precondition.NONE);
       assertThat(full.hasCapacityFor(setAcl, SMALL, state)).isTrue();
+    }
+  }
+
+  @Test
+  void keptVersionsAreCountedAndMakeEveryUpdateGrow() {
+    try (TestServer server = TestServer.start()) {
+      server.submit(create("large", LARGE));
+      var scope = new RuleScope.Subtree(ZPath.of("/large"));
+      server.submit(new Command.SetRules(scope, List.of(new Rule(null, null, null, false, 5))));
+      Command update = set("/large", Bytes.wrap(new byte[LARGE]));
+      for (int i = 0; i < 10; i++) {
+        server.submit(update);
+      }
+      State state = server.coordinator().state();
+      long bytes = HeapBudget.estimateBytes(state);
+
+      assertThat(
+              bytes - HeapBudget.estimateBytes(state.withRules(state.rules(), KeptVersions.NONE)))
+          .as("4 old values; the current one is counted in the tree")
+          .isBetween(4L * LARGE, 5L * LARGE);
+      assertThat(new HeapBudget(bytes, () -> 0).hasCapacityFor(update, LARGE, state)).isFalse();
     }
   }
 
