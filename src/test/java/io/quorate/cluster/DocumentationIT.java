@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.TestKeys;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.Socket;
@@ -48,6 +49,7 @@ class DocumentationIT {
             MemberProcess.freePort(),
             List.of(
                 "--quorate.archive.directory=" + dir.resolve("archive"),
+                "--quorate.encryption.key-file=" + TestKeys.create(dir).file(),
                 "--quorate.etcd.port=" + etcdPort));
     member.awaitReady();
     await().until(DocumentationIT::isEtcdOpen); // the etcd port opens last
@@ -66,7 +68,7 @@ class DocumentationIT {
     member.close();
   }
 
-  /** A shell command, possibly continued on indented lines, and its expected output. */
+  /** A shell command, possibly with indented lines or a here-document, and its expected output. */
   private record Step(String command, String expected) {}
 
   static Stream<Path> pages() throws IOException {
@@ -95,7 +97,11 @@ class DocumentationIT {
     }
     Path file = Files.writeString(dir.resolve("session.sh"), script);
 
-    Process shell = new ProcessBuilder("bash", file.toString()).redirectErrorStream(true).start();
+    Process shell =
+        new ProcessBuilder("bash", file.toString())
+            .directory(dir.toFile())
+            .redirectErrorStream(true)
+            .start();
     String output = new String(shell.getInputStream().readAllBytes());
 
     assertThat(shell.waitFor(60, TimeUnit.SECONDS)).isTrue();
@@ -121,7 +127,6 @@ class DocumentationIT {
     String page = readFile(Path.of("docs/operating/monitoring.md"));
     String rules = readFile(Path.of("docs/dashboard/alerts.yml"));
     TreeSet<String> documented = findAll("(?m)^\\| `(quorate_\\w+)`", page);
-    documented.removeIf(name -> name.startsWith("quorate_encryption_")); // only with a key file
     assertThat(documented)
         .isEqualTo(findAll("(?m)^# TYPE (quorate_\\w+?)(?:_max)? \\w+$", metrics));
     String dashboard = readFile(Path.of("docs/dashboard/quorate.json"));
@@ -148,6 +153,10 @@ class DocumentationIT {
     }
   }
 
+  private static boolean isInHereDocument(String command) {
+    return command.contains("<<'END'") && !command.endsWith("\nEND");
+  }
+
   private static List<Step> parseSteps(String page) {
     var steps = new ArrayList<Step>();
     Matcher blocks = CONSOLE_BLOCK.matcher(page);
@@ -161,7 +170,7 @@ class DocumentationIT {
             expected.setLength(0);
           }
           command = line.substring(2);
-        } else if (line.startsWith("    ")) {
+        } else if (line.startsWith("    ") || isInHereDocument(command)) {
           command += "\n" + line;
         } else {
           expected.append(line).append('\n');
