@@ -81,7 +81,8 @@ public interface KvStore {
   CompletableFuture<Long> compact(long revision);
 
   /**
-   * Returns a hash of all keys, which is equal on every member at the same revision.
+   * Returns a hash of all keys, which is equal on every member that reports the same revision and
+   * compact revision.
    *
    * @param revision 0 for this member's latest revision
    */

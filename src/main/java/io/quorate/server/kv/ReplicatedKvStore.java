@@ -309,10 +309,9 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
         () ->
             new Revisioned<>(
                 keys.revision(),
-                new Hash(
-                    isEtcdHash ? hasher.hash(keys, hashRevision) : Long.hashCode(digest),
-                    keys.compactRevision(),
-                    hashRevision)),
+                isEtcdHash
+                    ? hasher.hash(keys, revision)
+                    : new Hash(Long.hashCode(digest), keys.compactRevision(), hashRevision)),
         readers);
   }
 

@@ -96,6 +96,22 @@ class ReplicatedKvStoreTest {
   }
 
   @Test
+  void compactionDoesNotChangeTheHashAtItsRevision() throws Exception {
+    for (String value : List.of("1", "2", "3")) {
+      get(store.transact(put("a", value), MAX_TXN_OPS));
+    }
+    KvStore.Hash before = get(store.hash(4)).result();
+
+    get(store.compact(4));
+
+    assertThat(get(store.hash(4)).result()).isEqualTo(before);
+    KvStore.Hash current = get(store.hash(0)).result();
+    assertThat(current.compacted()).isEqualTo(4);
+    assertThat(current.hash()).isNotEqualTo(before.hash());
+    assertThat(get(store.hash(4)).result()).isEqualTo(before);
+  }
+
+  @Test
   void localReadOnlyTransactionNeedsNoQuorum() throws Exception {
     get(store.transact(put("a", ""), MAX_TXN_OPS));
     server.replicator.setQuorum(false);
