@@ -214,7 +214,8 @@ final class RecipeLoad {
       sleep(20);
       return List.of();
     }
-    if (rng.nextInt(30) == 0) {
+    // These stalls make the workers slower than the producers, so they end for the final drain.
+    if (running && rng.nextInt(30) == 0) {
       sleep(LEASE_MS + 2_000);
     }
     return List.of(
@@ -276,7 +277,7 @@ final class RecipeLoad {
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(DRAIN_MS);
     while (!isEmpty("once") || !isEmpty("each")) {
       if (System.nanoTime() > deadline) {
-        violations.add("the queues were not drained in time");
+        violations.add("the queues were not drained in time: " + depth("once") + depth("each"));
         break;
       }
       sleep(200);
@@ -297,8 +298,11 @@ final class RecipeLoad {
   }
 
   private boolean isEmpty(String queue) throws IOException, InterruptedException {
-    String depth = sender.send(1, "GET", "/queues/faults/" + queue, "", Map.of()).body();
-    return depth.contains("\"ready\":0,\"taken\":0");
+    return depth(queue).contains("\"ready\":0,\"taken\":0");
+  }
+
+  private String depth(String queue) throws IOException, InterruptedException {
+    return sender.send(1, "GET", "/queues/faults/" + queue, "", Map.of()).body();
   }
 
   /** Returns the data of all children, ordered by name. */
