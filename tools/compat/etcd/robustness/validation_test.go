@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	validationTimeout = 2 * time.Minute
+	validationTimeout = 4 * time.Minute
 	maxAmbiguous      = 8
 )
 
@@ -31,7 +31,8 @@ func validateHistory(lg *zap.Logger, config validate.Config, reports []report.Cl
 			return err
 		}
 		result := validate.ValidateAndReturnVisualize(lg, config, reports, requests, validationTimeout)
-		if result.Linearization.Status != validate.Failure || asDelete+1 >= 1<<min(ambiguous, maxAmbiguous) {
+		// A wrong reconstruction can be linearizable, and still replay to other events than the watches received.
+		if result.Error() == nil || asDelete+1 >= 1<<min(ambiguous, maxAmbiguous) {
 			return result.Error()
 		}
 	}
