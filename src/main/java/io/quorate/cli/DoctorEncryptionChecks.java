@@ -2,16 +2,18 @@ package io.quorate.cli;
 
 import java.net.URI;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 
 /** The checks of {@code doctor} for encryption at rest, based on each member's metrics. */
 final class DoctorEncryptionChecks {
   private final CliCommand output;
   private final BiConsumer<String, String> report;
   private final List<URI> plainServers = new ArrayList<>();
-  private boolean isAnyEncrypted;
+  private final Map<Long, List<URI>> serversByKeyId = new LinkedHashMap<>();
 
   /**
    * @param report receives each finding and its remedy
@@ -24,7 +26,7 @@ final class DoctorEncryptionChecks {
   void checkServer(URI server, String metrics) {
     long keyId = (long) DoctorCommand.metric(metrics, "quorate_encryption_key", -1);
     if (keyId > 0) {
-      isAnyEncrypted = true;
+      serversByKeyId.computeIfAbsent(keyId, id -> new ArrayList<>()).add(server);
     } else {
       plainServers.add(server);
     }
@@ -58,12 +60,24 @@ final class DoctorEncryptionChecks {
 
   /** Compares the members after each has been checked. */
   void checkCluster() {
-    if (isAnyEncrypted) {
+    if (serversByKeyId.size() > 1) {
+      report.accept(
+          serversByKeyId.entrySet().stream()
+              .map(entry -> "key " + entry.getKey() + " on " + join(entry.getValue()))
+              .collect(Collectors.joining("; ", "the members encrypt with different keys (", ")")),
+          "after a rotation, copy the key file to every member; if they have separate key files,"
+              + " keep all of them, because each restores only its own member's backups");
+    }
+    if (!serversByKeyId.isEmpty()) {
       for (URI server : plainServers) {
         report.accept(
             server + " stores data in plain text, although other members encrypt it",
             "restart it with quorate.encryption.key-file");
       }
     }
+  }
+
+  private static String join(List<URI> servers) {
+    return servers.stream().map(URI::toString).collect(Collectors.joining(", "));
   }
 }

@@ -76,6 +76,33 @@ class OperatorCommandsTest extends CliTestBase {
   }
 
   @Test
+  void doctorComparesTheEncryptionKeysOfTheMembers() throws IOException {
+    try (MockMember first = memberWithKey(7);
+        MockMember second = memberWithKey(7);
+        MockMember rotated = memberWithKey(8)) {
+      String servers = "http://127.0.0.1:" + server.port + "," + first.url() + "," + second.url();
+
+      assertThat(runAt(servers, "doctor").out())
+          .contains(second.url() + " has encrypted all files with key 7")
+          .doesNotContain("different keys");
+      assertThat(runAt(servers + "," + rotated.url(), "doctor").out())
+          .contains(
+              "! the members encrypt with different keys (key 7 on %s, %s; key 8 on %s): "
+                  .formatted(first.url(), second.url(), rotated.url()));
+    }
+  }
+
+  private static MockMember memberWithKey(long keyId) throws IOException {
+    return new MockMember(
+        request ->
+            MockMember.MockResponse.of(
+                200,
+                request.endsWith("/prometheus")
+                    ? "quorate_encryption_key " + keyId + "\n"
+                    : "{\"status\":\"UP\"}"));
+  }
+
+  @Test
   void unreachableServerFailsOverToNext() {
     Result read = runAt("http://127.0.0.1:1,127.0.0.1:" + server.port, "ls", "/");
 
