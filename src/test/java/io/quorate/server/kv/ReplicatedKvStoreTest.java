@@ -31,6 +31,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicatedKvStoreTest {
   private static final int MAX_TXN_OPS = 128;
@@ -109,6 +111,23 @@ class ReplicatedKvStoreTest {
     assertThat(current.compacted()).isEqualTo(4);
     assertThat(current.hash()).isNotEqualTo(before.hash());
     assertThat(get(store.hash(4)).result()).isEqualTo(before);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"15, true", "16, false"})
+  void onlyTheLast16RequestedHashesSurviveACompaction(int laterRequests, boolean survives)
+      throws Exception {
+    for (int i = 0; i < 20; i++) {
+      get(store.transact(put("a", "value " + i), MAX_TXN_OPS));
+    }
+    KvStore.Hash before = get(store.hash(4)).result();
+    for (int i = 1; i <= laterRequests; i++) {
+      get(store.hash(4 + i));
+    }
+
+    get(store.compact(4));
+
+    assertThat(get(store.hash(4)).result().equals(before)).isEqualTo(survives);
   }
 
   @Test
