@@ -109,8 +109,16 @@ public final class WebServer implements AutoCloseable {
     }
   }
 
-  public static synchronized WebServer start(ClusterSettings settings, String... options) {
-    TestServer member = TestServer.start(settings, REQUEST_TIMEOUT, new InMemoryCheckpointStore());
+  public static WebServer start(ClusterSettings settings, String... options) {
+    return start(settings, REQUEST_TIMEOUT, options);
+  }
+
+  /**
+   * Starts with a request timeout other than the default, which is short so that tests can hit it.
+   */
+  public static synchronized WebServer start(
+      ClusterSettings settings, Duration requestTimeout, String... options) {
+    TestServer member = TestServer.start(settings, requestTimeout, new InMemoryCheckpointStore());
     startingMember = member;
     var args = new ArrayList<>(List.of(options));
     // The default readiness group needs beans of the full application. The rest of the
