@@ -28,8 +28,8 @@ import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
  * Measures backup time, backup size and restore time, each time as the median of 3 runs. Arguments:
  * the number of znodes and an empty directory.
  *
- * <p>Compares a single Quorate member over HTTP, etcd with {@code etcdctl snapshot}, and a snapshot
- * written and read by ZooKeeper's own classes.
+ * <p>Compares a single Quorate member over HTTP, the {@code etcd} on the PATH with {@code etcdctl}
+ * and {@code etcdutl}, and a snapshot written and read by ZooKeeper's own classes.
  */
 final class BackupSpeed {
   private static final int BATCH_SIZE = 1_000;
@@ -53,9 +53,7 @@ final class BackupSpeed {
     System.out.println("| --- | ---: | ---: | ---: | ---: |");
     benchmark.measureQuorate();
     benchmark.measureZooKeeper();
-    if (Files.isExecutable(Path.of("/usr/bin/etcd"))) {
-      benchmark.etcd();
-    }
+    benchmark.etcd();
   }
 
   private interface Step {
@@ -132,6 +130,7 @@ final class BackupSpeed {
             Path.of(JAR).toAbsolutePath().toString(),
             "--server.port=" + port,
             "--quorate.zookeeper.port=-1",
+            "--quorate.etcd.port=-1",
             "--quorate.data-dir=" + directory),
         Map.of(),
         workDir,
@@ -188,7 +187,7 @@ final class BackupSpeed {
         medianSeconds(
             () -> {
               delete(restored);
-              run("etcdctl", "snapshot", "restore", snapshot + "", "--data-dir=" + restored);
+              run("etcdutl", "snapshot", "restore", snapshot + "", "--data-dir=" + restored);
             });
     var restarted = new ArrayList<ServerProcess>();
     double startupSeconds =

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  *
  * <p>Measures write and read latency in each zone, write throughput with 64 clients per zone, and
  * write unavailability when the leader's zone is partitioned. Runs Quorate first, with an
- * additional observer in zone c, then etcd.
+ * additional observer in zone c, then the {@code etcd} on the PATH.
  */
 final class FarApart {
   private static final int VOTERS = 3;
@@ -67,7 +67,7 @@ final class FarApart {
 
   public static void main(String[] arguments) throws Exception {
     int seconds = arguments.length == 0 ? 8 : Integer.parseInt(arguments[0]);
-    boolean compareWithEtcd = arguments.length < 2 && Files.isExecutable(Path.of("/usr/bin/etcd"));
+    boolean compareWithEtcd = arguments.length < 2;
     var benchmark = new FarApart(seconds);
     Path dir = Files.createTempDirectory("far-apart");
     try {
