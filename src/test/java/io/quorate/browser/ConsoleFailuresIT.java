@@ -73,6 +73,23 @@ class ConsoleFailuresIT extends ConsoleTestBase {
   }
 
   @Test
+  void staleMemberListIsLabelledAndReadable() throws Exception {
+    openWithoutLeader();
+    browser.run(ConsoleAccessibilityIT.axeScript() + "\nwindow.axe = axe; window.isDown = true;");
+    browser.await("document.querySelector('#members.unknown')");
+
+    for (boolean dark : new boolean[] {false, true}) {
+      browser.setViewport(1440, 900, false, dark);
+      assertThat(browser.run(ConsoleAccessibilityIT.FIND_VIOLATIONS).asString()).isEmpty();
+    }
+    assertThat(
+            browser.text(
+                "getComputedStyle(document.querySelector('#members'), '::before').content"))
+        .contains("last known");
+    browser.run("window.isDown = false;");
+  }
+
+  @Test
   void consoleOfFrozenMemberLinksToOtherMembers() {
     openWithoutLeader();
 
