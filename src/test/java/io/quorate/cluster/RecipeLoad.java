@@ -25,7 +25,7 @@ final class RecipeLoad {
   private static final int LEASE_MS = 3_000;
   private static final int LOCKERS = 3;
   private static final int WORKERS = 2;
-  private static final long DRAIN_MS = 60_000;
+  private static final long STALL_MS = 60_000;
   private static final Map<String, String> JSON = Map.of("Content-Type", "application/json");
 
   private final Sender sender;
@@ -274,13 +274,8 @@ final class RecipeLoad {
       producer.join();
     }
     var violations = new ArrayList<String>();
-    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(DRAIN_MS);
-    while (!isEmpty("once") || !isEmpty("each")) {
-      if (System.nanoTime() > deadline) {
-        violations.add("the queues were not drained in time: " + depth("once") + depth("each"));
-        break;
-      }
-      sleep(200);
+    if (!drain()) {
+      violations.add("the queues stopped draining: " + depth("once") + depth("each"));
     }
     working = false;
     for (Thread worker : workers) {
@@ -295,6 +290,32 @@ final class RecipeLoad {
     String hits = sender.send(1, "GET", "/counters/faults/hits", "", Map.of()).body();
     violations.addAll(RecipeChecker.counter(increments.get(), hits));
     return violations;
+  }
+
+  /**
+   * Waits until both queues are empty, or returns false once they stop shrinking. The backlog grows
+   * with the length of the run, so no fixed deadline fits.
+   */
+  private boolean drain() throws IOException, InterruptedException {
+    long smallest = Long.MAX_VALUE;
+    long lastProgress = System.nanoTime();
+    while (!isEmpty("once") || !isEmpty("each")) {
+      long ready = readyItems("once") + readyItems("each");
+      if (ready < smallest) {
+        smallest = ready;
+        lastProgress = System.nanoTime();
+      } else if (System.nanoTime() - lastProgress > TimeUnit.MILLISECONDS.toNanos(STALL_MS)) {
+        return false;
+      }
+      sleep(200);
+    }
+    return true;
+  }
+
+  /** Returns the number of ready items; an error response never counts as progress. */
+  private long readyItems(String queue) throws IOException, InterruptedException {
+    Matcher ready = Pattern.compile("\"ready\":(\\d+)").matcher(depth(queue));
+    return ready.find() ? Long.parseLong(ready.group(1)) : Integer.MAX_VALUE;
   }
 
   private boolean isEmpty(String queue) throws IOException, InterruptedException {
