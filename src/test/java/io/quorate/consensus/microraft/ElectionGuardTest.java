@@ -55,14 +55,19 @@ class ElectionGuardTest {
 
   private void replaceLeaders() {
     for (int i = 0; i < 20; i++) {
+      awaitLeader(); // a starved cluster may be in the middle of another election
       SimMember oldLeader = leader();
       oldLeader.crash();
 
-      simulation.await("a new leader is elected", 5_000, () -> simulation.leader() != null);
+      awaitLeader();
 
       oldLeader.start();
       simulation.runFor(5_000);
     }
+  }
+
+  private void awaitLeader() {
+    simulation.await("a leader is elected", 5_000, () -> simulation.leader() != null);
   }
 
   private SimMember leader() {
