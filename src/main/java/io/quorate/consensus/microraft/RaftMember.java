@@ -155,7 +155,7 @@ final class RaftMember extends Participant {
     identity = store.identity();
     identity.verifyMemberId(config);
     link = new PeerLink(transport, thread, identity);
-    pipeline = new ReplicationPipeline(this, peers::roundTripNanos);
+    pipeline = new ReplicationPipeline(this);
     electionGuard = new ElectionGuard(this, random);
     responses = new AppendResponses(this, store::durableIndex);
     store.syncInBackground(walThread, thread, this::onSynced);
@@ -535,7 +535,10 @@ final class RaftMember extends Participant {
       if (report.getTerm().getLeaderEndpoint() instanceof PeerEndpoint leader) {
         snapshotFiles.incoming().onLeader(leader);
       }
-      proposals.failForwarded("the leader changed");
+      if (current.term() != previous.term()) {
+        // After missed heartbeats alone, the leader may only be slow, and a retry adds to its load.
+        proposals.failForwarded("the leader changed");
+      }
       // This listener is called in the middle of a MicroRaft task; defer the follow-up until it
       // ends.
       thread.execute(

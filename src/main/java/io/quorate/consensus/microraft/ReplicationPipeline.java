@@ -20,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,12 +32,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>When a response is slow, MicroRaft resends the same entries plus all newer ones, which can be
  * many megabytes for a follower that is already overloaded (workaround 29). In-flight entries are
- * therefore omitted from its requests until they are presumed lost.
+ * therefore omitted from its requests. There is no retransmission timer, which cannot tell a lost
+ * request from a slow follower: entries are resent only after a lost connection or a rejection.
  *
  * <p>Every pipelined request is one that a leader may send at any time: it names an entry of the
  * leader's log and carries the entries after it (Raft §5.3). If an earlier request was lost, the
- * follower lacks that entry and rejects the request. MicroRaft's own requests then pass unchanged
- * until one is accepted.
+ * follower lacks that entry and rejects the request, which is the next heartbeat at the latest.
+ * MicroRaft then probes for the follower's match index, with one request of entries in flight.
  *
  * <p>Active only on the leader. Confined to the Raft thread.
  */
@@ -46,31 +46,20 @@ final class ReplicationPipeline {
   private static final RaftModelFactory MODEL = new DefaultRaftModelFactory();
   private static final int MAX_ENTRIES_PER_REQUEST = 16;
   private static final long MAX_IN_FLIGHT_BYTES = 4L << 20;
-  private static final long LOSS_TIMEOUT_BASE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
-  /**
-   * Assumed worst-case throughput of a follower that is short of CPU and disk bandwidth: 4 MB/s.
-   */
-  private static final long LOSS_TIMEOUT_NANOS_PER_BYTE = 250;
-
-  private static final int LOSS_TIMEOUT_ROUND_TRIPS = 4;
-
   private static final int MAX_IN_FLIGHT_REQUESTS = 128;
 
   /** A request that carries nothing new is dropped this soon after the previous one. */
   private static final long REDUNDANT_WITHIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final RaftContext context;
-  private final IntToLongFunction roundTripNanos;
   private final Map<PeerEndpoint, SendWindow> windows = new HashMap<>();
 
-  private record InFlightRequest(long lastIndex, int bytes, long sentNanos) {}
+  private record InFlightRequest(long lastIndex, int bytes) {}
 
   /** Replication progress of one follower in one term: what has been sent and what is in flight. */
   private static final class SendWindow {
     final int term;
     final ArrayDeque<InFlightRequest> inFlight = new ArrayDeque<>();
-    long roundTripNanos;
     long inFlightBytes;
     long lastSentIndex;
     long sentCommitIndex;
@@ -104,7 +93,7 @@ final class ReplicationPipeline {
       retryNeeded = false;
       if (!entries.isEmpty()) {
         int bytes = PeerFrameCodec.sizeOf(entries);
-        inFlight.add(new InFlightRequest(lastIndex, bytes, nowNanos));
+        inFlight.add(new InFlightRequest(lastIndex, bytes));
         inFlightBytes += bytes;
       }
     }
@@ -117,22 +106,17 @@ final class ReplicationPipeline {
       inFlightBytes = 0;
     }
 
-    /**
-     * Releases the in-flight requests up to {@code matchIndex}, and stops pipelining if the oldest
-     * remaining one has timed out.
-     */
-    void acknowledge(long matchIndex, long nowNanos) {
+    /** Releases the in-flight requests up to {@code matchIndex}. */
+    void acknowledge(long matchIndex) {
       lastSentIndex = Math.max(lastSentIndex, matchIndex);
       while (!inFlight.isEmpty() && inFlight.element().lastIndex <= matchIndex) {
         inFlightBytes -= inFlight.remove().bytes;
       }
-      if (!inFlight.isEmpty()
-          && nowNanos - inFlight.element().sentNanos
-              > LOSS_TIMEOUT_BASE_NANOS
-                  + LOSS_TIMEOUT_ROUND_TRIPS * roundTripNanos
-                  + LOSS_TIMEOUT_NANOS_PER_BYTE * inFlightBytes) {
-        reset();
-      }
+    }
+
+    /** Returns whether the next request continues after {@link #lastSentIndex}. */
+    boolean continuesFromLastSent() {
+      return replicating || !inFlight.isEmpty();
     }
 
     boolean isFull() {
@@ -146,15 +130,11 @@ final class ReplicationPipeline {
     }
   }
 
-  /**
-   * @param roundTripNanos round-trip time by member ID; negative if unknown
-   */
-  ReplicationPipeline(RaftContext context, IntToLongFunction roundTripNanos) {
+  ReplicationPipeline(RaftContext context) {
     this.context = context;
-    this.roundTripNanos = roundTripNanos;
   }
 
-  /** Refreshes the set of followers and their round-trip times. Called periodically. */
+  /** Refreshes the set of followers. Called periodically. */
   void tick() {
     RaftNodeImpl raft = context.node();
     LeaderState leaderState = raft == null ? null : raft.state().leaderState();
@@ -165,10 +145,7 @@ final class ReplicationPipeline {
     int term = raft.state().term();
     windows.entrySet().removeIf(entry -> entry.getValue().term != term);
     for (RaftEndpoint follower : leaderState.getFollowerStates().keySet()) {
-      PeerEndpoint peer = (PeerEndpoint) follower;
-      long roundTrip = roundTripNanos.applyAsLong(peer.id());
-      windows.computeIfAbsent(peer, key -> new SendWindow(term)).roundTripNanos =
-          Math.max(roundTrip, 0);
+      windows.computeIfAbsent((PeerEndpoint) follower, key -> new SendWindow(term));
     }
     windows.keySet().retainAll(leaderState.getFollowerStates().keySet());
     sendPending();
@@ -242,9 +219,11 @@ final class ReplicationPipeline {
       return outgoing;
     }
     RaftState state = raft.state();
-    if (window.replicating && window.lastSentIndex > request.getPreviousLogIndex()) {
+    if (window.continuesFromLastSent() && window.lastSentIndex > request.getPreviousLogIndex()) {
       long lastIndex =
-          window.isFull() ? window.lastSentIndex : state.log().lastLogOrSnapshotIndex();
+          window.replicating && !window.isFull()
+              ? state.log().lastLogOrSnapshotIndex()
+              : window.lastSentIndex;
       if (!window.hasUnsent(
               lastIndex, Math.min(state.commitIndex(), lastIndex), request.getQuerySequenceNumber())
           && context.nanoTime() - window.lastSentNanos < REDUNDANT_WITHIN_NANOS) {
@@ -316,7 +295,7 @@ final class ReplicationPipeline {
       if (follower == null || follower.matchIndex() == 0 || window.term != raft.state().term()) {
         continue;
       }
-      window.acknowledge(follower.matchIndex(), context.nanoTime());
+      window.acknowledge(follower.matchIndex());
 
       if (window.replicating) {
         send(raft, leaderState, entry.getKey(), window);

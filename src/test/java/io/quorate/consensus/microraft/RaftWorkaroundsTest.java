@@ -307,8 +307,8 @@ class RaftWorkaroundsTest extends SimulatedClusterTestBase {
     }
     simulation.runFor(2_000);
 
-    // Each entry goes to 2 followers, and with most seeds one entry is sent twice.
-    assertThat(leader.bytesSent - before).isBetween(20 * 80_000L, 21 * 80_000L + 40_000);
+    // Each entry goes to each of the 2 followers once.
+    assertThat(leader.bytesSent - before).isBetween(20 * 80_000L, 20 * 80_000L + 40_000);
   }
 
   private SimMember leaderOr(SimMember member) {

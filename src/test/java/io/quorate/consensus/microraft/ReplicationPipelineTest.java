@@ -121,7 +121,7 @@ class ReplicationPipelineTest {
             .setLogEntries(List.of())
             .build();
 
-    var pipeline = new ReplicationPipeline(new TestContext(), id -> ROUND_TRIP_MS * MS);
+    var pipeline = new ReplicationPipeline(new TestContext());
     assertThat(Objects.requireNonNull(pipeline.rewriteRequest(peer, request)).getCommitIndex())
         .isEqualTo(40);
   }

@@ -287,6 +287,11 @@ public final class Simulation {
     blockedLinks.clear();
   }
 
+  /** Sets the fraction of frames that are dropped without the sender's knowledge. */
+  void setLossRate(double rate) {
+    lossRate = rate;
+  }
+
   /**
    * Sets a member's one-way latency to the centre of a star network through which frames travel.
    */

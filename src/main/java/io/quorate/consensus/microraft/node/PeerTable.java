@@ -286,14 +286,6 @@ public final class PeerTable {
     return latest.hello().self();
   }
 
-  /**
-   * Returns the round-trip time to a member, or {@link RoundTripTimes#UNKNOWN} until it is
-   * measured.
-   */
-  public long roundTripNanos(int id) {
-    return roundTrips.estimateNanos(id);
-  }
-
   /** Returns a member's latest {@code Hello}, or null if it has sent none in the last 3 s. */
   PeerFrame.@Nullable Hello recentHello(int id) {
     ReceivedHello received = latestHellos.get(id);
