@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -43,15 +44,14 @@ class EtcdOperationsIT {
 
   @Test
   void translatedClusterReportsLoadAndFailures() throws Exception {
-    try (var first = start(0);
-        var second = start(1)) {
+    try (var first = start(0, 2);
+        var second = start(1, 2)) {
       first.awaitReady();
       second.awaitReady();
       etcd.put("a", "v".repeat(100_000));
 
       assertLoadIsReported();
       assertProgressIsNotified();
-      assertRequestLimitFollowsSettings(first);
       assertThat(metrics()).containsEntry("etcd_server_proposals_pending", 0.0);
 
       Map<String, Double> before = metrics();
@@ -71,6 +71,25 @@ class EtcdOperationsIT {
                 }
                 assertThat(after).containsEntry("etcd_server_has_leader", 0.0);
               });
+    }
+  }
+
+  /**
+   * Uses one member. Test members run without C2 and thus encrypt peer traffic at about 10 MB/s, so
+   * replicating this value would make the result depend on the machine's load.
+   */
+  @Test
+  void requestLimitFollowsSettings() throws Exception {
+    try (var member = start(0, 1)) {
+      member.awaitReady();
+
+      setMaxDataBytes(member, 3 << 20);
+      etcd.put("large", "v".repeat(2_500_000));
+      assertThat(etcd.get("large")).hasSize(2_500_000);
+
+      setMaxDataBytes(member, 4 << 10);
+      assertThatThrownBy(() -> etcd.put("small", "v".repeat(5_000)))
+          .hasMessageContaining("request is too large");
     }
   }
 
@@ -118,15 +137,6 @@ class EtcdOperationsIT {
     }
   }
 
-  private void assertRequestLimitFollowsSettings(MemberProcess member) throws Exception {
-    String large = "v".repeat(2_500_000);
-    setMaxDataBytes(member, 3 << 20);
-    etcd.put("large", large);
-    setMaxDataBytes(member, 4 << 10);
-    assertThatThrownBy(() -> etcd.put("small", "v".repeat(5_000)))
-        .hasMessageContaining("request is too large");
-  }
-
   private void setMaxDataBytes(MemberProcess member, int bytes) throws Exception {
     var request =
         HttpRequest.newBuilder(member.uri("/cluster/settings"))
@@ -146,16 +156,20 @@ class EtcdOperationsIT {
         .collect(Collectors.toMap(parts -> parts[0], parts -> Double.parseDouble(parts[1])));
   }
 
-  private MemberProcess start(int index) throws Exception {
+  private MemberProcess start(int index, int memberCount) throws Exception {
+    String cluster =
+        IntStream.range(0, memberCount)
+            .mapToObj(i -> "m" + i + "=http://127.0.0.1:" + peerPorts[i])
+            .collect(Collectors.joining(","));
     Path flags = dir.resolve(index + ".flags");
     Files.writeString(
         flags,
         """
-        --name=m%d --initial-cluster=m0=http://127.0.0.1:%d,m1=http://127.0.0.1:%d
+        --name=m%d --initial-cluster=%s
         --listen-client-urls=http://127.0.0.1:%d --listen-metrics-urls=http://127.0.0.1:%d
         --watch-progress-notify-interval=200ms
         """
-            .formatted(index, peerPorts[0], peerPorts[1], clientPorts[index], metricsPorts[index]));
+            .formatted(index, cluster, clientPorts[index], metricsPorts[index]));
     Path yaml = dir.resolve(index + ".yaml");
     Files.write(
         yaml,
