@@ -125,7 +125,7 @@ final class ValidationGate {
   }
 
   private boolean hasBacklog(long session) {
-    return session != 0 && !backlogs.isEmpty() && backlogs.containsKey(session);
+    return session != 0 && backlogs.containsKey(session);
   }
 
   private void startWaiting(Write write) {
@@ -239,12 +239,18 @@ final class ValidationGate {
       return false;
     }
     if (write.session != 0) {
+      // The result can arrive before the thread that forwarded the write has closed the backlog.
+      while (backlogs.putIfAbsent(write.session, new Backlog()) != null) {
+        if (!isLatestOfSession(write)) {
+          return false;
+        }
+        if (rejoinBacklog(write)) {
+          return true;
+        }
+      }
       // A concurrent submit counts its write before it looks for a backlog. Either it finds this
       // one, or its count is seen here.
-      if (backlogs.putIfAbsent(write.session, new Backlog()) != null) {
-        return false;
-      }
-      if (writeCounters.get(counterOf(write.session)) != write.sequence) {
+      if (!isLatestOfSession(write)) {
         drainBacklog(write.session);
         return false;
       }
@@ -252,6 +258,25 @@ final class ValidationGate {
     startWaiting(write);
     validate(write);
     return true;
+  }
+
+  /** Queues a retry in the session's backlog, if that is still open and no later write exists. */
+  private boolean rejoinBacklog(Write write) {
+    var joined = new boolean[1];
+    backlogs.computeIfPresent(
+        write.session,
+        (session, backlog) -> {
+          if (isLatestOfSession(write)) {
+            startWaiting(write);
+            joined[0] = backlog.writes.add(write);
+          }
+          return backlog;
+        });
+    return joined[0];
+  }
+
+  private boolean isLatestOfSession(Write write) {
+    return writeCounters.get(counterOf(write.session)) == write.sequence;
   }
 
   private void fail(Write write, Throwable failure) {

@@ -29,6 +29,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -46,12 +47,13 @@ class ValidationGateTest {
   private final ValueValidator validator = new ValueValidator();
   private final CompletableFuture<Void> validatorResumed = new CompletableFuture<>();
   private volatile State state = State.initial(ClusterSettings.DEFAULT);
+  private volatile Consumer<Proposal> onProposal = log::add;
   private final ValidationGate gate =
       new ValidationGate(
           () -> state,
           (submission, options) -> {
             var proposal = new Proposal(submission, new CompletableFuture<>());
-            log.add(proposal);
+            this.onProposal.accept(proposal);
             return proposal.future;
           },
           validator,
@@ -163,6 +165,34 @@ class ValidationGateTest {
     applyNext();
 
     assertThat(outcomeOf(write)).isInstanceOf(Outcome.Created.class);
+  }
+
+  @Test
+  void writeIsRetriedIfItsResultArrivesBeforeTheValidatorThreadReturns() throws Exception {
+    apply(SET_RULE);
+    onProposal = this::removeRuleAndApply;
+
+    assertThat(outcomeOf(put(SESSION, "/ruled/a", "{"))).isInstanceOf(Outcome.Created.class);
+  }
+
+  @Test
+  void earlyResultIsNotRetriedBehindALaterWriteOfTheSession() throws Exception {
+    apply(SET_RULE);
+    onProposal = this::removeRuleAndApply;
+    pauseValidator();
+    CompletableFuture<WriteResult> first = put(SESSION, "/ruled/a", "{");
+    CompletableFuture<WriteResult> last = put(SESSION, "/ruled/a", "2");
+    validatorResumed.complete(null);
+
+    assertThat(codeOf(first)).isEqualTo(ErrorCode.RULESCHANGED);
+    assertThat(outcomeOf(last)).isInstanceOf(Outcome.Created.class);
+  }
+
+  /** Removes the rule ahead of the first proposal, and applies each on the proposing thread. */
+  private void removeRuleAndApply(Proposal first) {
+    apply(new Command.RemoveRules(RULED));
+    onProposal = proposal -> proposal.future.complete(apply(proposal.submission));
+    onProposal.accept(first);
   }
 
   @Test
