@@ -209,6 +209,11 @@ final class ProposalQueue {
     forwarded.failAll(reason);
   }
 
+  /** Fails the proposals that were forwarded to this member, even if it no longer seems to lead. */
+  void onConnectionLost(int id) {
+    forwarded.failSentTo(targetId -> targetId == id, "the connection to the leader was lost");
+  }
+
   void expire(long nowNanos) {
     removeCompleted();
     while (!uncommitted.isEmpty() && nowNanos - uncommitted.element().deadlineNanos() >= 0) {

@@ -454,8 +454,8 @@ final class RaftMember extends Participant {
   private void onConnectionLost(int id) {
     membershipReconciler.onConnectionLost(id);
     pipeline.onConnectionLost(id);
+    proposals.onConnectionLost(id);
     if (id == leadership().leaderId() && !isLeader()) {
-      proposals.failForwarded("the connection to the leader was lost");
       readIndexRequests.restart();
     }
   }

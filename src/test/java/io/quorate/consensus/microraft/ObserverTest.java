@@ -180,6 +180,26 @@ class ObserverTest {
   }
 
   @Test
+  void forwardedProposalSurvivesAFeedSourceWithoutALeader() {
+    startCluster(1);
+    SimMember leader = leader();
+    SimMember observer = simulation.member(4);
+    // Keeps the followers from electing one of themselves.
+    simulation.isolate(leader.id % 3 + 1, List.of((leader.id + 1) % 3 + 1));
+
+    leader.running().thread.pause(2_000_000_000L);
+    CompletableFuture<ProposalResult> proposal =
+        observer.running().replicator.propose(simulation.entry("late")).toCompletableFuture();
+    simulation.await(
+        "the observer loses its leader",
+        1_900,
+        () -> !observer.running().replicator.leadership().hasLeader());
+    simulation.await("the proposal completes", 2_000, proposal::isDone);
+
+    assertThat(proposal.join()).isInstanceOf(ProposalResult.Committed.class);
+  }
+
+  @Test
   void pausedObserverDoesNotBlockWritesAndCatchesUp() {
     startCluster(1);
     SimMember observer = simulation.member(4);

@@ -107,6 +107,25 @@ class RetransmissionTest extends SimulatedClusterTestBase {
     assertThat(result).isCompletedWithValue(new ProposalResult.Unknown("the leader changed"));
   }
 
+  @Test
+  void forwardedProposalFailsWhenTheSilentLeaderDisconnects() {
+    SimMember leader = leader();
+    SimMember follower = follower();
+    simulation.isolate(follower.id, List.of(thirdMember(leader, follower).id));
+
+    leader.running().thread.pause(10_000 * MS);
+    CompletableFuture<ProposalResult> result = proposeLarge(follower);
+    simulation.await(
+        "the follower loses its leader",
+        1_900,
+        () -> !follower.running().replicator.leadership().hasLeader());
+    leader.crash();
+    simulation.await("the proposal completes", 2_000, result::isDone);
+
+    assertThat(result.join())
+        .isEqualTo(new ProposalResult.Unknown("the connection to the leader was lost"));
+  }
+
   private CompletableFuture<ProposalResult> proposeLarge(SimMember member) {
     byte[] entry = simulation.entry("large", ENTRY_BYTES);
     return member.running().replicator.propose(entry).toCompletableFuture();

@@ -86,7 +86,7 @@ public final class PendingLeaderRequests<T> {
   }
 
   /** Fails the requests that were sent to the matching member IDs. */
-  void failSentTo(IntPredicate targetIds, String reason) {
+  public void failSentTo(IntPredicate targetIds, String reason) {
     failIf(pending -> targetIds.test(pending.targetId()), reason);
   }
 

@@ -322,12 +322,15 @@ public final class ObserverMember extends Participant {
   }
 
   private void updateLeadership(Leadership current) {
-    int previousLeaderId = leadership().leaderId();
-    if (current.equals(leadership()) || !leaderTracker.update(current)) {
+    Leadership previous = leadership();
+    if (current.equals(previous) || !leaderTracker.update(current)) {
       return;
     }
-    if (current.leaderId() != previousLeaderId) {
+    if (current.term() != previous.term()) {
+      // Within a term, the leader may only be slow, and a retry adds to its load.
       proposals.failAll("the leader changed");
+    }
+    if (current.leaderId() != previous.leaderId()) {
       readIndexRequests.restart();
       membershipRequests.onLeaderChange(current.leaderId());
     }
@@ -336,8 +339,8 @@ public final class ObserverMember extends Participant {
 
   private void onConnectionLost(int id) {
     membershipRequests.onConnectionLost(id);
+    proposals.failSentTo(targetId -> targetId == id, "the connection to the leader was lost");
     if (id == leadership().leaderId()) {
-      proposals.failAll("the connection to the leader was lost");
       readIndexRequests.restart();
     }
   }
