@@ -209,7 +209,7 @@ final class ProposalQueue {
     forwarded.failAll(reason);
   }
 
-  /** Fails the proposals that were forwarded to this member, even if it no longer seems to lead. */
+  /** Fails the proposals forwarded to member {@code id}, whether or not it is still the leader. */
   void onConnectionLost(int id) {
     forwarded.failSentTo(targetId -> targetId == id, "the connection to the leader was lost");
   }
