@@ -67,7 +67,7 @@ public final class FormatLevel {
   public static final int KEY_AUTHORIZATION = 5;
 
   /** The highest level that this build supports. */
-  public static final int NEWEST = 5;
+  public static final int NEWEST = 6;
 
   /** Adds {@link Command.KeySteps}, key mirroring, and {@code ApplyContext.at}. */
   public static final int KEY_STEPS = 5;
