@@ -4,6 +4,7 @@ import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.state.State;
 import io.quorate.state.codec.CheckpointCodec;
 import io.quorate.state.codec.CheckpointCodec.Baseline;
+import io.quorate.state.codec.StreamedValue;
 import io.quorate.state.history.Change;
 import io.quorate.state.history.HistoryEntry;
 import io.quorate.state.tree.Znode;
@@ -246,6 +247,11 @@ final class Checkpointer implements AutoCloseable {
       @Override
       public void put(String map, byte[] key, byte[] value) {
         edit.put(map, key, value);
+      }
+
+      @Override
+      public void putStreamed(String map, byte[] key, StreamedValue value) {
+        edit.putStreamed(map, key, value::writeTo);
       }
 
       @Override

@@ -25,7 +25,7 @@ public record RestoredState(State state, RestorePoint point, boolean incremental
       return new RestoredState(State.initial(ClusterSettings.DEFAULT), RestorePoint.NONE, false);
     }
     return new RestoredState(
-        CheckpointCodec.read(meta.header(), store::read),
+        CheckpointCodec.readChunked(meta.header(), store::readChunked),
         new RestorePoint(meta.index(), meta.logMeta()),
         CheckpointCodec.isCurrent(meta.header()));
   }

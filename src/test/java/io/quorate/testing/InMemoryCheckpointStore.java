@@ -1,10 +1,12 @@
 package io.quorate.testing;
 
+import io.quorate.state.bytes.ByteWriter;
 import io.quorate.storage.checkpoint.CheckpointStore;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -21,7 +23,10 @@ public class InMemoryCheckpointStore implements CheckpointStore {
   }
 
   @Override
-  public synchronized void read(String map, BiConsumer<byte[], byte[]> entries) {
+  public synchronized void readChunked(
+      String map,
+      BiConsumer<byte[], byte[]> entries,
+      BiConsumer<byte[], Queue<byte[]>> largeEntries) {
     map(map).forEach(entries);
   }
 
@@ -37,6 +42,13 @@ public class InMemoryCheckpointStore implements CheckpointStore {
               public void put(String map, byte[] key, byte[] value) {
                 beforePut(map);
                 map(map).put(key, value);
+              }
+
+              @Override
+              public void putStreamed(String map, byte[] key, CheckpointStore.Content value) {
+                var out = new ByteWriter(0);
+                value.writeTo(out::writeRaw);
+                put(map, key, out.toArray());
               }
 
               @Override

@@ -1,8 +1,11 @@
 package io.quorate.state.bytes;
 
 import io.quorate.state.tree.Bytes;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Iterator;
+import java.util.Queue;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -14,9 +17,15 @@ import org.jspecify.annotations.Nullable;
  * the varint, length and end-of-input checks are part of the replicated state and must not change.
  */
 public final class ByteReader {
-  private final byte[] buffer;
-  private final int end;
+  private byte[] buffer;
+  private int end;
   private int position;
+
+  /** The input after {@link #buffer}; null if the input is a single array. */
+  private @Nullable Queue<byte[]> chunks;
+
+  /** The number of payload bytes in {@link #chunks}. */
+  private long queuedBytes;
 
   private ByteReader(byte[] buffer, int end) {
     this.buffer = buffer;
@@ -63,6 +72,34 @@ public final class ByteReader {
       throw new MalformedException("checksum mismatch over " + (end - from) + " bytes");
     }
     return wrap(buffer, from, end);
+  }
+
+  /**
+   * Like {@link #verifyChecksum(byte[], byte[])}, for input in chunks. The reader removes each
+   * chunk as it reaches it, so the input and the decoded values are never both in memory in full.
+   */
+  public static ByteReader verifyChecksum(byte[] context, Queue<byte[]> chunks)
+      throws MalformedException {
+    long payloadBytes = chunks.stream().mapToLong(chunk -> chunk.length).sum() - Integer.BYTES;
+    var crc = new CRC32C();
+    crc.update(context);
+    int stored = 0;
+    long unchecked = payloadBytes;
+    for (byte[] chunk : chunks) {
+      int length = Math.clamp(unchecked, 0, chunk.length);
+      crc.update(chunk, 0, length);
+      unchecked -= length;
+      for (int i = length; i < chunk.length; i++) {
+        stored = stored << 8 | chunk[i] & 0xff;
+      }
+    }
+    if (payloadBytes < 0 || stored != (int) crc.getValue()) {
+      throw new MalformedException("checksum mismatch over " + payloadBytes + " bytes");
+    }
+    var reader = new ByteReader(new byte[0], 0);
+    reader.chunks = chunks;
+    reader.queuedBytes = payloadBytes;
+    return reader;
   }
 
   public int readByte() throws MalformedException {
@@ -164,20 +201,24 @@ public final class ByteReader {
 
   /** Reads all remaining bytes. */
   public byte[] readRemaining() throws MalformedException {
-    return readRaw(end - position);
+    return readRaw(toIntExact(remainingBytes()));
+  }
+
+  public long remainingBytes() {
+    return queuedBytes + end - position;
   }
 
   public boolean isAtEnd() {
-    return position == end;
+    return remainingBytes() == 0;
   }
 
   public void expectEnd() throws MalformedException {
-    if (position != end) {
-      throw new MalformedException((end - position) + " unexpected trailing bytes");
+    if (!isAtEnd()) {
+      throw new MalformedException(remainingBytes() + " unexpected trailing bytes");
     }
   }
 
-  private byte[] readRaw(int size) throws MalformedException {
+  public byte[] readRaw(int size) throws MalformedException {
     requireRemaining(size);
     byte[] out = Arrays.copyOfRange(buffer, position, position + size);
     position += size;
@@ -186,7 +227,27 @@ public final class ByteReader {
 
   private void requireRemaining(int bytes) throws MalformedException {
     if (end - position < bytes) {
-      throw new MalformedException((bytes - (end - position)) + " bytes are missing");
+      refill(bytes);
     }
+  }
+
+  /** Joins chunks to the unread part of the buffer until it has at least {@code bytes}. */
+  private void refill(int bytes) throws MalformedException {
+    if (chunks == null || remainingBytes() < bytes) {
+      throw new MalformedException((bytes - remainingBytes()) + " bytes are missing");
+    }
+    int length = end - position;
+    for (Iterator<byte[]> next = chunks.iterator(); length < bytes; ) {
+      length += next.next().length;
+    }
+    ByteBuffer joined = ByteBuffer.allocate(length).put(buffer, position, end - position);
+    while (joined.hasRemaining()) {
+      joined.put(chunks.remove());
+    }
+    long remaining = remainingBytes();
+    buffer = joined.array();
+    position = 0;
+    end = (int) Math.min(length, remaining);
+    queuedBytes = remaining - end;
   }
 }

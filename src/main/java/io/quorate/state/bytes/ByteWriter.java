@@ -4,6 +4,7 @@ import io.quorate.state.tree.Bytes;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -19,8 +20,15 @@ public final class ByteWriter {
    */
   private static final int SPARE_BYTES = 64;
 
+  private static final int STREAM_BUFFER_BYTES = 4 << 10;
+
   private byte[] buffer;
   private int size;
+
+  /** Receives the bytes that overflow the buffer; null if the buffer grows instead. */
+  private @Nullable Consumer<ByteBuffer> overflow;
+
+  private long flushedBytes;
 
   public ByteWriter(int expectedBytes) {
     this(new byte[Math.max(16, expectedBytes)], 0);
@@ -33,16 +41,24 @@ public final class ByteWriter {
 
   /**
    * Returns a writer that appends to {@code buffer} after its first {@code size} bytes, which count
-   * as written. If the buffer overflows, the content is copied to a larger array; see {@link
-   * #isBackedBy}.
+   * as written. If the buffer overflows, the content is copied to a larger array.
    */
   public static ByteWriter appendingTo(byte[] buffer, int size) {
     return new ByteWriter(buffer, size);
   }
 
-  /** Returns whether all written bytes are in {@code array}. */
-  public boolean isBackedBy(byte[] array) {
-    return buffer == array;
+  /**
+   * Runs {@code encoder} in constant memory, and passes its output to {@code chunks}. A chunk is
+   * valid only during that call.
+   *
+   * @return the size of the output
+   */
+  public static long stream(Consumer<ByteWriter> encoder, Consumer<ByteBuffer> chunks) {
+    var out = new ByteWriter(STREAM_BUFFER_BYTES);
+    out.overflow = chunks;
+    encoder.accept(out);
+    out.flushTo(chunks);
+    return out.flushedBytes;
   }
 
   public ByteWriter writeByte(int value) {
@@ -98,6 +114,12 @@ public final class ByteWriter {
   /** Writes the remaining bytes of {@code value} without changing its position or limit. */
   public ByteWriter writeRaw(ByteBuffer value) {
     int length = value.remaining();
+    if (overflow != null && length > buffer.length) {
+      flushTo(overflow);
+      overflow.accept(value.duplicate());
+      flushedBytes += length;
+      return this;
+    }
     ensureCapacity(length);
     value.get(value.position(), buffer, size, length);
     size += length;
@@ -137,6 +159,11 @@ public final class ByteWriter {
     return size;
   }
 
+  /** Like {@link #size}, but includes the bytes that {@link #stream} has passed on. */
+  public long totalBytes() {
+    return flushedBytes + size;
+  }
+
   public byte[] toArray() {
     return Arrays.copyOf(buffer, size);
   }
@@ -173,7 +200,22 @@ public final class ByteWriter {
     return out;
   }
 
+  private void flushTo(Consumer<ByteBuffer> chunks) {
+    chunks.accept(ByteBuffer.wrap(buffer, 0, size));
+    flushedBytes += size;
+    size = 0;
+  }
+
   private void ensureCapacity(int extraBytes) {
+    if (buffer.length - size < extraBytes) {
+      flushOrGrow(extraBytes);
+    }
+  }
+
+  private void flushOrGrow(int extraBytes) {
+    if (overflow != null) {
+      flushTo(overflow);
+    }
     if (buffer.length - size < extraBytes) {
       int needed = Math.addExact(Math.addExact(size, extraBytes), SPARE_BYTES);
       buffer = Arrays.copyOf(buffer, Math.max(buffer.length * 2, needed));

@@ -20,6 +20,7 @@ import io.quorate.state.tree.ZooVector;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -151,6 +152,13 @@ public final class CheckpointCodec {
   public interface Sink {
     void put(String map, byte[] key, byte[] value);
 
+    /** Puts a large value. A sink that writes to disk must override this to limit its memory. */
+    default void putStreamed(String map, byte[] key, StreamedValue value) {
+      var out = new ByteWriter(StreamedValue.MIN_BYTES);
+      value.writeTo(out::writeRaw);
+      put(map, key, out.toArray());
+    }
+
     void remove(String map, byte[] key);
 
     /**
@@ -165,6 +173,19 @@ public final class CheckpointCodec {
   public interface Source {
     /** Passes every entry of {@code map} to {@code entries}, in key order. */
     void read(String map, BiConsumer<byte[], byte[]> entries);
+  }
+
+  /** A {@link Source} that needs no array of the size of its largest value. */
+  @FunctionalInterface
+  public interface ChunkedSource {
+    /**
+     * Passes every entry of {@code map}, in key order, to {@code entries} or, in chunks, to {@code
+     * largeEntries}.
+     */
+    void read(
+        String map,
+        BiConsumer<byte[], byte[]> entries,
+        BiConsumer<byte[], Queue<byte[]>> largeEntries);
   }
 
   /**
@@ -290,9 +311,7 @@ public final class CheckpointCodec {
     writeTrees(state, Baseline.EMPTY, sink);
     writeSessions(state, Baseline.EMPTY, sink);
     for (HistoryBlocks.Segment segment : state.history().segments()) {
-      ByteWriter value = writerFor(segment);
-      segment.writeTo(value);
-      put(segment, value, sink);
+      put(segment, sink);
     }
     writeResults(state, Baseline.EMPTY, sink);
   }
@@ -413,21 +432,12 @@ public final class CheckpointCodec {
     if (size != null && size == segment.sizeBytes()) {
       return true;
     }
-    ByteWriter value = writerFor(segment);
-    if (!segment.tryWriteTo(value)) {
-      return false;
-    }
-    put(segment, value, sink);
-    return true;
+    return segment.whilePinned(() -> put(segment, sink));
   }
 
-  private static ByteWriter writerFor(HistoryBlocks.Segment segment) {
-    return new ByteWriter(segment.sizeBytes() + Integer.BYTES); // including the checksum
-  }
-
-  private static void put(HistoryBlocks.Segment segment, ByteWriter value, Sink sink) {
-    byte[] key = encodeKey(segment.firstZxid());
-    sink.put(HISTORY, key, value.finishWithChecksum(key));
+  private static void put(HistoryBlocks.Segment segment, Sink sink) {
+    StreamedValue.put(
+        sink, HISTORY, encodeKey(segment.firstZxid()), segment.sizeBytes(), segment::writeTo);
   }
 
   /**
@@ -437,7 +447,8 @@ public final class CheckpointCodec {
   public static boolean isCurrent(SortedMap<String, byte[]> header)
       throws CorruptCheckpointException {
     try {
-      return new CheckpointReader(header, (map, entries) -> {}).readVersion() > OLDEST_VERSION;
+      return new CheckpointReader(header, (map, entries, large) -> {}).readVersion()
+          > OLDEST_VERSION;
     } catch (MalformedException e) {
       throw new CorruptCheckpointException("Checkpoint: " + e.getMessage());
     }
@@ -468,6 +479,12 @@ public final class CheckpointCodec {
    *     supported
    */
   public static State read(SortedMap<String, byte[]> header, Source source)
+      throws CorruptCheckpointException {
+    return readChunked(header, (map, entries, large) -> source.read(map, entries));
+  }
+
+  /** Like {@link #read}, with little more heap than the state itself takes. */
+  public static State readChunked(SortedMap<String, byte[]> header, ChunkedSource source)
       throws CorruptCheckpointException {
     return new CheckpointReader(header, source).readState();
   }

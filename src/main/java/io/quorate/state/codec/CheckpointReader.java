@@ -35,13 +35,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class CheckpointReader {
   private final SortedMap<String, byte[]> header;
-  private final CheckpointCodec.Source source;
+  private final CheckpointCodec.ChunkedSource source;
   private final ValueCodec.ZnodeReader znodes = new ValueCodec.ZnodeReader();
 
   private final KeyCheckpointCodec keys = new KeyCheckpointCodec();
   private final KeptCheckpointCodec kept = new KeptCheckpointCodec(znodes);
 
-  CheckpointReader(SortedMap<String, byte[]> header, CheckpointCodec.Source source) {
+  CheckpointReader(SortedMap<String, byte[]> header, CheckpointCodec.ChunkedSource source) {
     this.header = header;
     this.source = source;
   }
@@ -320,19 +320,23 @@ final class CheckpointReader {
     try {
       source.read(
           map,
-          (key, value) -> {
-            try {
-              ByteReader in = ByteReader.verifyChecksum(key, value);
-              consumer.accept(key, in);
-              in.expectEnd();
-            } catch (MalformedException e) {
-              throw new DecodingException(map + ": " + e.getMessage());
-            } catch (IllegalArgumentException e) { // from a builder: keys out of order
-              throw new DecodingException(map + ": " + e.getMessage());
-            }
-          });
+          (key, value) -> decode(map, key, () -> ByteReader.verifyChecksum(key, value), consumer),
+          (key, chunks) ->
+              decode(map, key, () -> ByteReader.verifyChecksum(key, chunks), consumer));
     } catch (DecodingException e) {
       throw new MalformedException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static void decode(String map, byte[] key, StoredValue value, EntryConsumer consumer) {
+    try {
+      ByteReader in = value.verify();
+      consumer.accept(key, in);
+      in.expectEnd();
+    } catch (MalformedException e) {
+      throw new DecodingException(map + ": " + e.getMessage());
+    } catch (IllegalArgumentException e) { // from a builder: keys out of order
+      throw new DecodingException(map + ": " + e.getMessage());
     }
   }
 
@@ -346,6 +350,11 @@ final class CheckpointReader {
       number = number << 8 | b & 0xff;
     }
     return number ^ Long.MIN_VALUE;
+  }
+
+  @FunctionalInterface
+  private interface StoredValue {
+    ByteReader verify() throws MalformedException;
   }
 
   @FunctionalInterface

@@ -4,20 +4,19 @@ import io.quorate.state.bytes.ByteReader;
 import io.quorate.state.bytes.ByteWriter;
 import io.quorate.state.bytes.MalformedException;
 import io.quorate.state.bytes.ValueCodec;
+import io.quorate.state.mvcc.KeyEvent;
 import io.quorate.state.mvcc.KeyMap;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.mvcc.KeySpaceBuilder;
-import io.quorate.state.mvcc.KeySpaceBuilder.PreviousValue;
+import io.quorate.state.mvcc.KeySpaceBuilder.PreviousValues;
 import io.quorate.state.mvcc.KeyValue;
 import io.quorate.state.mvcc.Lease;
 import io.quorate.state.mvcc.RevisionRetention;
 import io.quorate.state.mvcc.auth.Accounts;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZooVector;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.NoSuchElementException;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +31,9 @@ final class KeyCheckpointCodec {
   private static final byte KEY_PREFIX = (byte) 0xf0;
   private static final byte LEASE_PREFIX = (byte) 0xf1;
   private static final byte REVISION_PREFIX = (byte) 0xf2;
+
+  /** Typical encoded size of an event, excluding the key and value that it replaced. */
+  private static final long EVENT_BYTES = 64;
 
   private final KeySpaceBuilder builder = new KeySpaceBuilder();
   private int keyCount;
@@ -114,8 +116,12 @@ final class KeyCheckpointCodec {
     }
     KeySpace.RevisionCursor events = keys.eventsFrom(firstToWrite);
     while (events.next()) {
-      putOrRemove(
-          sink, numericKey(REVISION_PREFIX, events.revision()), encodePreviousValues(events));
+      StreamedValue.put(
+          sink,
+          CheckpointCodec.ZNODES,
+          numericKey(REVISION_PREFIX, events.revision()),
+          events.replacedBytes() + EVENT_BYTES * events.events().size(),
+          out -> writePreviousValues(out, events));
     }
   }
 
@@ -145,16 +151,15 @@ final class KeyCheckpointCodec {
     return out;
   }
 
-  private static ByteWriter encodePreviousValues(KeySpace.RevisionCursor events) {
-    var out = new ByteWriter(64).writeVarint(events.events().size());
-    for (PreviousValue previous : KeySpaceBuilder.previousValuesOf(events.events())) {
-      out.writeBytes(previous.key()).writeByte(previous.value().isPresent() ? 1 : 0);
-      previous.value().ifPresent(value -> KeyCodec.write(out, value));
+  private static void writePreviousValues(ByteWriter out, KeySpace.RevisionCursor events) {
+    out.writeVarint(events.events().size());
+    for (KeyEvent event : events.events()) {
+      out.writeBytes(event.key()).writeByte(event.previous().isPresent() ? 1 : 0);
+      event.previous().ifPresent(value -> KeyCodec.write(out, value));
     }
     if (events.zxid() != 0) { // only at format level 5 and above
       out.writeSigned(events.zxid()).writeSigned(events.timeMs());
     }
-    return out;
   }
 
   static ByteWriter encodeHeader(KeySpace keys) {
@@ -181,15 +186,10 @@ final class KeyCheckpointCodec {
           builder.add(new Lease(decodeNumericKey(name), in.readSigned(), in.readSigned()));
       case REVISION_PREFIX -> {
         int count = in.readNonNegativeInt();
-        var previousValues = new ArrayList<PreviousValue>();
+        var previousValues = new PreviousValues();
         for (int i = 0; i < count; i++) {
           Bytes changed = ValueCodec.readRequiredBytes(in);
-          previousValues.add(
-              new PreviousValue(
-                  changed,
-                  in.readBoolean()
-                      ? Optional.of(KeyCodec.readKeyValue(changed, in))
-                      : Optional.empty()));
+          previousValues.add(changed, in.readBoolean() ? KeyCodec.readKeyValue(changed, in) : null);
         }
         boolean hasZxid = !in.isAtEnd();
         builder.add(

@@ -9,7 +9,10 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UTFDataFormatException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -27,6 +30,11 @@ public final class SnapshotCodec {
   private static final long MAGIC = 0x51756f726174_0001L; // "Quorat" and the version
   private static final int ENTRY = 1;
   private static final int END = 0;
+
+  /** In place of a value's size: the size exceeds 2 GB, and follows in 8 bytes. */
+  private static final int LONG_SIZE = -1;
+
+  private static final int CHUNK_BYTES = 32 << 10;
 
   private SnapshotCodec() {}
 
@@ -62,6 +70,7 @@ public final class SnapshotCodec {
   /** Writes the maps in order, with an end marker before each one and after the last. */
   private static final class MapWriter implements CheckpointCodec.Sink {
     private final DataOutputStream out;
+    private final byte[] copyBuffer = new byte[CHUNK_BYTES];
     private int endMarkersWritten;
 
     MapWriter(DataOutputStream out) {
@@ -71,10 +80,43 @@ public final class SnapshotCodec {
     @Override
     public void put(String map, byte[] key, byte[] value) {
       try {
-        writeEndMarkers(CheckpointCodec.MAPS.indexOf(map));
-        out.writeByte(ENTRY);
-        writeBlock(out, key);
+        startEntry(map, key);
         writeBlock(out, value);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    public void putStreamed(String map, byte[] key, StreamedValue value) {
+      try {
+        startEntry(map, key);
+        long size = value.sizeBytes();
+        if (size > Integer.MAX_VALUE) {
+          out.writeInt(LONG_SIZE);
+          out.writeLong(size);
+        } else {
+          out.writeInt((int) size);
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      value.writeTo(this::writeChunk);
+    }
+
+    private void startEntry(String map, byte[] key) throws IOException {
+      writeEndMarkers(CheckpointCodec.MAPS.indexOf(map));
+      out.writeByte(ENTRY);
+      writeBlock(out, key);
+    }
+
+    private void writeChunk(ByteBuffer chunk) {
+      try {
+        while (chunk.hasRemaining()) {
+          int length = Math.min(chunk.remaining(), copyBuffer.length);
+          chunk.get(copyBuffer, 0, length);
+          out.write(copyBuffer, 0, length);
+        }
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
@@ -118,7 +160,7 @@ public final class SnapshotCodec {
       while (hasEntry(in)) {
         header.put(in.readUTF(), readBlock(in));
       }
-      State state = CheckpointCodec.read(header, new MapReader(in));
+      State state = CheckpointCodec.readChunked(header, new MapReader(in));
       int checksum = (int) crc.getValue();
       if (in.readInt() != checksum) {
         throw new CorruptSnapshotException("Snapshot: checksum mismatch");
@@ -166,11 +208,16 @@ public final class SnapshotCodec {
   }
 
   private static void skipBlock(DataInputStream in) throws IOException {
-    int size = in.readInt();
+    in.skipNBytes(readSize(in));
+  }
+
+  private static long readSize(DataInputStream in) throws IOException {
+    int shortSize = in.readInt();
+    long size = shortSize == LONG_SIZE ? in.readLong() : shortSize;
     if (size < 0) {
       throw new CorruptSnapshotException("Snapshot: negative size " + size);
     }
-    in.skipNBytes(size);
+    return size;
   }
 
   private static IOException translateException(IOException e) {
@@ -188,12 +235,20 @@ public final class SnapshotCodec {
   }
 
   private static byte[] readBlock(DataInputStream in) throws IOException {
-    int size = in.readInt();
-    if (size < 0) {
-      throw new CorruptSnapshotException("Snapshot: negative size " + size);
+    return readExactly(in, readSize(in));
+  }
+
+  private static Queue<byte[]> readChunks(DataInputStream in, long size) throws IOException {
+    var chunks = new ArrayDeque<byte[]>();
+    for (long remaining = size; remaining > 0; remaining -= CHUNK_BYTES) {
+      chunks.add(readExactly(in, Math.min(remaining, CHUNK_BYTES)));
     }
+    return chunks;
+  }
+
+  private static byte[] readExactly(DataInputStream in, long size) throws IOException {
     // The size may be corrupt. Unlike readFully, readNBytes allocates only as bytes arrive.
-    byte[] block = in.readNBytes(size);
+    byte[] block = in.readNBytes((int) Math.min(size, Integer.MAX_VALUE));
     if (block.length < size) {
       throw new EOFException();
     }
@@ -201,13 +256,21 @@ public final class SnapshotCodec {
   }
 
   /** Reads the maps sequentially, which relies on their being requested in stream order. */
-  private record MapReader(DataInputStream in) implements CheckpointCodec.Source {
+  private record MapReader(DataInputStream in) implements CheckpointCodec.ChunkedSource {
     @Override
-    public void read(String map, BiConsumer<byte[], byte[]> entries) {
+    public void read(
+        String map,
+        BiConsumer<byte[], byte[]> entries,
+        BiConsumer<byte[], Queue<byte[]>> largeEntries) {
       try {
         while (hasEntry(in)) {
           byte[] key = readBlock(in);
-          entries.accept(key, readBlock(in));
+          long size = readSize(in);
+          if (size < StreamedValue.MIN_BYTES) {
+            entries.accept(key, readExactly(in, size));
+          } else {
+            largeEntries.accept(key, readChunks(in, size));
+          }
         }
       } catch (IOException e) {
         throw new UncheckedIOException(e);

@@ -1,5 +1,6 @@
 package io.quorate.state.history;
 
+import io.quorate.state.bytes.ByteWriter;
 import io.quorate.state.bytes.ValueCodec;
 import io.quorate.state.history.HistoryBlocks.Block;
 import io.quorate.state.history.HistoryBlocks.BlockPool;
@@ -33,7 +34,7 @@ public final class History {
   /** Typical encoded size of a change, excluding its path and data. */
   private static final long TYPICAL_CHANGE_BYTES = 256;
 
-  /** Larger entries are not retained, since an entry must fit in one array. */
+  /** Larger entries are not retained, which keeps the length of an entry within an int. */
   private static final long MAX_ENTRY_BYTES = 512L << 20;
 
   /** All segments except the last, oldest first. */
@@ -123,21 +124,15 @@ public final class History {
     if (minBytes > maxBytes) {
       return empty(entry.zxid(), pool);
     }
-    int estimatedBytes =
-        (int) Math.min(minBytes + TYPICAL_CHANGE_BYTES * entry.changes().size(), maxBytes);
+    long estimatedBytes = minBytes + TYPICAL_CHANGE_BYTES * entry.changes().size();
     int end = active == null ? 0 : active.end;
-    int length = active == null ? 0 : active.block.write(end, entry, estimatedBytes, maxBytes);
+    int length = active == null ? 0 : active.block.write(end, entry, estimatedBytes);
     Segment[] newSealed = sealed;
     Segment newActive;
     if (active != null && length > 0) {
       newActive = new Segment(active.block, active.firstZxid, active.entries + 1, end + length);
     } else {
-      int bytes = Math.max(nextBlockBytes(), HistoryBlocks.HEADER_BYTES + estimatedBytes);
-      Block block =
-          Block.create(
-              entry,
-              bytes == HistoryBlocks.MAX_BLOCK_BYTES ? pool.take() : new byte[bytes],
-              maxBytes);
+      Block block = newBlock(entry, estimatedBytes, maxBytes);
       if (block == null) {
         return empty(entry.zxid(), pool);
       }
@@ -159,6 +154,30 @@ public final class History {
             tombstones.with(entry),
             pool)
         .trimmedTo(limits);
+  }
+
+  /**
+   * Returns a block that starts with {@code entry}, or null if a large entry exceeds {@code
+   * maxBytes}.
+   */
+  private @Nullable Block newBlock(HistoryEntry entry, long estimatedBytes, long maxBytes) {
+    long bytes = Math.max(nextBlockBytes(), HistoryBlocks.HEADER_BYTES + estimatedBytes);
+    if (bytes <= HistoryBlocks.MAX_BLOCK_BYTES) {
+      Block block =
+          Block.create(
+              entry, bytes == HistoryBlocks.MAX_BLOCK_BYTES ? pool.take() : new byte[(int) bytes]);
+      if (block != null) {
+        return block;
+      }
+    }
+    long length = ByteWriter.stream(out -> HistoryCodec.write(out, entry, maxBytes), chunk -> {});
+    if (length > maxBytes) {
+      return null;
+    }
+    int blockBytes = HistoryBlocks.HEADER_BYTES + (int) length;
+    return HistoryBlocks.isLarge(blockBytes, entry.changes().size())
+        ? Block.ofLargeEntry(entry, blockBytes)
+        : Block.create(entry, new byte[blockBytes]);
   }
 
   private int nextBlockBytes() {

@@ -14,13 +14,27 @@ import org.jspecify.annotations.Nullable;
 public final class HistoryBlocks {
   static final int FIRST_BLOCK_BYTES = 64 << 10;
 
-  /** Maximum regular block size. Block sizes double until they reach it. */
-  static final int MAX_BLOCK_BYTES = 256 << 10;
+  /**
+   * Maximum regular block size. Block sizes double until they reach it. With their array headers, 4
+   * blocks fit into the smallest G1 region.
+   */
+  static final int MAX_BLOCK_BYTES = (256 << 10) - 64;
 
   /** Size of an entry's header: its length including the header, its zxid and its change count. */
   static final int HEADER_BYTES = Integer.BYTES + Long.BYTES + Integer.BYTES;
 
+  /** High estimate of the heap overhead of a change that is not serialized. */
+  private static final long CHANGE_BYTES = 300;
+
+  /** Limit on an oversized block, which holds one entry of many small changes. */
+  private static final int MAX_SERIALIZED_BYTES = 4 << 20;
+
   private HistoryBlocks() {}
+
+  /** Returns whether an entry of this encoded size is retained as objects instead of bytes. */
+  static boolean isLarge(long length, int changeCount) {
+    return length > Math.clamp(CHANGE_BYTES * changeCount, MAX_BLOCK_BYTES, MAX_SERIALIZED_BYTES);
+  }
 
   /**
    * A prefix of a block, holding consecutive serialized entries. Two segments with the same first
@@ -54,20 +68,26 @@ public final class HistoryBlocks {
 
     /** Writes the segment's bytes. The history must be pinned or not yet retired. */
     public void writeTo(ByteWriter out) {
-      out.writeRaw(block.bytes, 0, end);
+      HistoryEntry large = block.largeEntry;
+      if (large == null) {
+        out.writeRaw(ByteBuffer.wrap(block.bytes, 0, end));
+      } else {
+        HistoryCodec.write(out.writeRaw(block.bytes), large, Long.MAX_VALUE);
+      }
     }
 
     /**
-     * Like {@link #writeTo}, for a history that may have been retired.
+     * Runs {@code action}, which may call {@link #writeTo}, for a history that may have been
+     * retired.
      *
-     * @return false, with nothing written, if a newer history has dropped this segment
+     * @return false, without running it, if a newer history has dropped this segment
      */
-    public boolean tryWriteTo(ByteWriter out) {
+    public boolean whilePinned(Runnable action) {
       if (!block.pin()) {
         return false;
       }
       try {
-        writeTo(out);
+        action.run();
         return true;
       } finally {
         block.unpin();
@@ -117,6 +137,12 @@ public final class HistoryBlocks {
     /** Emptied when the block is freed, so that long-lived old states do not retain the memory. */
     byte[] bytes;
 
+    /**
+     * The only entry of this block, if it is too large to serialize; {@link #bytes} is then just
+     * its header. It shares its data with the trees, so a mass delete copies nothing.
+     */
+    @Nullable HistoryEntry largeEntry;
+
     /** A view of {@link #bytes} for entry headers, accessed only at absolute offsets. */
     private ByteBuffer headers;
 
@@ -133,27 +159,31 @@ public final class HistoryBlocks {
     }
 
     /**
-     * Creates a block that starts with {@code entry}, in {@code buffer} if it fits. Returns null if
-     * the entry exceeds {@code maxBytes}.
+     * Creates a block that starts with {@code entry}. Returns null if the entry overflows {@code
+     * buffer}.
      */
-    static @Nullable Block create(HistoryEntry entry, byte[] buffer, long maxBytes) {
+    static @Nullable Block create(HistoryEntry entry, byte[] buffer) {
       ByteWriter body = ByteWriter.appendingTo(buffer, HEADER_BYTES);
-      if (!HistoryCodec.write(body, entry, HEADER_BYTES + maxBytes)) {
-        return null;
-      }
-      return withFirstEntry(entry, body.isBackedBy(buffer) ? buffer : body.toArray(), body.size());
+      return HistoryCodec.write(body, entry, buffer.length)
+          ? withFirstEntry(entry, buffer, body.size())
+          : null;
     }
 
-    /**
-     * Creates a block whose first entry ends at {@code end}. An oversized block takes no further
-     * entries, so it is dropped together with that entry.
-     */
+    /** Creates a block whose first entry ends at {@code end}. */
     static Block withFirstEntry(HistoryEntry entry, byte[] bytes, int end) {
       var block = new Block(bytes);
       block.writeHeader(0, entry, end);
-      if (bytes.length > MAX_BLOCK_BYTES) {
-        block.used = bytes.length;
-      }
+      return block;
+    }
+
+    /**
+     * Creates a block for a {@link #largeEntry}.
+     *
+     * @param length the entry's encoded size, including its header
+     */
+    static Block ofLargeEntry(HistoryEntry entry, int length) {
+      Block block = withFirstEntry(entry, new byte[HEADER_BYTES], length);
+      block.largeEntry = entry;
       return block;
     }
 
@@ -163,13 +193,13 @@ public final class HistoryBlocks {
      *
      * @return the entry's length, or 0 if it was not written
      */
-    synchronized int write(int end, HistoryEntry entry, int estimatedBytes, long maxBytes) {
+    synchronized int write(int end, HistoryEntry entry, long estimatedBytes) {
       int from = end + HEADER_BYTES;
       if (retiredTo != null || used != end || bytes.length - from < estimatedBytes) {
         return 0;
       }
       ByteWriter body = ByteWriter.appendingTo(bytes, from);
-      if (!HistoryCodec.write(body, entry, from + maxBytes) || !body.isBackedBy(bytes)) {
+      if (!HistoryCodec.write(body, entry, bytes.length)) {
         return 0;
       }
       return writeHeader(end, entry, body.size() - end);
@@ -210,6 +240,7 @@ public final class HistoryBlocks {
     private void free(BlockPool pool) {
       pool.add(bytes);
       bytes = new byte[0];
+      largeEntry = null;
       headers = ByteBuffer.wrap(bytes);
     }
 
@@ -226,6 +257,9 @@ public final class HistoryBlocks {
     }
 
     HistoryEntry entryAt(int offset, long zxid, ValueCodec.ZnodeReader znodes) {
+      if (largeEntry != null) {
+        return largeEntry;
+      }
       try {
         return HistoryCodec.read(
             zxid, ByteReader.wrap(bytes, offset + HEADER_BYTES, offset + lengthAt(offset)), znodes);

@@ -46,7 +46,7 @@ final class HistoryCodec {
         out.writeSigned(parent.pzxidBefore()).writeSigned(parent.cversionAfter());
         ValueCodec.write(out, parent.acl());
       }
-      if (out.size() > maxBytes) {
+      if (out.totalBytes() > maxBytes) {
         return false;
       }
     }
@@ -55,7 +55,7 @@ final class HistoryCodec {
       ValueCodec.write(out, changedBy.identity());
       out.writeFixed64(changedBy.sessionId());
     }
-    return out.size() <= maxBytes;
+    return out.totalBytes() <= maxBytes;
   }
 
   static HistoryEntry read(long zxid, ByteReader in, ValueCodec.ZnodeReader znodes)

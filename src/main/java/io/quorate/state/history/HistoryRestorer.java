@@ -7,6 +7,7 @@ import io.quorate.state.bytes.ValueCodec;
 import io.quorate.state.history.HistoryBlocks.Block;
 import io.quorate.state.history.HistoryBlocks.BlockPool;
 import io.quorate.state.history.HistoryBlocks.Segment;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -31,7 +32,26 @@ public final class HistoryRestorer {
 
   /** Adds the rest of {@code in} as a segment written by {@link Segment#writeTo}. */
   public void addSegment(long firstZxid, ByteReader in) throws MalformedException {
-    add(firstZxid, in.readRemaining());
+    long segmentBytes = in.remainingBytes();
+    if (segmentBytes <= HistoryBlocks.MAX_BLOCK_BYTES) {
+      add(firstZxid, in.readRemaining());
+      return;
+    }
+    var header = new Block(in.readRaw(HistoryBlocks.HEADER_BYTES));
+    int length = header.lengthAt(0);
+    if (length != segmentBytes || !HistoryBlocks.isLarge(length, header.changeCountAt(0))) {
+      byte[] body = in.readRemaining();
+      add(
+          firstZxid,
+          ByteBuffer.allocate(header.bytes.length + body.length)
+              .put(header.bytes)
+              .put(body)
+              .array());
+      return;
+    }
+    HistoryEntry entry = HistoryCodec.read(header.zxidAt(0), in, znodes);
+    count(entry, header, 0, firstZxid);
+    add(new Segment(Block.ofLargeEntry(entry, length), firstZxid, 1, length));
   }
 
   /** Adds one entry in the version 1 format, which has no header. */
@@ -59,7 +79,7 @@ public final class HistoryRestorer {
 
   private void add(long firstZxid, byte[] bytes) throws MalformedException {
     var block = new Block(bytes);
-    boolean first = segments.isEmpty();
+
     int entries = 0;
     int offset = 0;
     while (offset < bytes.length) {
@@ -71,29 +91,40 @@ public final class HistoryRestorer {
       ByteReader in = ByteReader.wrap(bytes, offset + HistoryBlocks.HEADER_BYTES, offset + length);
       HistoryEntry entry = HistoryCodec.read(zxid, in, znodes);
       in.expectEnd();
-      if ((offset == 0 && zxid != firstZxid)
-          || zxid <= lastZxid
-          || entry.changes().size() != block.changeCountAt(offset)) {
-        throw new MalformedException(
-            "history entry does not belong here (out of order, or wrong header): zxid " + zxid);
-      }
-      lastZxid = zxid;
+      count(entry, block, offset, firstZxid);
       offset += length;
       entries++;
-      if (zxid > retainedAfter) {
-        size++;
-        changeCount += entry.changes().size();
-        weightBytes += length;
-        tombstones = tombstones.with(entry);
-      } else if (first) {
-        startOffset = offset;
-      }
     }
-    if (lastZxid <= retainedAfter || bytes.length == 0) {
+    add(new Segment(block, firstZxid, entries, bytes.length));
+  }
+
+  /** Validates an entry against its header at {@code offset}, and adds it to the totals. */
+  private void count(HistoryEntry entry, Block block, int offset, long firstZxid)
+      throws MalformedException {
+    long zxid = entry.zxid();
+    if ((offset == 0 && zxid != firstZxid)
+        || zxid <= lastZxid
+        || entry.changes().size() != block.changeCountAt(offset)) {
       throw new MalformedException(
-          "history segment has no retained entries: first zxid " + firstZxid);
+          "history entry does not belong here (out of order, or wrong header): zxid " + zxid);
     }
-    segments.add(new Segment(block, firstZxid, entries, bytes.length));
+    lastZxid = zxid;
+    if (zxid > retainedAfter) {
+      size++;
+      changeCount += entry.changes().size();
+      weightBytes += block.lengthAt(offset);
+      tombstones = tombstones.with(entry);
+    } else if (segments.isEmpty()) {
+      startOffset = offset + block.lengthAt(offset);
+    }
+  }
+
+  private void add(Segment segment) throws MalformedException {
+    if (lastZxid <= retainedAfter || segment.entries == 0) {
+      throw new MalformedException(
+          "history segment has no retained entries: first zxid " + segment.firstZxid);
+    }
+    segments.add(segment);
   }
 
   public History build() throws MalformedException {

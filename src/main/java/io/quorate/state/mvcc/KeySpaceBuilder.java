@@ -4,9 +4,11 @@ import io.quorate.state.mvcc.auth.Accounts;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZooVector;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Rebuilds a {@link KeySpace} from a checkpoint, which holds the latest keys and, for each
@@ -19,11 +21,24 @@ public final class KeySpaceBuilder {
       ZooVector.builder(Comparator.<Long>naturalOrder());
   private final List<UndoRecord> undoRecords = new ArrayList<>();
 
-  /** The value of a key before a revision changed it; empty if the key did not exist. */
-  public record PreviousValue(Bytes key, Optional<KeyValue> value) {}
+  /**
+   * The values of the keys before one revision changed them. Takes no more heap than the events
+   * that it turns into, because a revision can delete every key.
+   */
+  public static final class PreviousValues {
+    private final List<KeyValue> keys = new ArrayList<>(1);
+    private final BitSet existed = new BitSet();
 
-  private record UndoRecord(
-      long revision, long zxid, long timeMs, List<PreviousValue> previousValues) {}
+    /**
+     * @param value null if the key did not exist
+     */
+    public void add(Bytes key, @Nullable KeyValue value) {
+      existed.set(keys.size(), value != null);
+      keys.add(value != null ? value : new KeyValue(key, Bytes.EMPTY, 0, 0, 0, 0));
+    }
+  }
+
+  private record UndoRecord(long revision, long zxid, long timeMs, PreviousValues previousValues) {}
 
   /** Adds a key of the latest revision. Keys must be added in ascending order. */
   public void add(KeyValue key) {
@@ -36,13 +51,18 @@ public final class KeySpaceBuilder {
   }
 
   /** Adds a revision. All retained revisions must be added, oldest first. */
-  public void add(long revision, long zxid, long timeMs, List<PreviousValue> previousValues) {
+  public void add(long revision, long zxid, long timeMs, PreviousValues previousValues) {
     undoRecords.add(new UndoRecord(revision, zxid, timeMs, previousValues));
   }
 
-  /** Converts the events of a revision into the input of {@link #add(long, long, long, List)}. */
-  public static List<PreviousValue> previousValuesOf(List<KeyEvent> events) {
-    return events.stream().map(event -> new PreviousValue(event.key(), event.previous())).toList();
+  /**
+   * Converts the events of a revision into the input of {@link #add(long, long, long,
+   * PreviousValues)}.
+   */
+  public static PreviousValues previousValuesOf(List<KeyEvent> events) {
+    var values = new PreviousValues();
+    events.forEach(event -> values.add(event.key(), event.previous().orElse(null)));
+    return values;
   }
 
   /**
@@ -73,7 +93,8 @@ public final class KeySpaceBuilder {
     long expected = revision;
     long historyBytes = 0;
     long eventCount = 0;
-    for (UndoRecord undo : undoRecords.reversed()) {
+    while (!undoRecords.isEmpty()) {
+      UndoRecord undo = undoRecords.removeLast();
       if (undo.revision != expected) {
         throw new IllegalArgumentException(
             "expected revision " + expected + ", found " + undo.revision);
@@ -127,13 +148,16 @@ public final class KeySpaceBuilder {
   }
 
   private static List<KeyEvent> recoverEvents(UndoRecord undo, KeyMap keys) {
-    var events = new ArrayList<KeyEvent>(undo.previousValues.size());
-    for (PreviousValue previous : undo.previousValues) {
-      KeyValue current = keys.get(previous.key);
+    PreviousValues values = undo.previousValues;
+    var events = new ArrayList<KeyEvent>(values.keys.size());
+    for (int i = 0; i < values.keys.size(); i++) {
+      KeyValue key = values.keys.get(i);
+      Optional<KeyValue> previous = values.existed.get(i) ? Optional.of(key) : Optional.empty();
+      KeyValue current = keys.get(key.key());
       events.add(
           current != null
-              ? new KeyEvent.Put(current, previous.value)
-              : new KeyEvent.Deleted(undo.revision, previous.value.orElseThrow()));
+              ? new KeyEvent.Put(current, previous)
+              : new KeyEvent.Deleted(undo.revision, previous.orElseThrow()));
     }
     return events;
   }

@@ -1,10 +1,13 @@
 package io.quorate.storage.checkpoint;
 
+import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -19,11 +22,28 @@ public interface CheckpointStore extends AutoCloseable {
   Optional<Meta> latest();
 
   /**
-   * Reads all entries of one map of the latest durable checkpoint, in unsigned key order.
+   * Reads all entries of one map of the latest durable checkpoint, in unsigned key order. A large
+   * value goes to {@code largeEntries}, in chunks.
    *
    * @throws CheckpointUnreadableException if the data on disk is corrupt
    */
-  void read(String map, BiConsumer<byte[], byte[]> entries);
+  void readChunked(
+      String map,
+      BiConsumer<byte[], byte[]> entries,
+      BiConsumer<byte[], Queue<byte[]>> largeEntries);
+
+  /** Like {@link #readChunked}, but joins the chunks of each value. */
+  default void read(String map, BiConsumer<byte[], byte[]> entries) {
+    readChunked(
+        map,
+        entries,
+        (key, chunks) -> {
+          ByteBuffer value =
+              ByteBuffer.allocate(chunks.stream().mapToInt(chunk -> chunk.length).sum());
+          chunks.forEach(value::put);
+          entries.accept(key, value.array());
+        });
+  }
 
   /**
    * Writes the next checkpoint by applying {@code changes} to {@code base}. The function returns
@@ -76,11 +96,21 @@ public interface CheckpointStore extends AutoCloseable {
   interface Edit {
     void put(String map, byte[] key, byte[] value);
 
+    /** Puts a value of any size in constant memory. */
+    void putStreamed(String map, byte[] key, Content value);
+
     /** Removes an entry, if it exists. */
     void remove(String map, byte[] key);
 
     /** Removes all entries of a map. */
     void clear(String map);
+  }
+
+  /** A value that is produced while it is written. */
+  @FunctionalInterface
+  interface Content {
+    /** Passes the value to {@code chunks}. A chunk is valid only during that call. */
+    void writeTo(Consumer<ByteBuffer> chunks);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.quorate.storage.checkpoint.mvstore;
 
+import io.quorate.storage.checkpoint.CheckpointStore;
 import io.quorate.storage.checkpoint.CheckpointStore.Meta;
 import io.quorate.storage.encryption.Encryption;
 import io.quorate.storage.encryption.EncryptionKey;
@@ -11,16 +12,19 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -60,7 +64,12 @@ final class CheckpointFile implements AutoCloseable {
    * while writing it, and one session expiry can delete tens of megabytes, which form a single
    * history entry.
    */
-  private static final int FRAGMENT_BYTES = 4 << 20;
+  private static final int MAX_UNFRAGMENTED_BYTES = 4 << 20;
+
+  /** Small enough for the GC to pack fragments tightly. Earlier releases wrote 4 MB. */
+  private static final int FRAGMENT_BYTES = 60 << 10;
+
+  private static final int MAX_UNSAVED_FRAGMENT_BYTES = 2 << 20;
 
   /**
    * The name suffix of the map that holds another map's fragments, keyed by key and fragment
@@ -213,21 +222,86 @@ final class CheckpointFile implements AutoCloseable {
   }
 
   void put(String map, byte[] key, byte[] value) throws IOException {
+    if (value.length > MAX_UNFRAGMENTED_BYTES) {
+      putStreamed(map, key, chunks -> chunks.accept(ByteBuffer.wrap(value)));
+      return;
+    }
     // Remove first, because MVStore splits a page on insert but not when a value grows: 40 small
     // values that grew to 1 MB each would be rewritten as a single page again and again.
     if (value.length > PAGE_BYTES) {
       remove(map, key);
     }
-    if (value.length > FRAGMENT_BYTES) {
-      for (int i = 0, from = 0; from < value.length; i++, from += FRAGMENT_BYTES) {
-        int to = Math.min(value.length, from + FRAGMENT_BYTES);
-        putFragment(map, key, i, Arrays.copyOfRange(value, from, to));
-      }
-      map(map).put(key, FRAGMENTED_MARKER);
-    } else {
-      releaseValue(map, key, map(map).put(key, appendChecksum(key, value)));
-    }
+    releaseValue(map, key, map(map).put(key, appendChecksum(key, value)));
     addToTotals(map, 1, key.length + value.length + CRC_BYTES);
+  }
+
+  void putStreamed(String map, byte[] key, CheckpointStore.Content value) throws IOException {
+    remove(map, key);
+    var fragments = new FragmentWriter(map, key);
+    try {
+      value.writeTo(fragments::write);
+    } catch (UncheckedIOException e) {
+      throw Objects.requireNonNull(e.getCause());
+    }
+    fragments.finish();
+  }
+
+  /** Splits one value into fragments. A value that turns out to be short is stored whole. */
+  private final class FragmentWriter {
+    private final String map;
+    private final byte[] key;
+    private final Queue<ByteBuffer> unwritten = new ArrayDeque<>();
+    private ByteBuffer last = ByteBuffer.allocate(0);
+    private int writtenCount;
+    private long sizeBytes;
+
+    FragmentWriter(String map, byte[] key) {
+      this.map = map;
+      this.key = key;
+    }
+
+    void write(ByteBuffer chunk) {
+      while (chunk.hasRemaining()) {
+        if (!last.hasRemaining()) {
+          startFragment();
+        }
+        int length = Math.min(chunk.remaining(), last.remaining());
+        last.put(chunk.slice(chunk.position(), length));
+        chunk.position(chunk.position() + length);
+        sizeBytes += length;
+      }
+    }
+
+    private void startFragment() {
+      if (sizeBytes > MAX_UNFRAGMENTED_BYTES) {
+        try {
+          putUnwritten();
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      }
+      last = ByteBuffer.allocate(FRAGMENT_BYTES);
+      unwritten.add(last);
+    }
+
+    private void putUnwritten() throws IOException {
+      while (!unwritten.isEmpty()) {
+        ByteBuffer fragment = unwritten.remove();
+        putFragment(map, key, writtenCount++, Arrays.copyOf(fragment.array(), fragment.position()));
+      }
+    }
+
+    void finish() throws IOException {
+      if (sizeBytes > MAX_UNFRAGMENTED_BYTES) {
+        putUnwritten();
+        map(map).put(key, FRAGMENTED_MARKER);
+        addToTotals(map, 1, key.length + sizeBytes + CRC_BYTES);
+      } else {
+        ByteBuffer whole = ByteBuffer.allocate((int) sizeBytes);
+        unwritten.forEach(fragment -> whole.put(fragment.flip()));
+        put(map, key, whole.array());
+      }
+    }
   }
 
   void remove(String map, byte[] key) {
@@ -272,7 +346,9 @@ final class CheckpointFile implements AutoCloseable {
   private void putFragment(String map, byte[] key, int number, byte[] fragment) throws IOException {
     byte[] fragmentKey = fragmentKey(key, number);
     map(map + FRAGMENTS_SUFFIX).put(fragmentKey, appendChecksum(fragmentKey, fragment));
-    flush();
+    if (unsavedBytes() > MAX_UNSAVED_FRAGMENT_BYTES) {
+      flush();
+    }
   }
 
   /** Returns the fragment with the given number, or null past the last one. */
@@ -282,20 +358,13 @@ final class CheckpointFile implements AutoCloseable {
     return stored == null ? null : verifyAndStripChecksum(fragmentKey, stored);
   }
 
-  private byte[] readValue(String map, byte[] key, byte[] stored) throws IOException {
-    if (!isFragmented(stored)) {
-      return verifyAndStripChecksum(key, stored);
-    }
-    int length = 0;
+  private Queue<byte[]> readFragments(String map, byte[] key) throws IOException {
+    var fragments = new ArrayDeque<byte[]>();
     byte[] fragment;
-    for (int i = 0; (fragment = readFragment(map, key, i)) != null; i++) {
-      length += fragment.length;
+    while ((fragment = readFragment(map, key, fragments.size())) != null) {
+      fragments.add(fragment);
     }
-    ByteBuffer assembled = ByteBuffer.allocate(length);
-    for (int i = 0; assembled.hasRemaining(); i++) {
-      assembled.put(Objects.requireNonNull(readFragment(map, key, i)));
-    }
-    return assembled.array();
+    return fragments;
   }
 
   private boolean hasFragments(String map) {
@@ -306,12 +375,20 @@ final class CheckpointFile implements AutoCloseable {
     return map.equals(META_MAP) ? map : "map." + map;
   }
 
-  void read(String map, BiConsumer<byte[], byte[]> entries) throws IOException {
+  void readChunked(
+      String map,
+      BiConsumer<byte[], byte[]> entries,
+      BiConsumer<byte[], Queue<byte[]>> largeEntries)
+      throws IOException {
     long count = 0;
     var cursor = map(map).cursor(null);
     while (cursor.hasNext()) {
       byte[] key = cursor.next();
-      entries.accept(key, readValue(map, key, cursor.getValue()));
+      if (isFragmented(cursor.getValue())) {
+        largeEntries.accept(key, readFragments(map, key));
+      } else {
+        entries.accept(key, verifyAndStripChecksum(key, cursor.getValue()));
+      }
       count++;
     }
     long expected = totals.getOrDefault(map, Totals.NONE).entries;

@@ -21,6 +21,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -131,13 +132,16 @@ public final class MvCheckpointStore implements CheckpointStore {
   }
 
   @Override
-  public synchronized void read(String map, BiConsumer<byte[], byte[]> entries) {
+  public synchronized void readChunked(
+      String map,
+      BiConsumer<byte[], byte[]> entries,
+      BiConsumer<byte[], Queue<byte[]>> largeEntries) {
     if (marker == null) {
       return;
     }
     CheckpointFile checkpoint = currentFile();
     try {
-      checkpoint.read(map, entries);
+      checkpoint.readChunked(map, entries, largeEntries);
     } catch (IOException | MVStoreException e) {
       closeCurrentFile();
       throw unreadable(checkpoint.path(), e);
@@ -448,6 +452,16 @@ public final class MvCheckpointStore implements CheckpointStore {
     public void put(String map, byte[] key, byte[] value) {
       try {
         target.put(map, key, value);
+      } catch (IOException e) {
+        throw new UnwritableException(e);
+      }
+      flushIfOverLimit();
+    }
+
+    @Override
+    public void putStreamed(String map, byte[] key, CheckpointStore.Content value) {
+      try {
+        target.putStreamed(map, key, value);
       } catch (IOException e) {
         throw new UnwritableException(e);
       }
