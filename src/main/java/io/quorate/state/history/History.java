@@ -4,6 +4,7 @@ import io.quorate.state.bytes.ByteWriter;
 import io.quorate.state.bytes.ValueCodec;
 import io.quorate.state.history.HistoryBlocks.Block;
 import io.quorate.state.history.HistoryBlocks.BlockPool;
+import io.quorate.state.history.HistoryBlocks.Footprint;
 import io.quorate.state.history.HistoryBlocks.Segment;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.TreeDraft;
@@ -37,6 +38,8 @@ public final class History {
   /** Larger entries are not retained, which keeps the length of an entry within an int. */
   private static final long MAX_ENTRY_BYTES = 512L << 20;
 
+  private static final long TOMBSTONE_BYTES = 200;
+
   /** All segments except the last, oldest first. */
   private final Segment[] sealed;
 
@@ -50,6 +53,7 @@ public final class History {
   private final int size;
   private final long changeCount;
   private final long weightBytes;
+  private final Footprint footprint;
   private final Tombstones tombstones;
 
   private final BlockPool pool;
@@ -62,6 +66,7 @@ public final class History {
       int size,
       long changeCount,
       long weightBytes,
+      Footprint footprint,
       Tombstones tombstones,
       BlockPool pool) {
     this.sealed = sealed;
@@ -72,6 +77,7 @@ public final class History {
     this.changeCount = changeCount;
     this.weightBytes = weightBytes;
     this.tombstones = tombstones;
+    this.footprint = footprint;
     this.pool = pool;
   }
 
@@ -81,7 +87,8 @@ public final class History {
   }
 
   private static History empty(long zxid, BlockPool pool) {
-    return new History(new Segment[0], null, 0, zxid, 0, 0, 0, Tombstones.NONE, pool);
+    return new History(
+        new Segment[0], null, 0, zxid, 0, 0, 0, Footprint.NONE, Tombstones.NONE, pool);
   }
 
   /**
@@ -117,6 +124,15 @@ public final class History {
     return weightBytes;
   }
 
+  /**
+   * Estimates the heap that this history occupies.
+   *
+   * @param regionBytes see {@code RegionPadding.bytes}
+   */
+  public long heapBytes(int regionBytes) {
+    return footprint.heapBytes(regionBytes) + tombstones.size() * TOMBSTONE_BYTES;
+  }
+
   /** Returns this history with {@code entry} appended, trimmed to {@code limits}. */
   public History append(HistoryEntry entry, Limits limits) {
     long maxBytes = Math.min(limits.bytes, MAX_ENTRY_BYTES) - HistoryBlocks.HEADER_BYTES;
@@ -129,6 +145,7 @@ public final class History {
     int length = active == null ? 0 : active.block.write(end, entry, estimatedBytes);
     Segment[] newSealed = sealed;
     Segment newActive;
+    Footprint newFootprint = footprint;
     if (active != null && length > 0) {
       newActive = new Segment(active.block, active.firstZxid, active.entries + 1, end + length);
     } else {
@@ -137,6 +154,7 @@ public final class History {
         return empty(entry.zxid(), pool);
       }
       length = block.lengthAt(0);
+      newFootprint = footprint.plus(block.footprint);
       newActive = new Segment(block, entry.zxid(), 1, length);
       if (active != null) {
         newSealed = Arrays.copyOf(sealed, sealed.length + 1);
@@ -151,6 +169,7 @@ public final class History {
             size + 1,
             changeCount + entry.changes().size(),
             weightBytes + length,
+            newFootprint,
             tombstones.with(entry),
             pool)
         .trimmedTo(limits);
@@ -216,13 +235,29 @@ public final class History {
     if (changeCount <= limits.changes && weightBytes <= limits.bytes) {
       return this;
     }
+    return trimmed(limits, Long.MIN_VALUE, pool);
+  }
+
+  /**
+   * Drops the entries up to and including {@code zxid} to free heap, so their blocks are not
+   * pooled.
+   */
+  public History trimmedThrough(long zxid) {
+    return trimmed(new Limits(Integer.MAX_VALUE, Long.MAX_VALUE), zxid, new BlockPool());
+  }
+
+  private History trimmed(Limits limits, long throughZxid, BlockPool newPool) {
+    Footprint newFootprint = footprint;
     int segmentIndex = 0;
     int offset = startOffset;
     long trimmedZxid = retainedAfter;
     int remaining = size;
     long count = changeCount;
     long weight = weightBytes;
-    while (remaining > 0 && (count > limits.changes || weight > limits.bytes)) {
+    while (remaining > 0
+        && (count > limits.changes
+            || weight > limits.bytes
+            || segment(segmentIndex).block.zxidAt(offset) <= throughZxid)) {
       Block block = segment(segmentIndex).block;
       int length = block.lengthAt(offset);
       trimmedZxid = block.zxidAt(offset);
@@ -231,12 +266,13 @@ public final class History {
       remaining--;
       offset += length;
       if (offset == segment(segmentIndex).end) {
+        newFootprint = newFootprint.minus(block.footprint);
         segmentIndex++;
         offset = 0;
       }
     }
     if (remaining == 0) {
-      return empty(trimmedZxid, pool);
+      return empty(trimmedZxid, newPool);
     }
     Segment[] retained =
         segmentIndex == 0 ? sealed : Arrays.copyOfRange(sealed, segmentIndex, sealed.length);
@@ -248,8 +284,9 @@ public final class History {
         remaining,
         count,
         weight,
+        newFootprint,
         tombstones.after(trimmedZxid),
-        pool);
+        newPool);
   }
 
   /**

@@ -4,6 +4,8 @@ import io.quorate.state.bytes.ByteReader;
 import io.quorate.state.bytes.ByteWriter;
 import io.quorate.state.bytes.MalformedException;
 import io.quorate.state.bytes.ValueCodec;
+import io.quorate.state.tree.RegionPadding;
+import io.quorate.state.tree.Znode;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -66,6 +68,11 @@ public final class HistoryBlocks {
       return end;
     }
 
+    /** See {@link History#heapBytes}. Also valid after the history is retired. */
+    public long heapBytes(int regionBytes) {
+      return block.footprint.heapBytes(regionBytes);
+    }
+
     /** Writes the segment's bytes. The history must be pinned or not yet retired. */
     public void writeTo(ByteWriter out) {
       HistoryEntry large = block.largeEntry;
@@ -100,6 +107,23 @@ public final class HistoryBlocks {
         offsets.add(offset);
       }
       return offsets;
+    }
+  }
+
+  /** The heap that blocks occupy, including their unused parts. */
+  record Footprint(long bytes, RegionPadding padding) {
+    static final Footprint NONE = new Footprint(0, RegionPadding.NONE);
+
+    Footprint plus(Footprint other) {
+      return new Footprint(bytes + other.bytes, padding.plus(other.padding));
+    }
+
+    Footprint minus(Footprint other) {
+      return new Footprint(bytes - other.bytes, padding.minus(other.padding));
+    }
+
+    long heapBytes(int regionBytes) {
+      return bytes + padding.bytes(regionBytes);
     }
   }
 
@@ -143,6 +167,9 @@ public final class HistoryBlocks {
      */
     @Nullable HistoryEntry largeEntry;
 
+    /** Constant once the block is part of a history. */
+    Footprint footprint;
+
     /** A view of {@link #bytes} for entry headers, accessed only at absolute offsets. */
     private ByteBuffer headers;
 
@@ -156,6 +183,7 @@ public final class HistoryBlocks {
       this.bytes = bytes;
       this.headers = ByteBuffer.wrap(bytes);
       this.used = bytes.length;
+      this.footprint = new Footprint(bytes.length, RegionPadding.of(bytes.length));
     }
 
     /**
@@ -184,7 +212,16 @@ public final class HistoryBlocks {
     static Block ofLargeEntry(HistoryEntry entry, int length) {
       Block block = withFirstEntry(entry, new byte[HEADER_BYTES], length);
       block.largeEntry = entry;
+      RegionPadding padding = RegionPadding.NONE;
+      for (Change change : entry.changes()) {
+        padding = padding.plus(paddingOf(change.before())).plus(paddingOf(change.after()));
+      }
+      block.footprint = new Footprint(length + CHANGE_BYTES * entry.changes().size(), padding);
       return block;
+    }
+
+    private static RegionPadding paddingOf(@Nullable Znode node) {
+      return RegionPadding.of(node == null ? 0 : node.dataLength());
     }
 
     /**

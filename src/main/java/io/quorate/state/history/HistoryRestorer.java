@@ -23,6 +23,7 @@ public final class HistoryRestorer {
   private int size;
   private long changeCount;
   private long weightBytes;
+  private HistoryBlocks.Footprint footprint = HistoryBlocks.Footprint.NONE;
   private Tombstones tombstones = Tombstones.NONE;
 
   public HistoryRestorer(long retainedAfter) {
@@ -125,6 +126,7 @@ public final class HistoryRestorer {
           "history segment has no retained entries: first zxid " + segment.firstZxid);
     }
     segments.add(segment);
+    footprint = footprint.plus(segment.block.footprint);
   }
 
   public History build() throws MalformedException {
@@ -141,6 +143,7 @@ public final class HistoryRestorer {
         size,
         changeCount,
         weightBytes,
+        footprint,
         tombstones,
         new BlockPool());
   }

@@ -4,6 +4,7 @@ import io.quorate.state.history.ChangedBy;
 import io.quorate.state.kept.KeptVersion.Kind;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Hash64;
+import io.quorate.state.tree.RegionPadding;
 import io.quorate.state.tree.ZooVector;
 import java.util.Comparator;
 import java.util.List;
@@ -20,6 +21,7 @@ public final class VersionStore<V> {
   private final ValueType<V> type;
   private final ZooVector<Bytes, Timeline<V>> timelines;
   private final long weightBytes;
+  private final RegionPadding padding;
   private final long digest;
 
   /** When and by whom a change was made. See {@link KeptVersion}. */
@@ -33,14 +35,19 @@ public final class VersionStore<V> {
   public record Past<V>(@Nullable V value) {}
 
   VersionStore(ValueType<V> type) {
-    this(type, ZooVector.empty(Comparator.<Bytes>naturalOrder()), 0, 0);
+    this(type, ZooVector.empty(Comparator.<Bytes>naturalOrder()), 0, RegionPadding.NONE, 0);
   }
 
   private VersionStore(
-      ValueType<V> type, ZooVector<Bytes, Timeline<V>> timelines, long weightBytes, long digest) {
+      ValueType<V> type,
+      ZooVector<Bytes, Timeline<V>> timelines,
+      long weightBytes,
+      RegionPadding padding,
+      long digest) {
     this.type = type;
     this.timelines = timelines;
     this.weightBytes = weightBytes;
+    this.padding = padding;
     this.digest = digest;
   }
 
@@ -62,6 +69,10 @@ public final class VersionStore<V> {
 
   long weightBytes() {
     return weightBytes;
+  }
+
+  public RegionPadding padding() {
+    return padding;
   }
 
   long digest() {
@@ -178,6 +189,7 @@ public final class VersionStore<V> {
         type,
         after == null ? timelines.remove(name) : timelines.put(name, after),
         weightBytes - weightBefore + weightAfter,
+        padding.minus(paddingOf(before)).plus(paddingOf(after)),
         digest - hashOf(name, before, weightBefore) + hashOf(name, after, weightAfter));
   }
 
@@ -191,6 +203,17 @@ public final class VersionStore<V> {
       weight += OVERHEAD_BYTES + (value == null ? 0 : type.sizeBytes().applyAsLong(value));
     }
     return weight;
+  }
+
+  private RegionPadding paddingOf(@Nullable Timeline<V> timeline) {
+    RegionPadding sum = RegionPadding.NONE;
+    if (timeline != null) {
+      for (KeptVersion<V> version : timeline.versions()) {
+        V value = version.value();
+        sum = sum.plus(RegionPadding.of(value == null ? 0 : type.sizeBytes().applyAsLong(value)));
+      }
+    }
+    return sum;
   }
 
   /** Covers positions, times and sizes. The values were checked while they were current. */

@@ -3,6 +3,7 @@ package io.quorate.state.mvcc;
 import io.quorate.state.mvcc.auth.AccountChange;
 import io.quorate.state.mvcc.auth.Accounts;
 import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.RegionPadding;
 import io.quorate.state.tree.ZooVector;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -35,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  *     Revision#bytes}
  * @param eventCount number of events in {@code history}
  * @param metadataDigest digest of the leases and accounts, for the consistency check
+ * @param currentPadding the padding of the arrays that {@code currentBytes} counts
+ * @param historyPadding the padding of the arrays that {@code historyBytes} counts
  */
 public record KeySpace(
     long revision,
@@ -50,7 +53,9 @@ public record KeySpace(
     long currentBytes,
     long historyBytes,
     long eventCount,
-    long metadataDigest) {
+    long metadataDigest,
+    RegionPadding currentPadding,
+    RegionPadding historyPadding) {
 
   /** The fixed overhead that each event counts against {@link RevisionRetention#bytes}. */
   public static final long EVENT_OVERHEAD_BYTES = 256;
@@ -81,7 +86,9 @@ public record KeySpace(
           0,
           0,
           0,
-          0);
+          0,
+          RegionPadding.NONE,
+          RegionPadding.NONE);
 
   /** The sort key of {@code keysByLease}: lease ID, then key. */
   public record LeasedKey(long lease, KeyValue key) implements Comparable<LeasedKey> {
@@ -200,6 +207,7 @@ public record KeySpace(
         new ArrayList<KeyEvent>(); // no readable revision needs to undo these events
     long bytes = 0;
     long events = 0;
+    RegionPadding padding = historyPadding;
     ZooVector.Cursor<Long, Revision> cursor = history.cursor();
     while (cursor.next() && cursor.key() <= to) {
       obsoleteEvents.addAll(RevisionIndex.indexedEvents(cursor.value().events()));
@@ -207,10 +215,12 @@ public record KeySpace(
         droppedRevisions.add(cursor.key());
         bytes += cursor.value().bytes();
         events += cursor.value().events().size();
+        padding = padding.minus(cursor.value().padding());
       }
     }
     long droppedBytes = bytes;
     long droppedEvents = events;
+    RegionPadding remainingPadding = padding;
     return with(
         next -> {
           next.compactRevision = to;
@@ -221,6 +231,7 @@ public record KeySpace(
           next.index = index.retainAfter(to, obsoleteEvents);
           next.historyBytes -= droppedBytes;
           next.eventCount -= droppedEvents;
+          next.historyPadding = remainingPadding;
         });
   }
 
@@ -254,6 +265,7 @@ public record KeySpace(
           next.history = EMPTY_HISTORY;
           next.index = RevisionIndex.NONE;
           next.historyBytes = 0;
+          next.historyPadding = RegionPadding.NONE;
           next.eventCount = 0;
         });
   }
@@ -470,6 +482,11 @@ public record KeySpace(
     /** Returns the size of the keys and values that this revision overwrote or deleted. */
     public long replacedBytes() {
       return cursor.value().replacedBytes();
+    }
+
+    /** Returns the padding of the arrays that {@link #replacedBytes} counts. */
+    public RegionPadding padding() {
+      return cursor.value().padding();
     }
 
     /** Returns the events of this revision in execution order. */

@@ -2,6 +2,7 @@ package io.quorate.state.mvcc;
 
 import io.quorate.state.mvcc.auth.Accounts;
 import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.RegionPadding;
 import io.quorate.state.tree.ZooVector;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -78,10 +79,12 @@ public final class KeySpaceBuilder {
     ZooVector<KeySpace.LeasedKey, KeyValue> keysByLease =
         ZooVector.empty(Comparator.<KeySpace.LeasedKey>naturalOrder());
     long currentBytes = 0;
+    RegionPadding currentPadding = RegionPadding.NONE;
     KeyCursor cursor = latest.cursor(KeyRange.ALL);
     for (KeyValue key = cursor.next(); key != null; key = cursor.next()) {
       digestSum.add(key);
       currentBytes += key.size();
+      currentPadding = currentPadding.plus(RegionPadding.of(key.size()));
       if (key.lease() != 0) {
         keysByLease = keysByLease.put(KeySpace.LeasedKey.of(key), key);
       }
@@ -92,6 +95,7 @@ public final class KeySpaceBuilder {
     RevisionIndex index = RevisionIndex.NONE;
     long expected = revision;
     long historyBytes = 0;
+    RegionPadding historyPadding = RegionPadding.NONE;
     long eventCount = 0;
     while (!undoRecords.isEmpty()) {
       UndoRecord undo = undoRecords.removeLast();
@@ -110,6 +114,7 @@ public final class KeySpaceBuilder {
       Revision entry = Revision.of(events, undo.zxid, undo.timeMs, revisionDigest);
       revisions.add(entry);
       historyBytes += entry.bytes();
+      historyPadding = historyPadding.plus(entry.padding());
       eventCount += events.size();
     }
     if (expected + 1 != Math.max(1, compactRevision)) {
@@ -135,7 +140,9 @@ public final class KeySpaceBuilder {
         currentBytes,
         historyBytes,
         eventCount,
-        MetadataDigest.update(KeySpace.EMPTY, allLeases, accounts));
+        MetadataDigest.update(KeySpace.EMPTY, allLeases, accounts),
+        currentPadding,
+        historyPadding);
   }
 
   private static KeyMap undoEvents(List<KeyEvent> events, KeyMap after) {

@@ -1,6 +1,7 @@
 package io.quorate.state.mvcc;
 
 import io.quorate.state.mvcc.auth.Accounts;
+import io.quorate.state.tree.RegionPadding;
 import io.quorate.state.tree.ZooVector;
 
 /**
@@ -20,6 +21,8 @@ final class KeySpaceDraft {
   long currentBytes;
   long historyBytes;
   long eventCount;
+  RegionPadding currentPadding;
+  RegionPadding historyPadding;
   private final KeySpace base;
 
   KeySpaceDraft(KeySpace base) {
@@ -36,6 +39,8 @@ final class KeySpaceDraft {
     currentBytes = base.currentBytes();
     historyBytes = base.historyBytes();
     eventCount = base.eventCount();
+    currentPadding = base.currentPadding();
+    historyPadding = base.historyPadding();
     this.base = base;
   }
 
@@ -54,6 +59,8 @@ final class KeySpaceDraft {
         currentBytes,
         historyBytes,
         eventCount,
-        MetadataDigest.update(base, leases, accounts));
+        MetadataDigest.update(base, leases, accounts),
+        currentPadding,
+        historyPadding);
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.state.mvcc;
 
+import io.quorate.state.tree.RegionPadding;
 import java.util.List;
 
 /**
@@ -34,5 +35,16 @@ record Revision(List<KeyEvent> events, long zxid, long timeMs, long digest, long
   /** Returns the size of the keys and values that this revision overwrote or deleted. */
   long replacedBytes() {
     return bytes - events.size() * KeySpace.EVENT_OVERHEAD_BYTES;
+  }
+
+  /** Returns the padding of the keys and values that this revision overwrote or deleted. */
+  RegionPadding padding() {
+    RegionPadding sum = RegionPadding.NONE;
+    if (replacedBytes() >= RegionPadding.MIN_ARRAY_BYTES) {
+      for (KeyEvent event : events) {
+        sum = sum.plus(RegionPadding.of(event.previous().map(KeyValue::size).orElse(0L)));
+      }
+    }
+    return sum;
   }
 }

@@ -1,6 +1,7 @@
 package io.quorate.state.mvcc;
 
 import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.RegionPadding;
 import io.quorate.state.tree.ZooVector;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,7 @@ final class TxnExecutor {
   private KeyMap keys;
   private ZooVector<KeySpace.LeasedKey, KeyValue> keysByLease;
   private long currentBytes;
+  private RegionPadding currentPadding;
   private long keysScanned = 1;
 
   /**
@@ -49,6 +51,7 @@ final class TxnExecutor {
     keysByLease = before.keysByLease();
     digestSum = new KeyDigestSum(before.digest());
     currentBytes = before.currentBytes();
+    currentPadding = before.currentPadding();
     long rewinds = (long) RevisionIndex.MAX_UNINDEXED_EVENTS * before.history().size();
     maxKeysScanned =
         Math.max(BASE_SCAN_LIMIT, 2L * (keys.size() + before.index().size()) + rewinds);
@@ -107,6 +110,7 @@ final class TxnExecutor {
     next.keysByLease = keysByLease;
     next.digest = digestSum.digest();
     next.currentBytes = currentBytes;
+    next.currentPadding = currentPadding;
   }
 
   private KeySpace finish(ZooVector<Long, Lease> leases) {
@@ -128,6 +132,7 @@ final class TxnExecutor {
                   next.history = next.history.put(revision, entry);
                   next.eventCount += events.size();
                   next.historyBytes += entry.bytes();
+                  next.historyPadding = next.historyPadding.plus(entry.padding());
                 })
             .enforceRetention(context);
     List<KeyEvent> indexedEvents = RevisionIndex.indexedEvents(events);
@@ -290,6 +295,7 @@ final class TxnExecutor {
     keys = keys.put(current);
     digestSum.add(current);
     currentBytes += current.size();
+    currentPadding = currentPadding.plus(RegionPadding.of(current.size()));
     keysScanned++;
     events.add(new KeyEvent.Put(current, Optional.ofNullable(old)));
   }
@@ -319,6 +325,7 @@ final class TxnExecutor {
   private void unaccount(KeyValue old) {
     digestSum.remove(old);
     currentBytes -= old.size();
+    currentPadding = currentPadding.minus(RegionPadding.of(old.size()));
     if (old.lease() != 0) {
       keysByLease = keysByLease.remove(KeySpace.LeasedKey.of(old));
     }

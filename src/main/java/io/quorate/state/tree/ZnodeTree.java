@@ -27,12 +27,18 @@ public final class ZnodeTree {
 
   public static final ZnodeTree EMPTY =
       new ZnodeTree(
-          ZooVector.empty(KEY_ORDER), DigestFunction.FIRST, Digest.ZERO, 0L, SharedAcls.NONE);
+          ZooVector.empty(KEY_ORDER),
+          DigestFunction.FIRST,
+          Digest.ZERO,
+          0L,
+          RegionPadding.NONE,
+          SharedAcls.NONE);
 
   private final ZooVector<byte[], Znode> nodes;
   private final DigestFunction function;
   private final Digest digest;
   private final long weightBytes;
+  private final RegionPadding padding;
   private final SharedAcls acls;
 
   private ZnodeTree(
@@ -40,11 +46,13 @@ public final class ZnodeTree {
       DigestFunction function,
       Digest digest,
       long weightBytes,
+      RegionPadding padding,
       SharedAcls acls) {
     this.nodes = nodes;
     this.function = function;
     this.digest = digest;
     this.weightBytes = weightBytes;
+    this.padding = padding;
     this.acls = acls;
   }
 
@@ -66,6 +74,10 @@ public final class ZnodeTree {
    */
   public long weightBytes() {
     return weightBytes + acls.bytes();
+  }
+
+  public RegionPadding padding() {
+    return padding;
   }
 
   /** Returns the instance shared by znodes with an equal ACL, or {@code acl} if there is none. */
@@ -96,7 +108,7 @@ public final class ZnodeTree {
     while (cursor.next()) {
       sum.add(cursor.key(), cursor.value());
     }
-    return new ZnodeTree(nodes, function, sum.digest(), weightBytes, acls);
+    return new ZnodeTree(nodes, function, sum.digest(), weightBytes, padding, acls);
   }
 
   /** Returns the znode at {@code path}, or null. On the hot path of every request. */
@@ -124,17 +136,20 @@ public final class ZnodeTree {
   ZnodeTree with(ArrayList<TreeDraft.Change> changes) {
     var sum = new DigestSum(function, digest);
     long weight = weightBytes;
+    RegionPadding newPadding = padding;
     var aclCounter = new SharedAcls.RefCounter(acls);
     var removals = new ArrayList<TreeDraft.Change>();
     for (TreeDraft.Change change : changes) {
       if (change.before != null) {
         sum.remove(change.key, change.before);
         weight -= weight(change.key, change.before);
+        newPadding = newPadding.minus(RegionPadding.of(change.before.dataLength()));
         aclCounter.add(change.before.acl(), -1);
       }
       if (change.after != null) {
         sum.add(change.key, change.after);
         weight += weight(change.key, change.after);
+        newPadding = newPadding.plus(RegionPadding.of(change.after.dataLength()));
         aclCounter.add(change.after.acl(), 1);
       } else if (change.before != null) {
         removals.add(change);
@@ -148,7 +163,7 @@ public final class ZnodeTree {
       }
     }
     return new ZnodeTree(
-        put(remaining, changes), function, sum.digest(), weight, aclCounter.flush());
+        put(remaining, changes), function, sum.digest(), weight, newPadding, aclCounter.flush());
   }
 
   private ZooVector<byte[], Znode> without(ArrayList<TreeDraft.Change> removals) {
@@ -410,6 +425,7 @@ public final class ZnodeTree {
     private final DigestSum sum;
     private final SharedAcls.RefCounter acls = new SharedAcls.RefCounter(SharedAcls.NONE);
     private long weightBytes;
+    private RegionPadding padding = RegionPadding.NONE;
 
     private Builder(DigestFunction function) {
       this.function = function;
@@ -426,12 +442,14 @@ public final class ZnodeTree {
       nodes.append(key, node);
       sum.add(key, node);
       weightBytes += weight(key, node);
+      padding = padding.plus(RegionPadding.of(node.dataLength()));
       acls.add(node.acl(), 1);
       return this;
     }
 
     public ZnodeTree build() {
-      return new ZnodeTree(nodes.build(), function, sum.digest(), weightBytes, acls.flush());
+      return new ZnodeTree(
+          nodes.build(), function, sum.digest(), weightBytes, padding, acls.flush());
     }
   }
 }
