@@ -12,6 +12,7 @@ import io.quorate.state.mvcc.RevisionRetention;
 import io.quorate.state.mvcc.Txn;
 import io.quorate.state.mvcc.auth.Accounts;
 import io.quorate.state.tree.Bytes;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -268,7 +269,8 @@ final class KeyCodec {
     } else {
       out.writeByte(1).writeFixed64(key.lease());
     }
-    out.writeBytes(key.value());
+    // Like writeBytes, without a copy of the value.
+    out.writeVarint(key.valueBytes() + 1L).writeRaw(key.<ByteBuffer>readValue(ByteBuffer::wrap));
   }
 
   static KeyValue readKeyValue(Bytes key, ByteReader in) throws MalformedException {
