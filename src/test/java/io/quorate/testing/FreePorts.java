@@ -1,31 +1,45 @@
 package io.quorate.testing;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Allocates ports for the members that tests start. The ports are below the ephemeral range, so an
- * outgoing connection cannot take one before its member binds it. Each JVM starts at a different
- * offset, derived from its PID.
+ * outgoing connection cannot take one before its member binds it. Nor can another test JVM: each
+ * reserves blocks of ports, by keeping the first port of a block bound until it exits. Thread-safe.
  */
 public final class FreePorts {
-  private static final int MIN_PORT = 10_240;
-  private static final int PORT_COUNT = 22_000;
+  private static final int MIN_PORT = 10_300;
+  private static final int MAX_PORT = 32_700;
+  private static final int BLOCK_SIZE = 100;
 
-  private static final AtomicInteger next =
-      new AtomicInteger((int) (ProcessHandle.current().pid() * 1_009 % PORT_COUNT));
+  /** Keeps the sockets reachable; the GC would close them. */
+  private static final List<ServerSocket> reservations = new ArrayList<>();
+
+  private static int next = MIN_PORT;
 
   private FreePorts() {}
 
-  public static int take() {
-    for (int i = 0; i < PORT_COUNT; i++) {
-      int port = MIN_PORT + Math.floorMod(next.getAndIncrement(), PORT_COUNT);
-      if (isFree(port)) {
-        return port;
+  public static synchronized int take() {
+    while (next < MAX_PORT) {
+      if (next % BLOCK_SIZE == 0) {
+        next += tryReserve(next) ? 1 : BLOCK_SIZE;
+      } else if (isFree(next++)) {
+        return next - 1;
       }
     }
     throw new IllegalStateException("no free port");
+  }
+
+  private static boolean tryReserve(int port) {
+    try {
+      return reservations.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private static boolean isFree(int port) {
