@@ -13,8 +13,6 @@ import org.junit.jupiter.api.Test;
  * runs any number.
  */
 class SimulationTest {
-  private static final long TIME_LIMIT_NANOS = 60_000_000_000L;
-
   /**
    * Static, so that the retry of a failed test uses the same seeds and a bug cannot pass for a
    * flake.
@@ -37,21 +35,17 @@ class SimulationTest {
   @Test
   void invariantsHoldUnderRandomFaults() {
     Long singleSeed = Long.getLong("quorate.seed");
-    boolean timeLimited = singleSeed == null && Long.getLong("quorate.seeds") == null;
     long first = singleSeed == null ? FIRST_SEED : singleSeed;
     long seeds = singleSeed == null ? Long.getLong("quorate.seeds", Seeds.scaled(300)) : 1;
     int steps = Integer.getInteger("quorate.steps", 40);
-    long startNanos = System.nanoTime();
     int acknowledged = 0;
     for (long seed = first; seed < first + seeds; seed++) {
       Simulation simulation = new Simulation(seed);
       errorAppender.current = simulation;
       acknowledged += simulation.run(steps).acknowledged();
-      if (timeLimited && System.nanoTime() - startNanos > TIME_LIMIT_NANOS) {
-        break;
-      }
     }
-    System.out.printf("Simulations from seed %d: %d proposals acknowledged%n", first, acknowledged);
+    System.out.printf(
+        "%d simulations from seed %d: %d proposals acknowledged%n", seeds, first, acknowledged);
     assertThat(acknowledged).isPositive();
   }
 
