@@ -20,8 +20,6 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,9 +28,8 @@ import org.jspecify.annotations.Nullable;
  * the ZooKeeper session must survive, and every member must serve requests afterwards. If a member
  * does not, the cluster is replaced, so that the next attack is evaluated independently.
  *
- * <p>CPU load from other processes also causes expired sessions and slow responses. An attack with
- * such a timing failure is therefore repeated, and timing failures on a busy machine are reported
- * as {@link Report#inconclusive inconclusive}.
+ * <p>CPU load from other processes also causes expired sessions and slow responses. Run the attacks
+ * on an otherwise idle machine.
  */
 final class AttackRunner implements AutoCloseable {
   /** Time allowed for a member to serve requests again after an attack has stopped. */
@@ -40,15 +37,6 @@ final class AttackRunner implements AutoCloseable {
 
   /** Maximum acceptable latency of a canary request. */
   private static final long MAX_LATENCY_MS = ZooKeeperCanary.TIMEOUT_MS;
-
-  /** Runs of an attack before a timing failure is reported. */
-  private static final int MAX_ATTEMPTS = 3;
-
-  /** Number of CPUs used by other processes above which timing failures are inconclusive. */
-  private static final double MAX_BACKGROUND_CPUS = 0.25;
-
-  /** Pause of the test process above which timing failures are inconclusive. */
-  private static final long MAX_HARNESS_PAUSE_MS = 1_000;
 
   /** Enables peer authentication and a super user, so that all other clients are untrusted. */
   private static final List<String> OPTIONS =
@@ -79,10 +67,7 @@ final class AttackRunner implements AutoCloseable {
    * @param maxHttpLatencyMs the highest latency of an {@link HttpCanary} request
    * @param recoveryMs time until every member served requests and every canary made progress
    * @param harnessPauseMs the longest pause of the test process, which also hosts the canaries
-   * @param backgroundCpus CPUs used by other processes during the attack
    * @param members heap, threads and file descriptors of each member afterwards
-   * @param violations failures that machine load cannot explain
-   * @param timingFailures expired sessions and slow responses
    */
   record Result(
       Attack attack,
@@ -91,20 +76,8 @@ final class AttackRunner implements AutoCloseable {
       long maxHttpLatencyMs,
       long recoveryMs,
       long harnessPauseMs,
-      double backgroundCpus,
       List<Footprint> members,
-      List<String> violations,
-      List<String> timingFailures) {
-
-    private boolean isMachineBusy() {
-      return backgroundCpus > MAX_BACKGROUND_CPUS || harnessPauseMs > MAX_HARNESS_PAUSE_MS;
-    }
-
-    private String failureSummary() {
-      return String.join(
-          "; ", Stream.concat(violations.stream(), timingFailures.stream()).toList());
-    }
-  }
+      List<String> violations) {}
 
   record Footprint(long heapMb, int threads, int files) {
     @Override
@@ -114,30 +87,12 @@ final class AttackRunner implements AutoCloseable {
   }
 
   record Report(int members, long seed, List<Result> results) {
-    /** Returns the failures that are attributed to the members. */
     List<String> violations() {
       return results.stream()
           .flatMap(
               result ->
-                  Stream.concat(
-                          result.violations.stream(),
-                          result.isMachineBusy() ? Stream.of() : result.timingFailures.stream())
+                  result.violations.stream()
                       .map(violation -> result.attack.name() + ": " + violation))
-          .toList();
-    }
-
-    /** Returns the timing failures that background load may have caused. */
-    List<String> inconclusive() {
-      return results.stream()
-          .filter(result -> result.isMachineBusy() && !result.timingFailures.isEmpty())
-          .map(
-              result ->
-                  String.format(
-                      Locale.ROOT,
-                      "%s: %s, while other processes used %.1f CPUs",
-                      result.attack.name(),
-                      String.join("; ", result.timingFailures),
-                      result.backgroundCpus))
           .toList();
     }
 
@@ -148,14 +103,14 @@ final class AttackRunner implements AutoCloseable {
       out.append(
           "\n\n"
               + "| attack | s | writes | max latency | max HTTP latency | recovery | harness pause"
-              + " | background CPUs | sessions lost |");
+              + " | sessions lost |");
       out.append(" heap/threads/files | |\n");
-      out.append("| --- ".repeat(11)).append("|\n");
+      out.append("| --- ".repeat(10)).append("|\n");
       for (Result result : results) {
         out.append(
             String.format(
                 Locale.ROOT,
-                "| %s | %d | %d | %d ms | %d ms | %d ms | %d ms | %.1f | %d | %s | %s |%n",
+                "| %s | %d | %d | %d ms | %d ms | %d ms | %d ms | %d | %s | %s |%n",
                 result.attack.name(),
                 result.seconds,
                 result.canaryStats.writes(),
@@ -163,10 +118,9 @@ final class AttackRunner implements AutoCloseable {
                 result.maxHttpLatencyMs,
                 result.recoveryMs,
                 result.harnessPauseMs,
-                result.backgroundCpus,
                 result.canaryStats.sessionsLost(),
                 String.join(", ", result.members.stream().map(Footprint::toString).toList()),
-                result.failureSummary()));
+                String.join("; ", result.violations)));
       }
       return out.toString();
     }
@@ -178,13 +132,7 @@ final class AttackRunner implements AutoCloseable {
     Collections.shuffle(order, new Random(seed));
     var results = new ArrayList<Result>();
     for (Attack attack : order) {
-      Result result = runAndPrint(attack, secondsEach);
-      for (int i = 1;
-          i < MAX_ATTEMPTS && result.violations.isEmpty() && !result.timingFailures.isEmpty();
-          i++) {
-        result = runAndPrint(attack, secondsEach);
-      }
-      results.add(result);
+      results.add(runAndPrint(attack, secondsEach));
     }
     return new Report(size, seed, results);
   }
@@ -201,9 +149,6 @@ final class AttackRunner implements AutoCloseable {
     zooKeeperCanaries.forEach(ZooKeeperCanary::takeStats);
     httpCanaries.forEach(HttpCanary::takeMaxLatencyMs);
     var violations = new ArrayList<String>();
-    var timingFailures = new ArrayList<String>();
-    var load = new BackgroundLoad(pids(members));
-    double backgroundCpus;
     long harnessPauseMs;
     long recoveryMs;
     boolean broken = false;
@@ -217,7 +162,6 @@ final class AttackRunner implements AutoCloseable {
         }
       }
       context.close();
-      backgroundCpus = load.averageCpus();
       long attackEndNanos = System.nanoTime();
       violations.addAll(context.violations());
       for (int id = 1; id <= size; id++) {
@@ -243,11 +187,10 @@ final class AttackRunner implements AutoCloseable {
     long maxHttpLatencyMs =
         httpCanaries.stream().mapToLong(HttpCanary::takeMaxLatencyMs).max().orElse(0);
     if (stats.sessionsLost() > 0) {
-      timingFailures.add(stats.sessionsLost() + " sessions lost");
+      violations.add(stats.sessionsLost() + " sessions lost");
     }
     if (Math.max(stats.maxLatencyMs(), maxHttpLatencyMs) > MAX_LATENCY_MS) {
-      timingFailures.add(
-          "a request took " + Math.max(stats.maxLatencyMs(), maxHttpLatencyMs) + " ms");
+      violations.add("a request took " + Math.max(stats.maxLatencyMs(), maxHttpLatencyMs) + " ms");
     }
     if (stats.ephemeralsLost() > 0) {
       violations.add(stats.ephemeralsLost() + " ephemerals lost while their session was alive");
@@ -267,14 +210,8 @@ final class AttackRunner implements AutoCloseable {
         maxHttpLatencyMs,
         recoveryMs,
         harnessPauseMs,
-        backgroundCpus,
         footprints,
-        violations,
-        timingFailures);
-  }
-
-  private List<Long> pids(LocalCluster members) {
-    return IntStream.rangeClosed(1, size).mapToObj(id -> members.member(id).pid()).toList();
+        violations);
   }
 
   /** Returns the member options, including a SASL users file that is written to {@code keys}. */

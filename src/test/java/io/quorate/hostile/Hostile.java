@@ -51,13 +51,6 @@ final class Hostile {
     if (!report.violations().isEmpty()) {
       System.out.println("Violations:");
       report.violations().forEach(violation -> System.out.println("- " + violation));
-    }
-    if (!report.inconclusive().isEmpty()) {
-      System.out.println(
-          "Inconclusive because of background load; rerun these on an idle machine:");
-      report.inconclusive().forEach(failure -> System.out.println("- " + failure));
-    }
-    if (!report.violations().isEmpty()) {
       System.exit(1);
     }
   }
