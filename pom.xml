@@ -27,8 +27,12 @@
     <!-- Tests that need minutes, real networks or root; the profile "campaigns" runs them, too. -->
     <skippedTests>campaign</skippedTests>
     <campaigns>false</campaigns>
-    <testJvms>1</testJvms>
-    <unitTestJvms>1</unitTestJvms>
+    <!-- Ends a test JVM that ignores the interrupt of JUnit's timeout (junit-platform.properties); 0 for no limit. -->
+    <testJvmTimeoutSeconds>3600</testJvmTimeoutSeconds>
+    <testTimeouts>disabled_on_debug</testTimeouts>
+    <quorate.prerequisites>optional</quorate.prerequisites>
+    <!-- Set by the profile "coverage". -->
+    <coverageAgent/>
     <!-- Sources that Error Prone leaves out; campaigns check the tests, too. -->
     <uncheckedSources>src/test</uncheckedSources>
     <!-- One patch behind Spring Boot's choice: the native artifacts of the newer one do not all resolve. -->
@@ -49,6 +53,8 @@
     <nullaway.version>0.14.3</nullaway.version>
     <archunit.version>1.5.0</archunit.version>
     <japicmp.version>0.27.0</japicmp.version>
+    <exec.version>3.7.0</exec.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <zookeeper.version>3.9.5</zookeeper.version>
     <curator.version>5.9.0</curator.version>
     <jmh.version>1.37</jmh.version>
@@ -598,6 +604,33 @@
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
+          <!-- 1.5 test JVMs per core, because tests also wait for I/O and timers. -->
+          <execution>
+            <id>count-test-jvms</id>
+            <phase>validate</phase>
+            <goals>
+              <goal>cpu-count</goal>
+            </goals>
+            <configuration>
+              <cpuCount>testJvmsForCores</cpuCount>
+              <factor>1.5</factor>
+            </configuration>
+          </execution>
+          <!-- At most 4: each needs up to 4 GB with its members. -DtestJvms=N overrides the result. -->
+          <execution>
+            <id>limit-test-jvms</id>
+            <phase>validate</phase>
+            <goals>
+              <goal>regex-property</goal>
+            </goals>
+            <configuration>
+              <name>testJvms</name>
+              <value>${testJvmsForCores}</value>
+              <regex>^([5-9]|\d\d+)$</regex>
+              <replacement>4</replacement>
+              <failIfNoMatch>false</failIfNoMatch>
+            </configuration>
+          </execution>
           <!-- The console uses the client that other pages use. -->
           <execution>
             <id>console-client</id>
@@ -650,12 +683,16 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- Tests are over before the second compiler and a concurrent collector pay. -->
-          <argLine>-Xmx2g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED ${openJavacForTools}</argLine>
-          <forkCount>${unitTestJvms}</forkCount>
+          <argLine>@{coverageAgent} -Xmx2g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED ${openJavacForTools}</argLine>
+          <forkCount>${testJvms}</forkCount>
+          <runOrder>alphabetical</runOrder>
+          <forkedProcessTimeoutInSeconds>${testJvmTimeoutSeconds}</forkedProcessTimeoutInSeconds>
           <excludedGroups>${skippedTests}</excludedGroups>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <quorate.campaigns>${campaigns}</quorate.campaigns>
+            <quorate.prerequisites>${quorate.prerequisites}</quorate.prerequisites>
+            <junit.jupiter.execution.timeout.mode>${testTimeouts}</junit.jupiter.execution.timeout.mode>
             <!-- Apache ZooKeeper, beside which tests run, reads it when its server is loaded. -->
             <zookeeper.enforceQuota>true</zookeeper.enforceQuota>
           </systemPropertyVariables>
@@ -665,11 +702,15 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <argLine>-Xmx2g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</argLine>
+          <argLine>@{coverageAgent} -Xmx2g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</argLine>
           <forkCount>${testJvms}</forkCount>
+          <runOrder>alphabetical</runOrder>
+          <forkedProcessTimeoutInSeconds>${testJvmTimeoutSeconds}</forkedProcessTimeoutInSeconds>
           <excludedGroups>${skippedTests}</excludedGroups>
           <systemPropertyVariables>
             <quorate.campaigns>${campaigns}</quorate.campaigns>
+            <quorate.prerequisites>${quorate.prerequisites}</quorate.prerequisites>
+            <junit.jupiter.execution.timeout.mode>${testTimeouts}</junit.jupiter.execution.timeout.mode>
           </systemPropertyVariables>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
@@ -834,20 +875,42 @@
           </execution>
         </executions>
       </plugin>
+      <!-- Declared last, so that the build ends with this list. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>${exec.version}</version>
+        <executions>
+          <execution>
+            <id>skipped-tests</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>${skipTests}</skip>
+              <executable>java</executable>
+              <arguments>
+                <argument>src/test/java/io/quorate/testing/SkippedTestsReport.java</argument>
+                <argument>${project.build.directory}</argument>
+                <argument>${maven.build.timestamp}</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
   <profiles>
-    <!-- To share tests between JVMs, Maven has to load them itself. -->
+    <!-- To share tests between JVMs, Maven has to load them itself, which an older JDK cannot. -->
     <profile>
-      <id>shared-tests</id>
+      <id>one-test-jvm</id>
       <activation>
-        <jdk>[21,)</jdk>
+        <jdk>(,21)</jdk>
       </activation>
       <properties>
-        <!-- More than processors: some tests wait for timers. -->
-        <testJvms>3</testJvms>
-        <unitTestJvms>4</unitTestJvms>
+        <testJvms>1</testJvms>
       </properties>
     </profile>
     <!-- Spring finds the beans at build time, which saves a third of each start: see app.AotInitialization. The plugin
@@ -882,9 +945,68 @@
     <profile>
       <id>campaigns</id>
       <properties>
-        <skippedTests/>
+        <skippedTests>exclusive</skippedTests>
         <campaigns>true</campaigns>
         <uncheckedSources>none</uncheckedSources>
+      </properties>
+      <build>
+        <plugins>
+          <!-- Tests that saturate the machine and measure the effect run after the others, one at a time. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>exclusive</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <groups>exclusive</groups>
+                  <excludedGroups combine.self="override"/>
+                  <forkCount>1</forkCount>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Writes target/coverage/index.html. Members that run as separate processes are not measured. -->
+    <profile>
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>${jacoco.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                  <goal>report</goal>
+                </goals>
+                <configuration>
+                  <propertyName>coverageAgent</propertyName>
+                  <includes>
+                    <include>io/quorate/**</include>
+                  </includes>
+                  <outputDirectory>${project.build.directory}/coverage</outputDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- For runs whose length the caller chooses, such as tools/fault-campaign: no timeouts, and no skips. -->
+    <profile>
+      <id>long-run</id>
+      <properties>
+        <testJvmTimeoutSeconds>0</testJvmTimeoutSeconds>
+        <testTimeouts>disabled</testTimeouts>
+        <quorate.prerequisites>required</quorate.prerequisites>
       </properties>
     </profile>
   </profiles>

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.config.ConfigKey;
 import io.quorate.config.ConfigKeys;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -16,8 +18,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests the {@code quorate} launcher of the Debian package against a fake JVM that prints its
  * arguments and environment. {@code tools/compat/debian/run} tests the whole package.
  */
-@EnabledOnOs(OS.LINUX)
+@Requires({Prerequisite.LINUX, Prerequisite.UNIX_TOOLS})
 class DebianPackageTest {
   private static final Path SOURCES = Path.of("deploy/debian");
 

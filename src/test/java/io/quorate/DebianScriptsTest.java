@@ -1,23 +1,22 @@
 package io.quorate;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the maintainer scripts in dpkg's order. Their paths are redirected to a temporary directory,
  * and commands that would modify the host are stubbed.
  */
-@EnabledOnOs(OS.LINUX)
+@Requires(Prerequisite.LINUX)
 class DebianScriptsTest {
   private static final List<String> SCRIPTS = List.of("preinst", "postinst", "prerm", "postrm");
 
@@ -78,9 +77,9 @@ class DebianScriptsTest {
   }
 
   @Test
+  @Requires(Prerequisite.USER_NAMESPACES)
   void purgeEmptiesADataDirectoryThatIsAMountPoint() throws Exception {
     String mounted = "unshare -rm sh -ec 'mount -t tmpfs disk var/lib/quorate; %s'";
-    assumeTrue(shell(mounted.formatted("true")) == 0, "no user namespaces");
 
     String purge = "touch var/lib/quorate/member; postrm purge; test ! -e var/lib/quorate/member";
 

@@ -10,6 +10,8 @@ import io.kubernetes.client.openapi.models.V1PodDisruptionBudget;
 import io.kubernetes.client.openapi.models.V1Secret;
 import io.kubernetes.client.openapi.models.V1Service;
 import io.kubernetes.client.openapi.models.V1StatefulSet;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,8 +21,6 @@ import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -128,7 +128,7 @@ class DeploymentTest {
   }
 
   @ParameterizedTest
-  @EnabledOnOs(OS.LINUX)
+  @Requires(Prerequisite.LINUX)
   @CsvSource({"JDK_JAVA_OPTIONS, 30", "QUORATE_JAVA_OPTIONS, 30", "UNRELATED, 60"})
   void javaOptionsOverrideThoseOfTheReleaseImage(String variable, int percent) throws Exception {
     var launcher = new ProcessBuilder("sh", "deploy/image/quorate").redirectErrorStream(true);

@@ -3,11 +3,11 @@ package io.quorate;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonElement;
 import io.quorate.config.ConfigKey;
 import io.quorate.config.ConfigKeys;
+import io.quorate.testing.Prerequisite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -226,13 +226,8 @@ class HelmChartTest {
     if (!values.isEmpty()) {
       command.addAll(List.of("--set", values));
     }
-    Process helm;
-    try {
-      helm = new ProcessBuilder(command).redirectErrorStream(true).start();
-    } catch (IOException e) {
-      assumeTrue(false, "helm is not installed");
-      throw e;
-    }
+    Prerequisite.HELM.assume();
+    Process helm = new ProcessBuilder(command).redirectErrorStream(true).start();
     String rendered = new String(helm.getInputStream().readAllBytes(), UTF_8);
     assertThat(helm.waitFor()).as(rendered).isEqualTo(status);
     return rendered;

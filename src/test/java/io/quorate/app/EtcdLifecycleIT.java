@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -15,15 +17,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests the lazy start of the etcd server. It checks threads rather than loaded classes, because a
  * class cache makes the server's classes present from JVM startup.
  */
-@EnabledOnOs(OS.LINUX)
+@Requires(Prerequisite.LINUX)
 class EtcdLifecycleIT {
   private static final String SERVER_THREAD_PREFIX = "vert";
   private static final Duration TIMEOUT = Duration.ofSeconds(90);

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -17,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests the bind address of {@code management.server.port}. 127.0.0.2 represents any other
  * interface.
  */
+@Requires(Prerequisite.LINUX)
 class ManagementPortIT {
   @ParameterizedTest
   @CsvSource({

@@ -1,6 +1,6 @@
 package io.quorate.browser;
 
-import java.io.File;
+import io.quorate.testing.Prerequisite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -38,8 +38,6 @@ final class Chromium implements AutoCloseable {
   private static final JsonMapper JSON = JsonMapper.shared();
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(120);
-  private static final List<String> EXECUTABLE_NAMES =
-      List.of("chromium", "chromium-browser", "google-chrome", "chrome");
 
   private final Process process;
   private final WebSocket socket;
@@ -57,7 +55,7 @@ final class Chromium implements AutoCloseable {
     Path profile = dir.resolve("profile");
     Process process =
         new ProcessBuilder(
-                findExecutable(),
+                Prerequisite.findBrowser().orElseThrow().toString(),
                 "--headless",
                 "--no-sandbox",
                 "--disable-gpu",
@@ -90,22 +88,6 @@ final class Chromium implements AutoCloseable {
       kill(process);
       throw e;
     }
-  }
-
-  private static String findExecutable() {
-    String path = System.getenv().getOrDefault("PATH", "");
-    return Stream.of(path.split(File.pathSeparator))
-        .flatMap(dir -> EXECUTABLE_NAMES.stream().map(name -> Path.of(dir, name)))
-        .filter(Files::isExecutable)
-        .map(Path::toString)
-        .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "The console tests require a browser, but none was found: install Chromium"
-                        + " (Debian and Ubuntu: apt-get install chromium) or put one of "
-                        + String.join(", ", EXECUTABLE_NAMES)
-                        + " on the PATH."));
   }
 
   private static int awaitDebugPort(Process process, Path profile, Path dir)

@@ -3,6 +3,8 @@ package io.quorate.browser;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -30,6 +32,7 @@ import tools.jackson.databind.json.JsonMapper;
  * tree. The tests share one browser and one member.
  */
 @ExtendWith(ConsoleTestBase.SharedFixtureExtension.class)
+@Requires(Prerequisite.BROWSER)
 class ConsoleIT {
   private static final JsonMapper JSON = JsonMapper.shared();
   private static final Duration LONG_TIMEOUT = Duration.ofSeconds(90);

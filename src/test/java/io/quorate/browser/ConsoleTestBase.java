@@ -3,6 +3,8 @@ package io.quorate.browser;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -25,6 +27,7 @@ import org.springframework.util.FileSystemUtils;
  */
 @NullUnmarked // the extension initializes the fields before the first test class
 @ExtendWith(ConsoleTestBase.SharedFixtureExtension.class)
+@Requires(Prerequisite.BROWSER)
 abstract class ConsoleTestBase {
   private static final HttpClient CLIENT = HttpClient.newHttpClient();
 

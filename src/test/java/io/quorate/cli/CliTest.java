@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.quorate.cli.client.CliException;
 import io.quorate.protocol.http.RawHttpClient;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -363,6 +365,7 @@ public class CliTest extends CliTestBase {
   /** The command receives SIGTERM and takes 1 s to clean up. */
   @Test
   @Timeout(60)
+  @Requires(Prerequisite.UNIX_TOOLS)
   void terminatedLockWaitsForItsCommandToExit(@TempDir Path dir) throws Exception {
     Path cleanedUp = dir.resolve("done");
     String script =
@@ -379,6 +382,7 @@ public class CliTest extends CliTestBase {
 
   @Test
   @Timeout(60)
+  @Requires(Prerequisite.UNIX_TOOLS)
   void lostLockTerminatesProcessTree(@TempDir Path dir) throws Exception {
     Path started = dir.resolve("started");
     String script = "sleep 60 & echo $! > " + started + "; echo runs; wait";

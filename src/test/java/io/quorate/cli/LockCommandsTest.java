@@ -6,6 +6,8 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.quorate.cli.client.CliException;
 import io.quorate.protocol.http.RawHttpClient;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -27,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests child commands that run under {@code quorate lock} or {@code quorate lead}. */
 @Timeout(60)
+@Requires(Prerequisite.LINUX)
 class LockCommandsTest extends CliTestBase {
   @TempDir Path dir;
 

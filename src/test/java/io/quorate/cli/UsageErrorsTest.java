@@ -3,6 +3,8 @@ package io.quorate.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.cli.MockMember.MockResponse;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,6 +68,7 @@ class UsageErrorsTest extends CliTestBase {
   }
 
   @Test
+  @Requires(Prerequisite.UNIX_TOOLS)
   void lockPathIsEncodedForHoldingHeader() {
     String check = "test \"$QUORATE_HOLDING\" = \"/team/100%25%20sure@$QUORATE_FENCE\"";
 

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import io.quorate.clients.Scenario.Line;
 import io.quorate.cluster.LocalCluster;
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the client libraries of all languages against a 3-member cluster: first the conformance
  * scenarios, which mix languages, then each library's own tests and README examples.
  */
+@Requires(Prerequisite.UNIX_TOOLS)
 class ClientsIT {
   private static final Path SCENARIOS = Path.of("clients/scenarios");
   private static final List<String> PLAYER_NAMES = List.of("a", "b", "c");
@@ -58,6 +61,7 @@ class ClientsIT {
     List<Path> players =
         Player.findPrograms("player").stream()
             .filter(program -> language.isEmpty() || program.endsWith(Path.of(language, "player")))
+            .filter(program -> Player.interpreter(program).skipReason().isEmpty())
             .toList();
     assertThat(players).as("players of the installed languages").isNotEmpty();
     List<Path> files;
@@ -73,6 +77,24 @@ class ClientsIT {
             });
   }
 
+  /** Is skipped, and so reported, for each language that the scenarios run without. */
+  @TestFactory
+  Stream<DynamicTest> eachClientConnects() throws IOException {
+    return Player.findPrograms("player").stream()
+        .map(
+            program ->
+                DynamicTest.dynamicTest(Player.language(program), () -> assertConnects(program)));
+  }
+
+  private static void assertConnects(Path program) throws IOException, InterruptedException {
+    Player.interpreter(program).assume();
+    try (var player = new Player("a", program, httpPorts(), "15s", directory)) {
+      player.send("get /missing");
+
+      assertThat(player.readResponse()).isEqualTo("absent");
+    }
+  }
+
   /**
    * Runs {@code clients/LANGUAGE/check} with the members' addresses. The check of the Spring Boot
    * starter is a separate Maven build.
@@ -86,6 +108,10 @@ class ClientsIT {
   }
 
   private static void assertCheckPasses(Path check) throws IOException, InterruptedException {
+    Player.interpreter(check).assume();
+    if (Player.interpreter(check) == Prerequisite.PYTHON) {
+      Prerequisite.PYTEST.assume(); // for the tests of the pytest plugin
+    }
     restartDeadMembers(); // a scenario may have killed the one that the examples use
     var command = new ArrayList<>(List.of(check.toString()));
     httpPorts().forEach(port -> command.add("http://127.0.0.1:" + port));

@@ -3,6 +3,8 @@ package io.quorate.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.cluster.LocalCluster;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * language), {@code -Dquorate.campaign.language=python} and {@code -Dquorate.seed}.
  */
 @Tag("campaign")
+@Requires(Prerequisite.UNIX_TOOLS)
 class HoldersCampaignIT {
   private static final Duration KILL_PERIOD = Duration.ofSeconds(20);
 
@@ -62,6 +65,7 @@ class HoldersCampaignIT {
       for (Path program : Player.findPrograms("player")) {
         boolean isSelected = language.isEmpty() || program.endsWith(Path.of(language, "player"));
         for (int i = 0; isSelected && i < clientsPerLanguage; i++) {
+          Player.interpreter(program).assume();
           var player = new Player("p" + players.size(), program, httpPorts, "5s", directory);
           players.add(player);
           // Connect sequentially: if 100 clients started together, half of them would time out.
@@ -186,7 +190,7 @@ class HoldersCampaignIT {
       pauses.incrementAndGet();
       TimeUnit.MILLISECONDS.sleep(durationMs);
       victim.signal("CONT");
-    } catch (IOException | InterruptedException e) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }

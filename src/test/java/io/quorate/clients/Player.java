@@ -1,5 +1,7 @@
 package io.quorate.clients;
 
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Signals;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -11,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -23,7 +26,8 @@ import java.util.stream.Stream;
 final class Player implements AutoCloseable {
   static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(60);
   private static final Path CLIENTS = Path.of("clients").toAbsolutePath();
-  private static final int EXIT_NOT_INSTALLED = 127;
+  private static final Map<String, Prerequisite> INTERPRETERS =
+      Map.of("javascript", Prerequisite.NODE, "python", Prerequisite.PYTHON);
 
   /**
    * Prefix of the result of {@link #readResponse} when the process has exited or the read timed
@@ -71,35 +75,24 @@ final class Player implements AutoCloseable {
     return builder;
   }
 
-  /** Returns the executables {@code clients/LANGUAGE/name} of all installed languages. */
-  static List<Path> findPrograms(String name) throws IOException, InterruptedException {
-    var installed = new ArrayList<Path>();
+  /** Returns the programs {@code clients/LANGUAGE/name} of all languages. */
+  static List<Path> findPrograms(String name) throws IOException {
     try (Stream<Path> languages = Files.list(CLIENTS)) {
-      for (Path program : languages.map(language -> language.resolve(name)).sorted().toList()) {
-        if (Files.isExecutable(program) && isInstalled(CLIENTS.resolve(program))) {
-          installed.add(program);
-        }
-      }
+      return languages
+          .map(language -> language.resolve(name))
+          .filter(Files::exists)
+          .sorted()
+          .toList();
     }
-    return installed;
   }
 
-  /**
-   * Runs the language's player with empty input, so that it exits immediately. Libraries built on
-   * top of a client have no player and count as installed.
-   */
-  private static boolean isInstalled(Path program) throws IOException, InterruptedException {
-    Path player = program.resolveSibling("player");
-    if (Files.notExists(player)) {
-      return true;
-    }
-    Process trial =
-        processBuilder(List.of(player.toString()))
-            .redirectInput(Path.of("/dev/null").toFile())
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-            .redirectError(ProcessBuilder.Redirect.DISCARD)
-            .start();
-    return trial.waitFor() != EXIT_NOT_INSTALLED;
+  static String language(Path program) {
+    return CLIENTS.relativize(program).getName(0).toString();
+  }
+
+  /** Returns the interpreter of a program. Those of the Java libraries are shell scripts. */
+  static Prerequisite interpreter(Path program) {
+    return INTERPRETERS.getOrDefault(language(program), Prerequisite.UNIX_TOOLS);
   }
 
   private void readStdout() {
@@ -159,8 +152,8 @@ final class Player implements AutoCloseable {
   }
 
   /** Sends a signal, such as {@code STOP}. */
-  void signal(String signal) throws IOException, InterruptedException {
-    new ProcessBuilder("kill", "-" + signal, Long.toString(process.pid())).start().waitFor();
+  void signal(String signal) {
+    Signals.send(process, signal);
   }
 
   @Override

@@ -1,9 +1,10 @@
 package io.quorate.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.http.HttpClient;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs a member on a small tmpfs that is filled and then freed. Mounting it requires root. */
 @Tag("campaign")
+@Requires(Prerequisite.MOUNT)
 class DiskFullIT {
   /** Deleting the ballast frees enough space for a checkpoint of all written data. */
   private static final int BALLAST_BYTES = 192 << 20;
@@ -48,7 +50,6 @@ class DiskFullIT {
   }
 
   private static void onSmallDisk(Path dir, DiskScenario scenario) throws Exception {
-    assumeTrue(System.getProperty("user.name").equals("root"), "mounting a tmpfs requires root");
     Path disk = Files.createDirectory(dir.resolve("disk"));
     run("mount", "-t", "tmpfs", "-o", "size=416m", "tmpfs", disk.toString());
     try {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import io.quorate.testing.TestKeys;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -81,6 +83,7 @@ class DocumentationIT {
   /** Runs a page's commands in one shell and compares their output verbatim. */
   @ParameterizedTest
   @MethodSource("pages")
+  @Requires({Prerequisite.UNIX_TOOLS, Prerequisite.CURL})
   void consoleExamplesPrintDocumentedOutput(Path page) throws Exception {
     List<Step> steps = parseSteps(readFile(page));
     var script =

@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.EtcdGateway;
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -40,6 +42,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 @Tag("campaign")
 @NullUnmarked // members are started before they are accessed
+@Requires(Prerequisite.UNIX_TOOLS)
 class EarlierReleaseIT {
   private static final String LEVEL_0_RELEASE = "b1337a1";
   private static final String LEVEL_1_RELEASE = "a3920b5";

@@ -3,6 +3,8 @@ package io.quorate.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.cluster.check.Operation;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * zones, unless {@code -Dquorate.campaign.apart} overrides it.
  */
 @Tag("campaign")
+@Requires({Prerequisite.NETWORK_NAMESPACES, Prerequisite.MOUNT, Prerequisite.C_COMPILER})
 class FaultCampaignIT {
   @Test
   void faultsLoseNoWriteAndHistoriesAreLinearizable(@TempDir Path dir) throws Exception {

@@ -2,6 +2,8 @@ package io.quorate.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -11,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
 /** Runs {@code tools/quorate} against a freshly built jar that has no AOT cache yet. */
+@Requires(Prerequisite.UNIX_TOOLS)
 class FirstCommandIT {
   /** Runs without a home directory, as a systemd service does. */
   @Test

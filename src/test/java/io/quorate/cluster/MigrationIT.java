@@ -3,6 +3,8 @@ package io.quorate.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.testing.ExternalEnsemble;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -39,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("campaign")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Requires(Prerequisite.UNIX_TOOLS)
 class MigrationIT {
   private static final Pattern STOP_INSTRUCTION = Pattern.compile("stop server (\\d+) ");
   private static final Pattern START_INSTRUCTION = Pattern.compile("start server (\\d+) ");

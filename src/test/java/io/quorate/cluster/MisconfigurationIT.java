@@ -3,6 +3,8 @@ package io.quorate.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -147,6 +149,7 @@ class MisconfigurationIT {
   }
 
   @Test
+  @Requires(Prerequisite.UNIX_TOOLS)
   void checkpointWithoutLogIsReportedBeforeExit() throws Exception {
     Path data = Files.createDirectory(directory.resolve("data"));
     Path fixture = Path.of("src/test/resources/releases/a3920b5/data.tar.gz");

@@ -2,7 +2,6 @@ package io.quorate.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.backup.BackupFile;
 import io.quorate.state.ClusterSettings;
@@ -28,6 +27,8 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -186,11 +187,10 @@ class NewClusterDirectoryTest {
   }
 
   @Test
+  @Requires(Prerequisite.MOUNT)
   void restoreOnFullDiskNamesDirectoryToDelete() throws Exception {
     Path disk = Files.createDirectory(dir.resolve("disk"));
-    assumeTrue(
-        run("mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", disk) == 0,
-        "needs permission to mount a tmpfs");
+    assertThat(run("mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", disk)).isZero();
     Path data = disk.resolve("data");
     try {
       assertThatThrownBy(() -> NewClusterDirectory.create(data, 1, BACKUP))

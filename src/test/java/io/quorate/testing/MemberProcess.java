@@ -215,9 +215,10 @@ public final class MemberProcess implements AutoCloseable {
     return program;
   }
 
-  /** The launcher script is not used on Windows or when {@code quorate.jar} is set. */
+  /** The launcher script is not used without bash, or when {@code quorate.jar} is set. */
   private static boolean usesLauncher() {
-    return System.getProperty("quorate.jar") == null && File.separatorChar == '/';
+    return System.getProperty("quorate.jar") == null
+        && Prerequisite.UNIX_TOOLS.skipReason().isEmpty();
   }
 
   /**
@@ -318,22 +319,12 @@ public final class MemberProcess implements AutoCloseable {
 
   /** Sends SIGSTOP. The process freezes with its connections open. */
   public void pause() {
-    signal("STOP");
+    Signals.send(process, "STOP");
   }
 
   /** Sends SIGCONT. */
   public void resume() {
-    signal("CONT");
-  }
-
-  private void signal(String name) {
-    try {
-      new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).start().waitFor();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    Signals.send(process, "CONT");
   }
 
   /** Sends SIGTERM and returns the exit code. */

@@ -7,6 +7,8 @@ import com.sun.net.httpserver.HttpServer;
 import io.quorate.cli.CliTest;
 import io.quorate.cli.MockMember;
 import io.quorate.cli.MockMember.MockResponse;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -17,8 +19,6 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests non-ASCII arguments and environment variables in a process without a locale. */
@@ -46,7 +46,7 @@ class ProcessArgumentsTest {
   /** Cron and containers start processes without a locale. */
   @Test
   @Timeout(30)
-  @EnabledOnOs(OS.LINUX)
+  @Requires(Prerequisite.LINUX)
   void nonAsciiValuesPathsAndFileNamesWorkWithoutLocale(@TempDir Path dir) throws Exception {
     var request = new AtomicReference<>("");
     var user = new AtomicReference<>("");
@@ -81,7 +81,7 @@ class ProcessArgumentsTest {
 
   /** The JVM would pass question marks to the child process. */
   @Test
-  @EnabledOnOs(OS.LINUX)
+  @Requires(Prerequisite.LINUX)
   void nonAsciiChildArgumentsAreRejectedWithoutLocale() throws Exception {
     String output =
         runWithoutLocale("lock", "/x", "--server=http://127.0.0.1:1", "--", "echo", "Grüße");
@@ -90,7 +90,7 @@ class ProcessArgumentsTest {
   }
 
   @Test
-  @EnabledOnOs(OS.LINUX)
+  @Requires(Prerequisite.LINUX)
   void settingsInNonAsciiHomeAreFoundWithoutLocale(@TempDir Path dir) throws Exception {
     try (var member = new MockMember(request -> MockResponse.of(200, "blue"))) {
       Path settings = Files.createDirectories(dir.resolve("jörg/.config/quorate"));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.quorate.state.EnsembleDigest;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
+import io.quorate.testing.Prerequisite;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -174,6 +175,7 @@ class ZooKeeperDataDirectoryTest {
       ZooKeeperExport.write(state, out);
     }
 
+    Prerequisite.UNIX_TOOLS.assume();
     var tar = new ProcessBuilder("tar", "-xf", archive.toString(), "-C", target.toString());
     assertThat(tar.inheritIO().start().waitFor()).isZero();
     var database = new ZKDatabase(new FileTxnSnapLog(target.toFile(), target.toFile()));

@@ -2,10 +2,10 @@ package io.quorate.protocol.etcd;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.quorate.server.Localhost;
 import io.quorate.state.tree.Identity;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -109,8 +109,8 @@ class JsonGatewayTest {
   }
 
   @Test
+  @Requires(Prerequisite.IPV6)
   void ipv6LoopbackIsServedWithIpv4LoopbackIdentity() throws Exception {
-    assumeTrue(Localhost.additionalBindAddress(Localhost.IPV4).isPresent());
     post("auth/user/add", "{\"name\":\"root\",\"password\":\"right\"}");
     post("auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}");
     post("auth/enable", "{}");

@@ -1,10 +1,11 @@
 package io.quorate.protocol.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.protocol.http.connection.LimitedHttpProtocol;
 import io.quorate.server.Localhost;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -13,11 +14,11 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
 import org.springframework.boot.web.server.WebServer;
 
+@Requires(Prerequisite.IPV6)
 class DualStackLocalhostTest {
   /** Responds with the client's address as the container sees it. */
   private static final class RemoteAddressServlet extends HttpServlet {
@@ -28,11 +29,6 @@ class DualStackLocalhostTest {
         throws IOException {
       response.getWriter().print("from " + request.getRemoteAddr());
     }
-  }
-
-  @BeforeEach
-  void assumeDualStack() {
-    assumeTrue(Localhost.additionalBindAddress(Localhost.IPV4).isPresent());
   }
 
   private static int freePort() throws IOException {

@@ -2,11 +2,10 @@ package io.quorate.protocol.zookeeper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.NetworkInterface;
 import java.net.Socket;
 import java.util.List;
 import java.util.Map;
@@ -29,8 +28,8 @@ class FourLetterWordsTest extends RawClientTestBase {
 
   /** ZooKeeper's Java client picks one of the addresses of {@code localhost} at random. */
   @Test
+  @Requires(Prerequisite.IPV6)
   void listensOnIpv6LoopbackToo() throws Exception {
-    assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getByName("::1")) != null);
     try (var client = new Socket("::1", rig.zooKeeperPort.port())) {
       client.getOutputStream().write("cons".getBytes(UTF_8));
 

@@ -2,9 +2,10 @@ package io.quorate.security.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.state.tree.Identity;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -29,11 +30,9 @@ class SaslAuthenticatorTest {
 
   /** Kubernetes mounts a Secret with root as its owner and the server's group as its group. */
   @Test
+  @Requires(Prerequisite.ROOT)
   void groupReadableUsersFileIsAcceptedOnlyIfRootOwnsIt() throws Exception {
     Path users = writeUsersFile("alice:secret\n", StandardCharsets.UTF_8);
-    assumeTrue(
-        Files.getAttribute(users, "unix:uid").equals(0),
-        "creating a root-owned file requires root");
     Files.setPosixFilePermissions(users, PosixFilePermissions.fromString("r--r-----"));
 
     assertThat(authenticate(users, "alice", "secret")).contains(new Identity("sasl", "alice"));

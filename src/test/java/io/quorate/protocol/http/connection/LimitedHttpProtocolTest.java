@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.server.monitoring.RejectionLogCapture;
+import io.quorate.testing.Prerequisite;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -176,6 +177,7 @@ class LimitedHttpProtocolTest {
   }
 
   private static Socket connect(WebServer server, int lastOctet) throws IOException {
+    Prerequisite.LINUX.assume(); // elsewhere, only 127.0.0.1 is configured
     InetAddress address = InetAddress.getByName("127.0.0." + lastOctet);
     return new Socket(InetAddress.getByName("127.0.0.1"), server.port, address, 0);
   }

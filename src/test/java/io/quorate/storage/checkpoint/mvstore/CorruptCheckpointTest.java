@@ -2,11 +2,12 @@ package io.quorate.storage.checkpoint.mvstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.storage.checkpoint.CheckpointFailedException;
 import io.quorate.storage.checkpoint.CheckpointStore.Base;
 import io.quorate.storage.checkpoint.CheckpointUnreadableException;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import io.quorate.testing.TestCheckpoints;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -143,12 +144,11 @@ class CorruptCheckpointTest extends CheckpointStoreTestBase {
   }
 
   @Test
+  @Requires(Prerequisite.MOUNT)
   void saveOnFullDiskKeepsPreviousCheckpointAndCanBeRetried() throws Exception {
     Path mount = directory.resolve("small");
     Files.createDirectories(mount);
-    assumeTrue(
-        run("mount", "-t", "tmpfs", "-o", "size=6m", "tmpfs", mount.toString()) == 0,
-        "needs permission to mount a tmpfs");
+    assertThat(run("mount", "-t", "tmpfs", "-o", "size=6m", "tmpfs", mount.toString())).isZero();
     try (var store = MvCheckpointStore.open(mount.resolve("checkpoint"), FAST)) {
       TestCheckpoints.save(
           store, meta(1), Base.EMPTY, edit -> edit.put("tree", bytes("a"), bytes("1")));
