@@ -28,14 +28,17 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -85,6 +88,10 @@ public final class ZooKeeperPort implements AdminCommands, AutoCloseable {
 
   private final Set<ZooKeeperConnection> connections = ConcurrentHashMap.newKeySet();
   private final Map<Long, Attachment> bySession = new ConcurrentHashMap<>();
+
+  /** The attachments made since the last session check. */
+  private final Queue<Attachment> newlyAttached = new ConcurrentLinkedQueue<>();
+
   private final Map<EventExecutor, FairScheduler> schedulers = new ConcurrentHashMap<>();
   private final ConnectionAdmission<ZooKeeperConnection> admission;
   private final ConnectionLimiter connectionLimiter;
@@ -474,6 +481,7 @@ public final class ZooKeeperPort implements AdminCommands, AutoCloseable {
           (isStale ? connection : existing.connection).onSessionLost();
           return isStale ? existing : added;
         });
+    newlyAttached.add(added);
     State state = coordinator.state();
     if (isSuperseded(added, state.session(connection.sessionId()).orElse(null))) {
       connection.onSessionLost();
@@ -502,7 +510,17 @@ public final class ZooKeeperPort implements AdminCommands, AutoCloseable {
 
   /** Closes the connections whose session has expired, been closed or moved to another member. */
   private void closeStaleConnections() {
+    var attached = new ArrayList<Attachment>();
+    for (Attachment next = newlyAttached.poll(); next != null; next = newlyAttached.poll()) {
+      attached.add(next);
+    }
     ZooVector<Long, Session> current = coordinator.state().sessions();
+    // The diff below misses a session that was both opened and closed since the last check.
+    for (Attachment attachment : attached) {
+      if (isSuperseded(attachment, current.get(attachment.connection.sessionId()))) {
+        attachment.connection.onSessionLost();
+      }
+    }
     if (current == checkedSessions) {
       return;
     }
