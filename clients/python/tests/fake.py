@@ -1,12 +1,16 @@
-"""A fake member whose responses are scripted by the test."""
+"""A fake member whose responses are scripted by the test, and a clock that the test moves."""
 
 from __future__ import annotations
 
+import contextlib
 import json
 import threading
 from collections.abc import Iterable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, Callable, NamedTuple, Optional, Union
+from unittest import mock
+
+from quorate import _clock, _session
 
 
 class Received(NamedTuple):
@@ -89,3 +93,20 @@ class FakeMember:
     def __exit__(self, *raised: object) -> None:
         self._server.shutdown()
         self._server.server_close()
+
+
+class PausedClock:
+    """Replaces the client's clock with one that moves only when ``elapsed`` is set."""
+
+    def __init__(self) -> None:
+        self.elapsed = 0.0
+        self._patches = contextlib.ExitStack()
+
+    def __enter__(self) -> PausedClock:
+        start = _clock.now()
+        self._patches.enter_context(mock.patch.object(_clock, "now", lambda: start + self.elapsed))
+        self._patches.enter_context(mock.patch.object(_session, "MAX_SLEEP_SECONDS", 0.01))
+        return self
+
+    def __exit__(self, *raised: object) -> None:
+        self._patches.close()

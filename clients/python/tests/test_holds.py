@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import threading
-import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Optional
 from unittest import mock
 
 import quorate
-from fake import FakeMember, Received, Reply, document, problem, session
+from fake import FakeMember, PausedClock, Received, Reply, document, problem, session
+from members import WAIT_SECONDS, eventually
 from quorate import _clock
 
 
@@ -29,7 +29,7 @@ class Cluster:
         if request.target.startswith("/locks"):
             return document(201, place="p1", fence="0x2a")
         if request.method == "PUT" and request.target.startswith("/sessions"):
-            self.responsive.wait(5)
+            self.responsive.wait(WAIT_SECONDS)
             return Reply(204)
         if request.method == "GET" and request.target.startswith("/sessions"):
             return document(200, ephemerals=["/r/" + self.place])
@@ -52,26 +52,33 @@ class HoldsTest(unittest.TestCase):
             self.assertNotIn("Quorate-Holding", outside.headers)
 
     def test_heartbeats_keep_a_lock_beyond_the_session_timeout(self) -> None:
-        with FakeMember(Cluster(300)) as member:
+        with PausedClock() as clock, FakeMember(Cluster(60_000)) as member:
+
+            def heartbeats() -> int:
+                return sum(one.method == "GET" and one.target.startswith("/sessions") for one in member.requests)
+
             with quorate.connect(member.address).lock("/r") as lock:
-                time.sleep(0.5)
+                while clock.elapsed < 100:
+                    clock.elapsed += 21
+                    self.assertTrue(eventually(lambda: heartbeats() >= clock.elapsed / 21))
 
                 self.assertFalse(lock.lost)
 
     def test_holder_without_heartbeat_responses_is_notified_before_session_expiry(self) -> None:
-        cluster = Cluster(600)
-        with FakeMember(cluster) as member:
+        cluster = Cluster(60_000)
+        with PausedClock() as clock, FakeMember(cluster) as member:
             lock = quorate.connect(member.address).lock("/r")
             cluster.responsive.clear()
-            begun = time.monotonic()
             lock.acquire()
+            clock.elapsed = 21
+            self.assertTrue(eventually(lambda: any(one.method == "PUT" for one in member.requests)))
+            self.assertFalse(lock.lost)
 
-            lost = lock.wait_lost(5)
-            after = time.monotonic() - begun
+            threading.Timer(0.05, setattr, (clock, "elapsed", 59)).start()  # while wait_lost blocks
+            lost = lock.wait_lost(WAIT_SECONDS)
             cluster.responsive.set()
 
             self.assertTrue(lost and lock.lost)
-            self.assertLess(after, 1.5)
 
     def test_paused_process_detects_the_loss_immediately_and_permanently(self) -> None:
         with FakeMember(Cluster(60_000)) as member:
@@ -82,26 +89,29 @@ class HoldsTest(unittest.TestCase):
                     self.assertTrue(lock.lost)
                     with self.assertRaises(quorate.LostError):
                         client.set("/a", "x")
-                    self.assertTrue(lock.wait_lost(5))
+                    self.assertTrue(lock.wait_lost(WAIT_SECONDS))
                 self.assertTrue(lock.lost)
 
             self.assertFalse([one for one in member.requests if one.target.startswith("/znodes")])
 
     def test_lock_is_lost_when_an_operator_deletes_its_lock_node(self) -> None:
-        cluster = Cluster(600)
-        with FakeMember(cluster) as member:
+        cluster = Cluster(60_000)
+        with PausedClock() as clock, FakeMember(cluster) as member:
             with quorate.connect(member.address).lock("/r") as lock:
                 cluster.place = "another"
+                clock.elapsed = 21  # the next heartbeat is due
 
-                self.assertTrue(lock.wait_lost(5))
+                self.assertTrue(lock.wait_lost(WAIT_SECONDS))
 
     def test_lost_lock_still_excludes_threads_that_share_its_object(self) -> None:
-        cluster = Cluster(600)
+        cluster = Cluster(60_000)
         with FakeMember(cluster) as member, quorate.connect(member.address) as client, ThreadPoolExecutor(1) as other:
             lock = client.lock("/r")
-            lock.acquire()
-            cluster.place = "another"
-            self.assertTrue(lock.wait_lost(30))
+            with PausedClock() as clock:
+                lock.acquire()
+                cluster.place = "another"
+                clock.elapsed = 21  # the next heartbeat is due
+                self.assertTrue(lock.wait_lost(WAIT_SECONDS))
             cluster.place = "p1"
 
             self.assertFalse(other.submit(lock.acquire, 0.2).result())
@@ -119,7 +129,7 @@ class HoldsTest(unittest.TestCase):
 
         with FakeMember(handler) as member:
             client = quorate.connect(member.address, timeout=0.01)
-            client.set("/a", "x")
+            client.set("/a", "x", timeout=WAIT_SECONDS)
             with client.lock("/r") as lock:
                 self.assertFalse(lock.lost)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import unittest
 
 import quorate
-from fake import FakeMember, Reply, document, problem
+from fake import FakeMember, PausedClock, Reply, document, problem
 
 WRITTEN = Reply(200, b"{}", (("Quorate-Version", "3"),))
 
@@ -56,6 +56,7 @@ class MembersTest(unittest.TestCase):
     def test_not_applied_is_distinguished_from_unknown_outcome(self) -> None:
         not_applied = problem(503, "CONNECTIONLOSS")
         timed_out = problem(504, "OPERATIONTIMEOUT", "unknown")
+        clock = PausedClock()
         for replies, expected in (
             ([not_applied], quorate.UnavailableError),
             ([timed_out], quorate.UnknownOutcomeError),
@@ -67,10 +68,11 @@ class MembersTest(unittest.TestCase):
                 following = list(replies)
 
                 def handler(request: object, rest: list = following) -> object:  # type: ignore[type-arg]
+                    clock.elapsed += 31  # the timeout allows 2 attempts
                     return rest.pop(0) if len(rest) > 1 else rest[0]
 
-                with FakeMember(handler) as member:  # type: ignore[arg-type]
-                    client = quorate.connect(member.address, timeout=0.3)
+                with clock, FakeMember(handler) as member:  # type: ignore[arg-type]
+                    client = quorate.connect(member.address, timeout=60)
                     with self.assertRaises(expected):
                         client.set("/a", "x")
 

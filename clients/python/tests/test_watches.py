@@ -42,7 +42,7 @@ class Streams:
         yield b": 0x5\n\n"
         yield from stream
         if last:
-            self.end.wait(5)
+            self.end.wait(WAIT_SECONDS)
 
 
 class WatchesTest(unittest.TestCase):
