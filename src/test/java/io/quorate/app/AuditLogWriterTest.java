@@ -1,6 +1,7 @@
 package io.quorate.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.state.tree.Identity;
@@ -89,9 +90,7 @@ class AuditLogWriterTest {
 
   private Path awaitLine() throws Exception {
     Path audit = directory.resolve("audit");
-    while (!Files.isDirectory(audit) || lines().isEmpty()) {
-      Thread.sleep(5);
-    }
+    await().until(() -> Files.isDirectory(audit) && !lines().isEmpty());
     try (var files = Files.list(audit)) {
       return files.findFirst().orElseThrow();
     }

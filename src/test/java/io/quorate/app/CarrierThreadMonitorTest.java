@@ -2,6 +2,7 @@ package io.quorate.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.testing.Waits;
 import java.util.ArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +38,7 @@ class CarrierThreadMonitorTest {
         var loader = new SlowLoader();
         loaders.add(loader);
         Thread.ofVirtual().start(() -> load(loader));
-        assertThat(loader.loading.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(loader.loading.await(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
       }
       Thread.ofVirtual().start(ran::countDown);
       assertThat(ran.await(300, TimeUnit.MILLISECONDS)).isFalse();

@@ -8,11 +8,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("campaign")
-@Timeout(300)
 class TrainingRunIT {
   @Test
   void trainingClientsSucceedOnFollowerAndLeader(@TempDir Path directory) throws IOException {

@@ -2,6 +2,7 @@ package io.quorate.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.quorate.backup.ArchiveReader.RecoveryTarget;
@@ -9,6 +10,7 @@ import io.quorate.config.BucketUrl;
 import io.quorate.testing.MemberProcess;
 import io.quorate.testing.S3MockServer;
 import io.quorate.testing.TestKeys;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.http.HttpClient;
@@ -116,7 +118,7 @@ class S3BucketIT {
       bytes.writeBytes("a change".getBytes(StandardCharsets.US_ASCII));
       bucket.put("key", bytes);
 
-      assertThat(bodies.poll(10, TimeUnit.SECONDS)).isEqualTo("a change");
+      assertThat(bodies.poll(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS)).isEqualTo("a change");
     } finally {
       System.setProperty("aws.endpointUrlS3", previousEndpoint);
       server.stop(0);
@@ -187,18 +189,12 @@ class S3BucketIT {
         .contains("sessions, up to zxid " + newestZxid + " (");
   }
 
-  private void awaitHealth(MemberProcess member, Predicate<String> health)
-      throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
-    String last = "";
-    while (System.nanoTime() < deadline) {
-      last = get(member, "/actuator/health");
-      if (health.test(last)) {
-        return;
-      }
-      TimeUnit.MILLISECONDS.sleep(100);
-    }
-    throw new AssertionError(last + "\n" + member.output());
+  private void awaitHealth(MemberProcess member, Predicate<String> health) {
+    await()
+        .atMost(Duration.ofSeconds(90))
+        .pollInterval(Waits.SLOW_POLL)
+        .untilAsserted(
+            () -> assertThat(get(member, "/actuator/health")).as(member::output).matches(health));
   }
 
   private String get(MemberProcess member, String path) throws IOException, InterruptedException {

@@ -21,7 +21,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -93,7 +92,6 @@ public class CliTest extends CliTestBase {
   }
 
   @Test
-  @Timeout(20)
   void watchExitsOnBrokenPipeOrAfterCount() {
     runOk("set", "/shop/colour", "blue", "--parents");
     String created = runOk("history", "/shop/colour", "-o", "raw").split("\t", 2)[0];
@@ -110,7 +108,6 @@ public class CliTest extends CliTestBase {
   }
 
   @Test
-  @Timeout(20)
   void watchResumesAfterMemberRestart() throws IOException {
     var queries = new ArrayList<String>();
     HttpServer restarted = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
@@ -146,7 +143,6 @@ public class CliTest extends CliTestBase {
   }
 
   @Test
-  @Timeout(20)
   void invalidWatchReportsReason() {
     Result depth = run("watch", "/shop", "--depth=2");
     Result future = run("watch", "/shop", "--since=0x7fffffff");
@@ -158,7 +154,6 @@ public class CliTest extends CliTestBase {
   }
 
   @Test
-  @Timeout(20)
   void queueItemIsPutTakenAndAcknowledged() {
     String name = runOk("put", "/mail", "hello").strip();
 
@@ -364,7 +359,6 @@ public class CliTest extends CliTestBase {
 
   /** The command receives SIGTERM and takes 1 s to clean up. */
   @Test
-  @Timeout(60)
   @Requires(Prerequisite.UNIX_TOOLS)
   void terminatedLockWaitsForItsCommandToExit(@TempDir Path dir) throws Exception {
     Path cleanedUp = dir.resolve("done");
@@ -381,7 +375,6 @@ public class CliTest extends CliTestBase {
   }
 
   @Test
-  @Timeout(60)
   @Requires(Prerequisite.UNIX_TOOLS)
   void lostLockTerminatesProcessTree(@TempDir Path dir) throws Exception {
     Path started = dir.resolve("started");

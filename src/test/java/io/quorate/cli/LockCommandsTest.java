@@ -1,6 +1,7 @@
 package io.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -8,12 +9,14 @@ import io.quorate.cli.client.CliException;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
+import io.quorate.testing.Waits;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -21,14 +24,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests child commands that run under {@code quorate lock} or {@code quorate lead}. */
-@Timeout(60)
 @Requires(Prerequisite.LINUX)
 class LockCommandsTest extends CliTestBase {
   @TempDir Path dir;
@@ -36,12 +36,6 @@ class LockCommandsTest extends CliTestBase {
   @BeforeEach
   void clearJobs() {
     server.http().delete("/znodes/jobs?recursive=true");
-  }
-
-  private static void awaitUntil(BooleanSupplier condition) throws InterruptedException {
-    while (!condition.getAsBoolean()) {
-      Thread.sleep(20);
-    }
   }
 
   private static CompletableFuture<Result> runAsync(String... arguments) {
@@ -64,7 +58,7 @@ class LockCommandsTest extends CliTestBase {
             "sh",
             "-c",
             "trap 'echo > " + terminated + "; exit' TERM; sleep 60 & echo > " + trapSet + "; wait");
-    awaitUntil(() -> Files.exists(trapSet));
+    await().pollInterval(Waits.SLOW_POLL).until(() -> Files.exists(trapSet));
 
     server.http().delete("/znodes/jobs/a/" + holderNode("/locks/jobs/a"));
 
@@ -81,7 +75,9 @@ class LockCommandsTest extends CliTestBase {
   void deletingElectionNodeTerminatesLeader() throws Exception {
     CompletableFuture<Result> scheduler = runAsync("lead", "/jobs/group", "sleep", "60");
     RawHttpClient http = server.http();
-    awaitUntil(() -> http.get("/groups/jobs/group").json().at("/members/0/place").isString());
+    await()
+        .pollInterval(Waits.SLOW_POLL)
+        .until(() -> http.get("/groups/jobs/group").json().at("/members/0/place").isString());
 
     String lockNode = http.get("/groups/jobs/group").json().at("/members/0/place").asString();
     http.delete("/znodes/jobs/group/" + lockNode);
@@ -96,7 +92,7 @@ class LockCommandsTest extends CliTestBase {
     http.put("/znodes/jobs?parents=true", "");
     http.put("/znodes/jobs/b", "");
     CompletableFuture<Result> job = runAsync("lock", "/jobs/b", "--ttl=4s", "sleep", "60");
-    awaitUntil(() -> !holderNode("/locks/jobs/b").isEmpty());
+    await().pollInterval(Waits.SLOW_POLL).until(() -> !holderNode("/locks/jobs/b").isEmpty());
     String lockNode = holderNode("/locks/jobs/b");
     assertThat(
             http.put(
@@ -115,11 +111,14 @@ class LockCommandsTest extends CliTestBase {
   void lockIsHeldUntilBackgroundProcessExits() throws Exception {
     Path started = dir.resolve("begun");
     Path keepRunning = Files.createFile(dir.resolve("keep-running"));
-    String worker = "(while [ -e " + keepRunning + " ]; do sleep 0.05; done) & echo > " + started;
+    String worker =
+        "(while [ -e " + keepRunning + " ]; do sleep 0.05; done) & echo $$ > " + started;
 
     CompletableFuture<Result> job = runAsync("lock", "/jobs/c", "sh", "-c", worker + "; exit 3");
-    awaitUntil(() -> Files.exists(started));
-    Thread.sleep(200);
+    await().until(() -> Files.exists(started) && Files.size(started) > 0);
+    long script = Long.parseLong(Files.readString(started).strip());
+    await().until(() -> ProcessHandle.of(script).isEmpty());
+    await().during(Duration.ofMillis(200)).until(() -> !job.isDone());
     assertThat(holderNode("/locks/jobs/c")).isNotEmpty();
     assertThat(job).isNotDone();
     Files.delete(keepRunning);

@@ -1,8 +1,10 @@
 package io.quorate.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -12,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
@@ -58,9 +59,7 @@ class ArchiveIT {
       }
       treeDuringLoad = get(cluster.member(2), "/znodes?view=tree&depth=3");
       int acknowledgedBefore = acknowledged.get();
-      while (acknowledged.get() < acknowledgedBefore + 100) {
-        TimeUnit.MILLISECONDS.sleep(10);
-      }
+      await().until(() -> acknowledged.get() >= acknowledgedBefore + 100);
       for (int id = 1; id <= 3; id++) {
         cluster.member(id).terminate(Duration.ofSeconds(60));
       }
@@ -120,19 +119,19 @@ class ArchiveIT {
   }
 
   /** Waits until the archive contains every write acknowledged before this call. */
-  private void awaitArchived(MemberProcess member) throws IOException, InterruptedException {
+  private void awaitArchived(MemberProcess member) {
     long startNanos = System.nanoTime();
-    long deadline = startNanos + TimeUnit.SECONDS.toNanos(60);
-    while (System.nanoTime() < deadline) {
-      long requestNanos = System.nanoTime();
-      Matcher lag = ARCHIVE_LAG.matcher(get(member, "/actuator/prometheus").body());
-      assertThat(lag.find()).isTrue();
-      if (Double.parseDouble(lag.group(1)) * 1e9 < requestNanos - startNanos) {
-        return;
-      }
-      TimeUnit.MILLISECONDS.sleep(50);
-    }
-    throw new AssertionError("not archived within 60 s:\n" + member.output());
+    await()
+        .pollInterval(Waits.SLOW_POLL)
+        .untilAsserted(
+            () -> {
+              long requestNanos = System.nanoTime();
+              Matcher lag = ARCHIVE_LAG.matcher(get(member, "/actuator/prometheus").body());
+              assertThat(lag.find()).isTrue();
+              assertThat(Double.parseDouble(lag.group(1)) * 1e9)
+                  .as(member::output)
+                  .isLessThan((double) (requestNanos - startNanos));
+            });
   }
 
   private int count(MemberProcess member) throws IOException, InterruptedException {

@@ -2,6 +2,7 @@ package io.quorate.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.MemberProcess;
 import java.io.IOException;
@@ -72,9 +73,7 @@ class BackupIT {
                     write(acknowledged);
                   }
                 });
-    while (acknowledged.get() < 50) {
-      TimeUnit.MILLISECONDS.sleep(10);
-    }
+    await().until(() -> acknowledged.get() >= 50);
     int acknowledgedBeforeBackup = acknowledged.get();
     Path backup = dir.resolve("quorate.backup");
     String backupOutput =

@@ -1,10 +1,12 @@
 package io.quorate.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.config.TlsFiles;
 import io.quorate.testing.MemberProcess;
 import io.quorate.testing.TestCertificateAuthority;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -174,7 +176,7 @@ class ClusterIT {
                 });
     TlsFiles files = ca.files(dir, ca.issue("CN=first", MONTH));
     for (int id : environments.keySet()) {
-      assertThat(members.get(id).terminate(Duration.ofSeconds(10))).isIn(0, 143);
+      assertThat(members.get(id).terminate(Waits.TIMEOUT)).isIn(0, 143);
       startWithTls(id, dir, files);
       members.get(id).awaitReady();
     }
@@ -196,20 +198,19 @@ class ClusterIT {
   }
 
   /** Waits until new connections see the renewed certificate. */
-  private void awaitCertificate(int member, String subject) throws Exception {
-    long deadline = System.nanoTime() + Duration.ofSeconds(10).toNanos();
-    String presented = "";
-    while (!presented.equals(subject)) {
-      assertThat(System.nanoTime()).as("presented certificate: " + presented).isLessThan(deadline);
-      try (var socket =
-          (SSLSocket)
-              ca.clientContext()
-                  .getSocketFactory()
-                  .createSocket(LOOPBACK, securePorts.get(member))) {
-        presented = socket.getSession().getPeerPrincipal().getName();
-      }
-      TimeUnit.MILLISECONDS.sleep(50);
-    }
+  private void awaitCertificate(int member, String subject) {
+    await()
+        .pollInterval(Waits.SLOW_POLL)
+        .untilAsserted(
+            () -> {
+              try (var socket =
+                  (SSLSocket)
+                      ca.clientContext()
+                          .getSocketFactory()
+                          .createSocket(LOOPBACK, securePorts.get(member))) {
+                assertThat(socket.getSession().getPeerPrincipal().getName()).isEqualTo(subject);
+              }
+            });
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.quorate.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.MemberProcess;
 import io.quorate.testing.Prerequisite;
@@ -15,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -133,16 +133,14 @@ class DiskFullIT {
     assertThat(member.isAlive()).isTrue();
   }
 
-  private void awaitWritable(MemberProcess member) throws Exception {
-    long deadline = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-    HttpResponse<String> response;
-    do {
-      TimeUnit.MILLISECONDS.sleep(200);
-      response = put(member, 1_000);
-    } while (response.statusCode() != 201 && System.nanoTime() < deadline);
-    assertThat(response.statusCode())
-        .as(() -> "after disk space was freed:\n" + member.output())
-        .isEqualTo(201);
+  private void awaitWritable(MemberProcess member) {
+    await()
+        .pollInterval(Duration.ofMillis(200))
+        .untilAsserted(
+            () ->
+                assertThat(put(member, 1_000).statusCode())
+                    .as(() -> "after disk space was freed:\n" + member.output())
+                    .isEqualTo(201));
   }
 
   /** Grows the log with transactions that only compare. */
@@ -159,12 +157,12 @@ class DiskFullIT {
   }
 
   /** Retries a delete, because it needs log space that a checkpoint may have to free first. */
-  private void awaitDelete(MemberProcess member, String path) throws Exception {
-    int status = 507;
-    for (int i = 0; i < 150 && status == 507; i++) {
-      TimeUnit.MILLISECONDS.sleep(200);
-      status = send(member, "DELETE", path, new byte[0]).statusCode();
-    }
+  private void awaitDelete(MemberProcess member, String path) {
+    int status =
+        await()
+            .pollInterval(Duration.ofMillis(200))
+            .until(
+                () -> send(member, "DELETE", path, new byte[0]).statusCode(), code -> code != 507);
     assertThat(status).as(member.output()).isEqualTo(204);
   }
 

@@ -9,6 +9,7 @@ import io.quorate.testing.EtcdGateway;
 import io.quorate.testing.MemberProcess;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullUnmarked;
@@ -142,7 +142,7 @@ class EarlierReleaseIT {
     String root = etcd(1).enableAuth("password").token();
 
     for (int id = 1; id <= 3; id++) {
-      members.get(id).terminate(Duration.ofSeconds(15));
+      members.get(id).terminate(Waits.TIMEOUT);
       start(id, dir.resolve("m" + id), "", options).awaitReady();
       var upgraded = new EtcdGateway(etcdPorts.get(id), root);
       await().ignoreExceptions().until(() -> upgraded.get("ready").equals("yes"));
@@ -236,7 +236,7 @@ class EarlierReleaseIT {
 
     for (char next : order.toCharArray()) {
       int id = next - '0';
-      members.get(id).terminate(Duration.ofSeconds(15));
+      members.get(id).terminate(Waits.TIMEOUT);
       start(id, dir.resolve("m" + id), "", options).awaitReady();
       int before = acknowledged.get();
       awaitMoreWrites(acknowledged, before);
@@ -266,13 +266,8 @@ class EarlierReleaseIT {
     return options;
   }
 
-  private static void awaitMoreWrites(AtomicInteger acknowledged, int before)
-      throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (acknowledged.get() < before + 20) {
-      assertThat(System.nanoTime()).as("writes make progress").isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
+  private static void awaitMoreWrites(AtomicInteger acknowledged, int before) {
+    await().until(acknowledged::get, count -> count >= before + 20);
   }
 
   /** Starts an earlier release, or the current build if {@code release} is empty. */

@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -28,9 +28,11 @@ import org.junit.jupiter.api.io.TempDir;
  * connects to a follower.
  *
  * <p>The znode must not be deleted before the timeout has elapsed since the last heartbeat. The
- * upper bound includes a margin for scheduling stalls.
+ * upper bound includes a margin for scheduling stalls. The members follow real time, so this test
+ * needs a machine that is not overloaded; {@code SessionHttpTest} checks the exact limits on a
+ * paused clock.
  */
-@Timeout(180)
+@Tag("campaign")
 class EphemeralIT {
   private static final Duration TICK = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(4);

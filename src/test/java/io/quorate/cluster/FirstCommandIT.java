@@ -1,13 +1,16 @@
 package io.quorate.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
+import io.quorate.testing.Waits;
 import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
@@ -40,12 +43,19 @@ class FirstCommandIT {
   }
 
   /** Waits for the background processes that build the cache after the first command. */
-  private static void awaitBackgroundProcesses(Path project) throws InterruptedException {
-    while (ProcessHandle.allProcesses()
-        .anyMatch(
-            process ->
-                process.info().commandLine().orElse("").contains(project + File.separator))) {
-      Thread.sleep(20);
-    }
+  private static void awaitBackgroundProcesses(Path project) {
+    await()
+        .atMost(Duration.ofMinutes(5))
+        .pollInterval(Waits.SLOW_POLL)
+        .until(
+            () ->
+                ProcessHandle.allProcesses()
+                    .noneMatch(
+                        process ->
+                            process
+                                .info()
+                                .commandLine()
+                                .orElse("")
+                                .contains(project + File.separator)));
   }
 }

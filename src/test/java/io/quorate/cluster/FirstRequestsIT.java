@@ -1,6 +1,7 @@
 package io.quorate.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.MemberProcess;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -59,14 +61,12 @@ class FirstRequestsIT {
     }
   }
 
-  private static void awaitOpen(int port, MemberProcess member) throws InterruptedException {
-    while (member.isAlive()) {
-      try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-        return;
-      } catch (IOException e) {
-        Thread.sleep(10);
-      }
-    }
+  private static void awaitOpen(int port, MemberProcess member) {
+    await()
+        .atMost(Duration.ofMinutes(4))
+        .failFast(() -> assertThat(member.isAlive()).as(member::output).isTrue())
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .untilAsserted(() -> new Socket(InetAddress.getLoopbackAddress(), port).close());
   }
 
   private static boolean getsResponse(int port, String target, boolean asWebSocket) {

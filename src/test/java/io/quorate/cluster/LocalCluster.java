@@ -1,5 +1,7 @@
 package io.quorate.cluster;
 
+import static org.awaitility.Awaitility.await;
+
 import io.quorate.config.TlsFiles;
 import io.quorate.testing.MemberProcess;
 import java.io.IOException;
@@ -12,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -140,22 +143,29 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /** Waits until any reachable member reports a leader, and returns the leader's ID. */
-  public int leader() throws InterruptedException {
-    while (true) {
-      for (int id = 1; id <= size; id++) {
-        try {
-          Matcher matcher = MEMBER.matcher(send(id, "GET", "/cluster", "").body());
-          while (matcher.find()) {
-            if (matcher.group(2).equals("leader")) {
-              return Integer.parseInt(matcher.group(1));
-            }
+  public int leader() {
+    return await("a leader")
+        .atMost(Duration.ofMinutes(4))
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(20))
+        .until(this::reportedLeader, OptionalInt::isPresent)
+        .getAsInt();
+  }
+
+  private OptionalInt reportedLeader() throws InterruptedException {
+    for (int id = 1; id <= size; id++) {
+      try {
+        Matcher matcher = MEMBER.matcher(send(id, "GET", "/cluster", "").body());
+        while (matcher.find()) {
+          if (matcher.group(2).equals("leader")) {
+            return OptionalInt.of(Integer.parseInt(matcher.group(1)));
           }
-        } catch (IOException e) {
-          // Try the next member.
         }
+      } catch (IOException e) {
+        // Try the next member.
       }
-      Thread.sleep(20);
     }
+    return OptionalInt.empty();
   }
 
   /** The highest term that member {@code id} knows of. */

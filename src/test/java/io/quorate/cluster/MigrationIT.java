@@ -1,10 +1,12 @@
 package io.quorate.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.ExternalEnsemble;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -12,6 +14,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -240,15 +243,10 @@ class MigrationIT {
     }
   }
 
-  private static Stat existsWithRetries(ZooKeeper zk, String path) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-    while (true) {
-      try {
-        return zk.exists(path, false);
-      } catch (KeeperException.ConnectionLossException e) {
-        assertThat(System.nanoTime()).as("client reconnects").isLessThan(deadline);
-      }
-    }
+  private static Stat existsWithRetries(ZooKeeper zk, String path) {
+    return await()
+        .ignoreException(KeeperException.ConnectionLossException.class)
+        .until(() -> zk.exists(path, false), stat -> true);
   }
 
   private static String addresses(LocalCluster cluster) {
@@ -259,14 +257,12 @@ class MigrationIT {
     return String.join(",", addresses);
   }
 
-  private static void awaitStatus(LocalCluster cluster, String... fragments) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
-    String last = "";
-    while (!List.of(fragments).stream().allMatch(last::contains)) {
-      assertThat(System.nanoTime()).as(last).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(50);
-      last = cluster.send(3, "GET", "/migration", "").body();
-    }
+  private static void awaitStatus(LocalCluster cluster, String... fragments) {
+    await()
+        .atMost(Duration.ofMinutes(2))
+        .pollInterval(Waits.SLOW_POLL)
+        .untilAsserted(
+            () -> assertThat(cluster.send(3, "GET", "/migration", "").body()).contains(fragments));
   }
 
   /** A session of the official ZooKeeper client that records its connection states. */
@@ -313,13 +309,11 @@ class MigrationIT {
       }
     }
 
-    void awaitWrites(int count) throws InterruptedException {
-      long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
+    void awaitWrites(int count) {
       int before = count();
-      while (count() < before + count) {
-        assertThat(System.nanoTime()).as("writes make progress").isLessThan(deadline);
-        TimeUnit.MILLISECONDS.sleep(20);
-      }
+      await("writes make progress")
+          .atMost(Duration.ofMinutes(2))
+          .until(() -> count() >= before + count);
     }
 
     private int count() {

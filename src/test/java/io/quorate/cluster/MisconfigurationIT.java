@@ -1,10 +1,12 @@
 package io.quorate.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.MemberProcess;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -15,7 +17,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -135,17 +136,17 @@ class MisconfigurationIT {
   }
 
   /** Retries until the member accepts connections, and returns the first HTTP status. */
-  private static int firstStatus(MemberProcess member, String path) throws InterruptedException {
+  private static int firstStatus(MemberProcess member, String path) {
     HttpClient client = HttpClient.newHttpClient();
     HttpRequest request = HttpRequest.newBuilder(member.uri(path)).build();
-    while (member.isAlive()) {
-      try {
-        return client.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
-      } catch (IOException notListening) {
-        TimeUnit.MILLISECONDS.sleep(50);
-      }
-    }
-    throw new AssertionError(member.output());
+    return await()
+        .atMost(Duration.ofMinutes(4))
+        .pollInterval(Waits.SLOW_POLL)
+        .failFast(() -> assertThat(member.isAlive()).as(member::output).isTrue())
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(
+            () -> client.send(request, HttpResponse.BodyHandlers.discarding()).statusCode(),
+            status -> true);
   }
 
   @Test

@@ -1,8 +1,10 @@
 package io.quorate.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.Waits;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.http.HttpResponse;
@@ -25,8 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that members without a majority respond within the timeout, and that the reported write
- * outcomes are correct.
+ * outcomes are correct. The time limits need a machine that is not overloaded.
  */
+@Tag("campaign")
 class NoQuorumIT {
   /** The request timeout plus a margin for a busy machine. */
   private static final long MAX_RESPONSE_MS = 8_000;
@@ -125,7 +128,6 @@ class NoQuorumIT {
   }
 
   @Test
-  @Tag("campaign")
   void memberIdAndClusterIdMismatchesAreReportedClearly(@TempDir Path dir) throws Exception {
     String firstPeer = "1@127.0.0.1:" + MemberProcess.freePort();
     String secondPeer = "2@127.0.0.1:" + MemberProcess.freePort();
@@ -157,11 +159,10 @@ class NoQuorumIT {
         List.of("--quorate.id=" + id, "--quorate.members=" + members));
   }
 
-  private static void awaitOutput(MemberProcess member, String text) throws InterruptedException {
-    for (int i = 0; i < 200 && !member.output().contains(text); i++) {
-      TimeUnit.MILLISECONDS.sleep(50);
-    }
-    assertThat(member.output()).contains(text);
+  private static void awaitOutput(MemberProcess member, String text) {
+    await()
+        .pollInterval(Waits.SLOW_POLL)
+        .untilAsserted(() -> assertThat(member.output()).contains(text));
   }
 
   /** Opens a watch stream that never closes, and a request whose body never completes. */

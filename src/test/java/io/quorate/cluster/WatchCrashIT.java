@@ -1,6 +1,7 @@
 package io.quorate.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.MemberProcess;
 import java.io.BufferedReader;
@@ -179,7 +180,8 @@ class WatchCrashIT {
         member.kill();
         member = MemberProcess.start(dir.resolve("data"), port, options).awaitReady();
       }
-      TimeUnit.MILLISECONDS.sleep(500);
+      int acknowledgedBefore = acknowledged.get();
+      await().until(() -> acknowledged.get() >= acknowledgedBefore + 100);
       writing = false;
       for (Thread writer : writers) {
         writer.join();

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -23,6 +24,7 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -83,7 +85,8 @@ class ZonesIT {
     for (MemberProcess member : MEMBERS.values()) {
       member.awaitReady();
     }
-    await("leader is in zone c", () -> member(1, LEADER).path("role").asString().equals("leader"));
+    awaitCluster(
+        "leader is in zone c", () -> member(1, LEADER).path("role").asString().equals("leader"));
   }
 
   @AfterAll
@@ -116,26 +119,22 @@ class ZonesIT {
     throw new AssertionError("no member " + id + " in " + body);
   }
 
-  private interface Condition {
-    boolean holds() throws IOException, InterruptedException;
-  }
-
-  private static void await(String description, Condition condition)
-      throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
-    while (!condition.holds()) {
-      assertThat(System.nanoTime()).as(description).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(100);
-    }
+  private static void awaitCluster(String description, Callable<Boolean> condition) {
+    Awaitility.await(description)
+        .atMost(Duration.ofSeconds(90))
+        .pollInterval(Duration.ofMillis(100))
+        .until(condition);
   }
 
   @Test
   void leadershipMovesToPreferredZoneAndMembersReportZoneAndRtt() throws Exception {
-    await("leader is in zone c", () -> member(1, LEADER).path("role").asString().equals("leader"));
+    awaitCluster(
+        "leader is in zone c", () -> member(1, LEADER).path("role").asString().equals("leader"));
 
-    await("all round-trip times are reported", () -> member(2, 1).path("roundTripMs").size() == 4);
+    awaitCluster(
+        "all round-trip times are reported", () -> member(2, 1).path("roundTripMs").size() == 4);
     assertThat(member(1, 2).path("zone").asString()).isEqualTo("b");
-    await(
+    awaitCluster(
         "round-trip times are in milliseconds",
         () -> {
           double ms = member(3, 3).path("roundTripMs").path("1").asDouble(-1);
@@ -145,7 +144,8 @@ class ZonesIT {
 
   @Test
   void localAndRemoteSessionsSurviveLossyLinks() throws Exception {
-    await("leader is in zone c", () -> member(1, LEADER).path("role").asString().equals("leader"));
+    awaitCluster(
+        "leader is in zone c", () -> member(1, LEADER).path("role").asString().equals("leader"));
     var events = new ConcurrentLinkedQueue<String>();
     try (var near = session(LEADER, events);
         var far = session(1, events)) {
@@ -157,8 +157,8 @@ class ZonesIT {
       TimeUnit.MILLISECONDS.sleep(2 * SESSION_MS);
 
       // Several consecutive lost frames can disconnect a client briefly.
-      await("session on the leader is alive", () -> exists(near, nearNode));
-      await("session in a remote zone is alive", () -> exists(far, farNode));
+      awaitCluster("session on the leader is alive", () -> exists(near, nearNode));
+      awaitCluster("session in a remote zone is alive", () -> exists(far, farNode));
       assertThat(events).noneMatch(event -> event.endsWith("Expired"));
     } finally {
       zones.heal();
@@ -186,7 +186,7 @@ class ZonesIT {
   void observerServesReadsWritesSessionsAndLongPolls() throws Exception {
     for (int id = 1; id <= ZONES.size(); id++) {
       int viaMember = id;
-      await(
+      awaitCluster(
           "observers are reported healthy",
           () -> member(viaMember, SECOND_OBSERVER).path("health").asString().equals("ok"));
       assertThat(member(id, FIRST_OBSERVER).path("role").asString()).isEqualTo("observer");
@@ -196,7 +196,7 @@ class ZonesIT {
         .isEqualTo(201);
     HttpResponse<String> read = send(FIRST_OBSERVER, "GET", "/znodes/seen", "");
     assertThat(read.body()).isEqualTo("by a few");
-    await(
+    awaitCluster(
         "observer reports its staleness",
         () ->
             send(FIRST_OBSERVER, "GET", "/znodes/seen", "")

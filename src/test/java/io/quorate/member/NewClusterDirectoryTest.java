@@ -2,6 +2,7 @@ package io.quorate.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.backup.BackupFile;
 import io.quorate.state.ClusterSettings;
@@ -75,7 +76,8 @@ class NewClusterDirectoryTest {
   @Test
   void secondRestoreStartsAboveZxidsOfFirst() throws Exception {
     NewClusterDirectory.create(dir.resolve("first"), 1, BACKUP);
-    Thread.sleep(1_000);
+    long firstDoneMs = System.currentTimeMillis(); // the first zxid is derived from the wall clock
+    await().until(() -> System.currentTimeMillis() >= firstDoneMs + 1_000);
     NewClusterDirectory.create(dir.resolve("second"), 1, BACKUP);
 
     assertThat(zxid(dir.resolve("second"))).isGreaterThan(zxid(dir.resolve("first")) + 100_000);

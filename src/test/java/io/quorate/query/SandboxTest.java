@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.fail;
 
 import io.quorate.query.syntax.QueryException;
 import io.quorate.query.syntax.QueryException.Reason;
+import io.quorate.testing.CpuTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -150,7 +151,7 @@ class SandboxTest {
             "SELECT " + "(SELECT ".repeat(1_000) + "1" + ")".repeat(1_000),
             "SELECT 1" + " UNION SELECT 1".repeat(4_000),
             billionLaughs + " SELECT count(*) FROM x40")) {
-      long start = System.nanoTime();
+      CpuTime cpuTime = CpuTime.start();
       try {
         Object result = fixture.execute(List.of(), limits, sql).rows().getFirst()[0];
         fail("%.100s: %.100s", sql, result);
@@ -159,7 +160,7 @@ class SandboxTest {
             .as(sql.substring(0, Math.min(100, sql.length())))
             .isIn(Set.of(Reason.TIMEOUT, Reason.TOO_LARGE, Reason.INVALID));
       }
-      assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(40));
+      assertThat(cpuTime.ofBusiestThread()).isLessThan(Duration.ofSeconds(40));
     }
   }
 

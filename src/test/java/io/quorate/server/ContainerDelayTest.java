@@ -1,6 +1,7 @@
 package io.quorate.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
@@ -11,8 +12,8 @@ import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.testing.InMemoryCheckpointStore;
 import io.quorate.testing.TestServer;
+import io.quorate.testing.Waits;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class ContainerDelayTest {
@@ -33,20 +34,18 @@ class ContainerDelayTest {
     Duration delay = Duration.ofMillis(1_500);
     try (var server =
         TestServer.start(
-            ClusterSettings.DEFAULT, Duration.ofSeconds(5), delay, new InMemoryCheckpointStore())) {
+            ClusterSettings.DEFAULT, Waits.TIMEOUT, delay, new InMemoryCheckpointStore())) {
       ZPath container = ZPath.of("/election");
       ZPath child = ZPath.of("/election/candidate");
       server.submit(create(container, new Lifetime.Container()));
       server.submit(create(child, new Lifetime.Persistent()));
-      long emptiedAtNanos = System.nanoTime();
+      long emptiedAtMs = server.server.clock().monotonicMs();
       server.submit(new Command.Delete(child, Precondition.NONE));
 
-      while (server.coordinator().state().find(container) != null) {
-        assertThat(System.nanoTime() - emptiedAtNanos).isLessThan(TimeUnit.SECONDS.toNanos(20));
-        TimeUnit.MILLISECONDS.sleep(10);
-      }
+      await().until(() -> server.coordinator().state().find(container) == null);
 
-      assertThat(System.nanoTime() - emptiedAtNanos).isGreaterThanOrEqualTo(delay.toNanos());
+      assertThat(server.server.clock().monotonicMs() - emptiedAtMs)
+          .isGreaterThanOrEqualTo(delay.toMillis());
     }
   }
 

@@ -22,6 +22,7 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.testing.InMemoryCheckpointStore;
 import io.quorate.testing.InMemoryReplicator.ProposalOutcome;
 import io.quorate.testing.TestServer;
+import io.quorate.testing.Waits;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,14 +36,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class CoordinatorTest {
-  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
-
-  /** For tests in which one write must time out and the next must succeed. */
-  private static final Duration MEDIUM_TIMEOUT = Duration.ofMillis(1_500);
-
-  /** For tests in which no request times out. */
-  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
-
   private static Command.Create create(String name) {
     return new Command.Create(
         ZPath.ROOT,
@@ -69,7 +62,7 @@ class CoordinatorTest {
 
       long last = 0;
       for (CompletableFuture<WriteResult> result : results) {
-        long zxid = result.get(20, TimeUnit.SECONDS).zxid();
+        long zxid = result.get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS).zxid();
         assertThat(zxid).isEqualTo(last + 1);
         last = zxid;
       }
@@ -95,7 +88,7 @@ class CoordinatorTest {
 
       var batches = new HashSet<Long>();
       for (CompletableFuture<WriteResult> future : results) {
-        WriteResult result = future.get(5, TimeUnit.SECONDS);
+        WriteResult result = future.get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertThat(result.outcome()).isInstanceOf(Outcome.Created.class);
         batches.add(nextBatchSequence(result));
       }
@@ -131,9 +124,7 @@ class CoordinatorTest {
 
       assertThat(before.tree().digest()).isNotEqualTo(check.digest());
       server.coordinator().submit(Submission.of(Submission.Author.CLUSTER, check));
-      while (server.coordinator().divergence().isEmpty()) {
-        TimeUnit.MILLISECONDS.sleep(2);
-      }
+      await().until(() -> server.coordinator().divergence().isPresent());
 
       assertThat(server.coordinator().divergence().orElseThrow()).contains("differs");
       assertThatThrownBy(() -> server.submit(create("b")))
@@ -154,19 +145,13 @@ class CoordinatorTest {
           new Command.Audit(
               correct.zxid(), FormatLevel.digestFunction(correct.level()), new Digest(1, 2));
       server.coordinator().submit(Submission.of(Submission.Author.CLUSTER, check));
-      while (server.coordinator().divergence().isEmpty()) {
-        TimeUnit.MILLISECONDS.sleep(2);
-      }
+      await().until(() -> server.coordinator().divergence().isPresent());
       var snapshot = new ByteArrayOutputStream();
       SnapshotCodec.write(correct, snapshot);
 
       server.replicator.installSnapshot(snapshot.toByteArray());
 
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-      while (server.replicator.durableIndex() == 0 && System.nanoTime() < deadline) {
-        TimeUnit.MILLISECONDS.sleep(2);
-      }
-      assertThat(server.replicator.durableIndex()).isPositive();
+      await().untilAsserted(() -> assertThat(server.replicator.durableIndex()).isPositive());
     }
   }
 
@@ -185,7 +170,7 @@ class CoordinatorTest {
       release.countDown();
 
       assertThat(inFlight)
-          .failsWithin(Duration.ofSeconds(5))
+          .failsWithin(Waits.TIMEOUT)
           .withThrowableThat()
           .withCauseInstanceOf(IndeterminateException.class);
     }
@@ -203,13 +188,20 @@ class CoordinatorTest {
 
   @Test
   void lostBatchIsRetriedAndAppliedOnce() throws Exception {
-    try (TestServer server = TestServer.start()) {
+    try (TestServer server = startPaused()) {
       server.replicator.setProposalOutcome(ProposalOutcome.LOST_UNKNOWN);
       CompletableFuture<WriteResult> result = server.coordinator().submit(anonymous(create("a")));
-      TimeUnit.MILLISECONDS.sleep(100);
+      await().until(() -> server.replicator.failedProposalCount() > 0);
+      assertThat(server.coordinator().queuedWriteCount())
+          .as("writes outside the lost batch")
+          .isZero();
+      assertThat(result).isNotDone();
+      assertThat(server.coordinator().state().find(ZPath.of("/a"))).isNull();
+
       server.replicator.setProposalOutcome(ProposalOutcome.COMMITTED);
 
-      assertThat(result.get(5, TimeUnit.SECONDS).outcome()).isInstanceOf(Outcome.Created.class);
+      assertThat(result.get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS).outcome())
+          .isInstanceOf(Outcome.Created.class);
       assertThat(server.coordinator().state().zxid()).isEqualTo(1);
     }
   }
@@ -220,7 +212,8 @@ class CoordinatorTest {
       server.replicator.setProposalOutcome(ProposalOutcome.COMMITTED_UNKNOWN);
 
       WriteResult result = server.submit(create("a"));
-      TimeUnit.MILLISECONDS.sleep(100);
+      await().until(() -> server.replicator.failedProposalCount() > 0);
+      server.submit(new Command.Check(ZPath.ROOT, -1)); // follows any retry in the log
 
       assertThat(result.outcome()).isInstanceOf(Outcome.Created.class);
       assertThat(server.coordinator().state().zxid()).isEqualTo(1);
@@ -229,10 +222,10 @@ class CoordinatorTest {
 
   @Test
   void rejectedProposalFailsWithNoQuorumAndIsNotApplied() {
-    try (TestServer server = start(MEDIUM_TIMEOUT)) {
+    try (TestServer server = startPaused()) {
       server.replicator.setProposalOutcome(ProposalOutcome.REJECTED);
 
-      assertThatThrownBy(() -> server.submit(create("a")))
+      assertThat(failureAtTimeout(server, create("a")))
           .isInstanceOfSatisfying(
               NotAppliedException.class,
               e -> assertThat(e.reason()).isEqualTo(NotAppliedException.Reason.NO_QUORUM));
@@ -244,11 +237,10 @@ class CoordinatorTest {
 
   @Test
   void unacknowledgedWriteIsIndeterminateAndFenced() {
-    try (TestServer server = start(MEDIUM_TIMEOUT)) {
+    try (TestServer server = startPaused()) {
       server.replicator.setProposalOutcome(ProposalOutcome.LOST_UNKNOWN);
 
-      assertThatThrownBy(() -> server.submit(create("a")))
-          .isInstanceOf(IndeterminateException.class);
+      assertThat(failureAtTimeout(server, create("a"))).isInstanceOf(IndeterminateException.class);
       server.replicator.setProposalOutcome(ProposalOutcome.COMMITTED);
 
       assertThat(server.submit(create("b")).outcome()).isInstanceOf(Outcome.Created.class);
@@ -262,7 +254,7 @@ class CoordinatorTest {
    */
   @Test
   void abandonedWritesAreNotAppliedWhenLeaderReturns() {
-    try (TestServer server = TestServer.start()) {
+    try (TestServer server = startPaused()) {
       var abandoned = new AtomicBoolean();
       SubmitOptions options = SubmitOptions.ETCD.withAbandonCheck(abandoned::get);
       server.replicator.setProposalOutcome(ProposalOutcome.LOST_UNKNOWN);
@@ -271,7 +263,7 @@ class CoordinatorTest {
       var waiting = server.coordinator().submit(anonymous(create("waiting")), options);
 
       abandoned.set(true);
-      await().atMost(3, TimeUnit.SECONDS).until(waiting::isDone); // before its timeout
+      await().until(waiting::isDone);
       server.replicator.blockProposalThread(
           () -> server.replicator.setProposalOutcome(ProposalOutcome.COMMITTED));
 
@@ -313,11 +305,13 @@ class CoordinatorTest {
 
   @Test
   void quorumLossFailsLinearizableButNotLocalReads() throws Exception {
-    try (TestServer server = start(SHORT_TIMEOUT)) {
+    try (TestServer server = startPaused()) {
       server.replicator.setQuorum(false);
+      CompletableFuture<State> read = server.coordinator().read(Consistency.LINEARIZABLE);
 
-      assertThatThrownBy(
-              () -> server.coordinator().read(Consistency.LINEARIZABLE).get(5, TimeUnit.SECONDS))
+      server.skipRequestTimeout();
+
+      assertThatThrownBy(() -> read.get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS))
           .isInstanceOf(ExecutionException.class)
           .hasCauseInstanceOf(NotAppliedException.class);
       assertThat(server.coordinator().read(Consistency.LOCAL)).isCompleted();
@@ -328,14 +322,14 @@ class CoordinatorTest {
   void restartRestoresStateFromCheckpoint() throws Exception {
     var store = new InMemoryCheckpointStore();
     State before;
-    try (TestServer server = TestServer.start(ClusterSettings.DEFAULT, LONG_TIMEOUT, store)) {
+    try (TestServer server = TestServer.start(ClusterSettings.DEFAULT, Waits.TIMEOUT, store)) {
       server.submit(create("a"));
       server.replicator.checkpointNow();
       server.submit(new Command.Check(ZPath.of("/a"), -1));
       before = server.coordinator().state();
     }
 
-    try (TestServer server = TestServer.start(ClusterSettings.DEFAULT, LONG_TIMEOUT, store)) {
+    try (TestServer server = TestServer.start(ClusterSettings.DEFAULT, Waits.TIMEOUT, store)) {
       State after = server.coordinator().state();
       assertThat(after.zxid()).isEqualTo(before.zxid());
       assertThat(after.tree().digest()).isEqualTo(before.tree().digest());
@@ -357,9 +351,10 @@ class CoordinatorTest {
             defaults.maxKeys(),
             defaults.maxKeyBytes(),
             false);
-    try (TestServer server =
-        TestServer.start(shortSessions, LONG_TIMEOUT, new InMemoryCheckpointStore())) {
-      SessionService.SessionHandle session = server.sessions().open(1).get(5, TimeUnit.SECONDS);
+    try (TestServer server = TestServer.start(shortSessions)) {
+      server.pauseClock();
+      SessionService.SessionHandle session =
+          server.sessions().open(1).get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
       var author = new Submission.Author(session.id(), Submission.Author.ANY_GENERATION, List.of());
       Command.Create plain = create("e");
       server
@@ -376,27 +371,27 @@ class CoordinatorTest {
                       Acl.OPEN,
                       new Lifetime.Ephemeral(session.id()),
                       Command.Parents.REQUIRED)))
-          .get(5, TimeUnit.SECONDS);
+          .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
       assertThat(session.timeoutMs()).isEqualTo(1_500);
       for (int i = 0; i < 20; i++) {
-        TimeUnit.MILLISECONDS.sleep(100);
+        server.elapse(Duration.ofMillis(100));
         server.sessions().touch(session.id());
       }
+      server.elapse(Duration.ofMillis(1_499));
+      server.submit(new Command.Check(ZPath.ROOT, -1)); // follows any expiry in the log
       assertThat(server.coordinator().state().find(ZPath.of("/e"))).isNotNull();
 
-      long lastHeartbeatNanos = System.nanoTime();
-      while (server.coordinator().state().find(ZPath.of("/e")) != null
-          && System.nanoTime() - lastHeartbeatNanos < 20_000_000_000L) {
-        TimeUnit.MILLISECONDS.sleep(10);
-      }
+      server.elapse(Duration.ofMillis(1));
 
-      assertThat(server.coordinator().state().find(ZPath.of("/e"))).isNull();
+      await()
+          .untilAsserted(
+              () -> assertThat(server.coordinator().state().find(ZPath.of("/e"))).isNull());
       assertThat(server.coordinator().state().session(session.id())).isEmpty();
       WriteResult late =
           server
               .coordinator()
               .submit(Submission.of(author, create("late")))
-              .get(5, TimeUnit.SECONDS);
+              .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
       assertThat(late.outcome())
           .isInstanceOfSatisfying(
               Outcome.Rejected.class,
@@ -404,7 +399,19 @@ class CoordinatorTest {
     }
   }
 
-  private static TestServer start(Duration timeout) {
-    return TestServer.start(ClusterSettings.DEFAULT, timeout, new InMemoryCheckpointStore());
+  private static TestServer startPaused() {
+    TestServer server = TestServer.start();
+    server.pauseClock();
+    return server;
+  }
+
+  /** Submits a write whose proposal fails, and returns its error at the request timeout. */
+  private static Throwable failureAtTimeout(TestServer server, Command command) {
+    CompletableFuture<WriteResult> result = server.coordinator().submit(anonymous(command));
+    await().until(() -> server.replicator.failedProposalCount() > 0);
+    assertThat(result).isNotDone();
+    server.skipRequestTimeout();
+    await().until(result::isDone);
+    return result.exceptionNow();
   }
 }

@@ -6,9 +6,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class TickerTest {
   private final LinkedBlockingQueue<Long> periods = new LinkedBlockingQueue<>();
   private final AtomicBoolean idle = new AtomicBoolean(true);

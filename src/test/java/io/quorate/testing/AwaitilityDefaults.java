@@ -11,12 +11,13 @@ import org.junit.platform.launcher.LauncherSessionListener;
  * listener through {@code META-INF/services}.
  */
 public final class AwaitilityDefaults implements LauncherSessionListener {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
 
   @Override
   public void launcherSessionOpened(LauncherSession session) {
-    Awaitility.setDefaultTimeout(TIMEOUT);
+    Awaitility.setDefaultTimeout(Waits.TIMEOUT);
+    // An exception in a thread of an earlier test must not fail the test that happens to wait.
+    Awaitility.doNotCatchUncaughtExceptionsByDefault();
     Awaitility.setDefaultPollDelay(Duration.ZERO);
     Awaitility.setDefaultPollInterval(POLL_INTERVAL);
   }

@@ -1,5 +1,8 @@
 package io.quorate.testing;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -10,7 +13,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.OptionalInt;
+import java.util.stream.IntStream;
+import org.awaitility.core.ConditionFactory;
 
 /** An Apache ZooKeeper ensemble with one child process per server. Not thread-safe. */
 public final class ExternalEnsemble implements AutoCloseable {
@@ -141,27 +146,26 @@ public final class ExternalEnsemble implements AutoCloseable {
   }
 
   /** Waits until a server reports that it is the leader, and returns its ID. */
-  public int leader() throws InterruptedException {
-    long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
-    while (System.nanoTime() < deadline) {
-      for (int id = 1; id <= size; id++) {
-        if (fourLetterWord(id, "srvr").contains("Mode: leader")) {
-          return id;
-        }
-      }
-      TimeUnit.MILLISECONDS.sleep(50);
-    }
-    throw new IllegalStateException("timed out waiting for a ZooKeeper leader");
+  public int leader() {
+    return awaitServers()
+        .until(
+            () ->
+                IntStream.rangeClosed(1, size)
+                    .filter(id -> fourLetterWord(id, "srvr").contains("Mode: leader"))
+                    .findFirst(),
+            OptionalInt::isPresent)
+        .getAsInt();
   }
 
-  public void awaitServing(int id) throws InterruptedException {
-    long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
-    while (!fourLetterWord(id, "srvr").contains("Mode: ")) {
-      if (System.nanoTime() > deadline || !servers[id].isAlive()) {
-        throw new IllegalStateException("server " + id + " is not serving:\n" + output(id));
-      }
-      TimeUnit.MILLISECONDS.sleep(100);
-    }
+  public void awaitServing(int id) {
+    awaitServers()
+        .failFast(() -> assertThat(servers[id].isAlive()).as(() -> output(id)).isTrue())
+        .untilAsserted(
+            () -> assertThat(fourLetterWord(id, "srvr")).as(() -> output(id)).contains("Mode: "));
+  }
+
+  private static ConditionFactory awaitServers() {
+    return await().atMost(START_TIMEOUT).pollDelay(Duration.ZERO).pollInterval(Waits.SLOW_POLL);
   }
 
   private String output(int id) {

@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -44,6 +45,8 @@ public final class InMemoryReplicator implements Replicator {
   private final List<Consumer<Leadership>> listeners = new CopyOnWriteArrayList<>();
   private final LongSupplier clockMs;
   private final String clusterId = UUID.randomUUID().toString();
+  private final AtomicInteger pendingProposals = new AtomicInteger();
+  private final AtomicInteger failedProposals = new AtomicInteger();
   private volatile ProposalOutcome outcome = ProposalOutcome.COMMITTED;
   private volatile String failingThread = "";
   private volatile boolean quorum = true;
@@ -65,6 +68,16 @@ public final class InMemoryReplicator implements Replicator {
     outcome = newOutcome;
   }
 
+  /** Returns the number of proposals that wait for the proposal thread. */
+  public int pendingProposalCount() {
+    return pendingProposals.get();
+  }
+
+  /** Returns the number of proposals that have been reported as rejected or unknown. */
+  public int failedProposalCount() {
+    return failedProposals.get();
+  }
+
   /** Sets whether this member is the leader, which expires sessions and reaps znodes. */
   public void setLeading(boolean leading) {
     leadership = new Leadership(1, leading ? 1 : 2, leading);
@@ -82,6 +95,10 @@ public final class InMemoryReplicator implements Replicator {
     quorum = reachable;
   }
 
+  boolean hasQuorum() {
+    return quorum;
+  }
+
   /**
    * Makes the next {@link #readIndex} call on the named thread throw a {@link StackOverflowError}.
    */
@@ -97,8 +114,17 @@ public final class InMemoryReplicator implements Replicator {
   public CompletionStage<ProposalResult> propose(Supplier<byte[]> entry) {
     var future = new CompletableFuture<ProposalResult>();
     try {
-      executor.execute(() -> process(entry.get(), future));
+      pendingProposals.incrementAndGet();
+      executor.execute(
+          () -> {
+            pendingProposals.decrementAndGet();
+            process(entry.get(), future);
+            if (!(future.resultNow() instanceof ProposalResult.Committed)) {
+              failedProposals.incrementAndGet();
+            }
+          });
     } catch (RejectedExecutionException e) {
+      pendingProposals.decrementAndGet();
       future.complete(new ProposalResult.Rejected("closed"));
     }
     return future;

@@ -1,5 +1,7 @@
 package io.quorate.testing;
 
+import static org.awaitility.Awaitility.await;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -62,9 +64,7 @@ public final class InProcessEnsemble implements AutoCloseable {
       start(id);
     }
     for (int id : ids) {
-      while (!Objects.requireNonNull(running.get(id)).isServing()) {
-        TimeUnit.MILLISECONDS.sleep(10);
-      }
+      await().until(Objects.requireNonNull(running.get(id))::isServing);
     }
   }
 

@@ -1,10 +1,12 @@
 package io.quorate.testing;
 
-import io.quorate.server.Clock;
+import static org.awaitility.Awaitility.await;
+
 import io.quorate.server.Coordinator;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.RestoredState;
 import io.quorate.server.WriteResult;
+import io.quorate.server.kv.ReplicatedKvStore;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.server.session.SessionService;
 import io.quorate.server.watch.WatchTable;
@@ -17,25 +19,39 @@ import io.quorate.state.codec.CorruptCheckpointException;
 import io.quorate.state.tree.ZPath;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /**
  * A complete member on an {@link InMemoryReplicator}. After a fatal error in the member, all
  * further proposals are rejected.
+ *
+ * <p>The member's monotonic clock follows real time, and requests time out only if they hang. A
+ * test of timeouts or expiry calls {@link #pauseClock} and moves the clock itself.
  */
 public final class TestServer implements AutoCloseable {
+  /** The member's tick period. It takes a much longer step for a pause of its process. */
+  private static final long STEP_MS = 20;
+
   public final InMemoryReplicator replicator;
   public final QuorateServer server;
+  private final PausableClock clock;
 
-  private TestServer(InMemoryReplicator replicator, QuorateServer server) {
+  private TestServer(InMemoryReplicator replicator, QuorateServer server, PausableClock clock) {
     this.replicator = replicator;
     this.server = server;
+    this.clock = clock;
   }
 
   public static TestServer start() {
-    return start(ClusterSettings.DEFAULT, Duration.ofSeconds(5), new InMemoryCheckpointStore());
+    return start(ClusterSettings.DEFAULT);
+  }
+
+  public static TestServer start(ClusterSettings settings) {
+    return start(settings, Waits.TIMEOUT, new InMemoryCheckpointStore());
   }
 
   public static TestServer start(
@@ -49,6 +65,7 @@ public final class TestServer implements AutoCloseable {
       Duration containerDelay,
       InMemoryCheckpointStore store) {
     var replicator = new InMemoryReplicator();
+    var clock = new PausableClock();
     try {
       var server =
           new QuorateServer(
@@ -58,7 +75,7 @@ public final class TestServer implements AutoCloseable {
                   settings,
                   requestTimeout,
                   containerDelay,
-                  Clock.SYSTEM,
+                  clock,
                   ServerMetrics.NONE,
                   Optional.empty(),
                   divergence -> {},
@@ -71,7 +88,7 @@ public final class TestServer implements AutoCloseable {
               RestoredState.load(store));
       server.start();
       awaitBootstrap(server);
-      var started = new TestServer(replicator, server);
+      var started = new TestServer(replicator, server, clock);
       // A slow start proposes the settings more than once. This write waits for those in flight.
       started.submit(new Command.Check(ZPath.ROOT, -1));
       return started;
@@ -82,19 +99,80 @@ public final class TestServer implements AutoCloseable {
 
   /** Waits until the initial settings and the format level have been applied from the log. */
   private static void awaitBootstrap(QuorateServer server) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (server.coordinator().state().settings().revision() == 0
-        || server.coordinator().state().level() < FormatLevel.NEWEST) {
-      if (System.nanoTime() > deadline) {
-        throw new IllegalStateException("timed out waiting for cluster bootstrap");
-      }
-      try {
-        TimeUnit.MILLISECONDS.sleep(2);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return;
-      }
+    await("cluster bootstrap")
+        .atMost(Waits.TIMEOUT)
+        .until(
+            server.coordinator()::state,
+            state -> state.settings().revision() > 0 && state.level() >= FormatLevel.NEWEST);
+  }
+
+  /** Stops the monotonic clock, and with it timeouts, expiry and the member's periodic tasks. */
+  public void pauseClock() {
+    clock.setPaused(true);
+    tickExpiry();
+  }
+
+  public void resumeClock() {
+    clock.setPaused(false);
+  }
+
+  /**
+   * Lets time pass tick by tick. On return, overdue sessions and leases are submitted for expiry.
+   */
+  public void elapse(Duration time) {
+    tickExpiry();
+    for (long remainingMs = time.toMillis(); remainingMs > 0; remainingMs -= STEP_MS) {
+      clock.advance(Math.min(STEP_MS, remainingMs));
+      tickExpiry();
     }
+  }
+
+  private void tickExpiry() {
+    boolean leading = replicator.leadership().localLeader();
+    sessions().tracker().tick(leading, STEP_MS);
+    ((ReplicatedKvStore) server.keys()).leaseTracker().tick(leading, STEP_MS);
+    if (replicator.hasQuorum()) {
+      // The tick thread may have a heartbeat report in flight. Time must not overtake it.
+      sessions().keepAlive(0).orTimeout(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+    }
+  }
+
+  /**
+   * Moves the clock in one jump, as a pause of the process does. Sessions and leases do not age.
+   */
+  public void skip(Duration time) {
+    clock.advance(time.toMillis());
+  }
+
+  /** Makes the requests that are now pending time out at the next tick. */
+  public void skipRequestTimeout() {
+    skip(coordinator().requestTimeout());
+  }
+
+  /** Sends a request that cannot succeed, and moves the clock until it has timed out. */
+  public <T> T timeOut(Supplier<T> request) {
+    return skipUntilDone(CompletableFuture.supplyAsync(request, Thread::startVirtualThread));
+  }
+
+  /** Like {@link #timeOut}, but the clock moves only after a proposal has failed. */
+  public <T> T timeOutAfterProposal(Supplier<T> request) {
+    int failedBefore = replicator.failedProposalCount();
+    var response = CompletableFuture.supplyAsync(request, Thread::startVirtualThread);
+    await().until(() -> replicator.failedProposalCount() > failedBefore);
+    return skipUntilDone(response);
+  }
+
+  private <T> T skipUntilDone(CompletableFuture<T> response) {
+    await()
+        .until(
+            () -> {
+              if (response.isDone()) {
+                return true;
+              }
+              skipRequestTimeout();
+              return false;
+            });
+    return response.join();
   }
 
   public Coordinator coordinator() {
@@ -119,7 +197,7 @@ public final class TestServer implements AutoCloseable {
     try {
       return coordinator()
           .submit(Submission.of(Submission.Author.ANYONE, command))
-          .get(20, TimeUnit.SECONDS);
+          .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException(e);

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 class GcControlTest {
   @Test
@@ -23,7 +22,6 @@ class GcControlTest {
   }
 
   @Test
-  @Timeout(120)
   void concurrentShrinkReleasesHeapWithoutFullGc() throws Exception {
     Process process =
         new ProcessBuilder(

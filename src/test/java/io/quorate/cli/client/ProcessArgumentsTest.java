@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests non-ASCII arguments and environment variables in a process without a locale. */
@@ -45,7 +44,6 @@ class ProcessArgumentsTest {
 
   /** Cron and containers start processes without a locale. */
   @Test
-  @Timeout(30)
   @Requires(Prerequisite.LINUX)
   void nonAsciiValuesPathsAndFileNamesWorkWithoutLocale(@TempDir Path dir) throws Exception {
     var request = new AtomicReference<>("");

@@ -1,5 +1,7 @@
 package io.quorate.consensus.microraft;
 
+import static org.awaitility.Awaitility.await;
+
 import io.quorate.consensus.LogConsumer;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -98,7 +100,6 @@ class RecordingLogConsumer implements LogConsumer {
       throw new AssertionError("index " + index + " after " + lastIndex);
     }
     lastIndex = index;
-    notifyAll();
   }
 
   @Override
@@ -155,7 +156,6 @@ class RecordingLogConsumer implements LogConsumer {
       }
       lastIndex = index;
       installs++;
-      notifyAll();
       if (!checkpointing) {
         return;
       }
@@ -187,14 +187,8 @@ class RecordingLogConsumer implements LogConsumer {
     return installs;
   }
 
-  synchronized void awaitIndex(long index) throws InterruptedException {
-    long deadline = System.nanoTime() + 10_000_000_000L;
-    while (lastIndex < index) {
-      if (System.nanoTime() > deadline) {
-        throw new AssertionError("applied only " + lastIndex + " of " + index);
-      }
-      wait(100);
-    }
+  void awaitIndex(long index) {
+    await().until(this::lastIndex, applied -> applied >= index);
   }
 
   @Override

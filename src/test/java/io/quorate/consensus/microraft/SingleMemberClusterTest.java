@@ -12,6 +12,7 @@ import io.quorate.consensus.Replicator.Role;
 import io.quorate.consensus.ReplicatorStartupException;
 import io.quorate.consensus.microraft.node.ConsensusConfig;
 import io.quorate.consensus.microraft.store.CheckpointSchedule;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -79,7 +80,7 @@ class SingleMemberClusterTest {
 
     var added = replicator.addMember(new Member(2, "host2:9641", Role.VOTER)).toCompletableFuture();
 
-    assertThatThrownBy(() -> added.get(2, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> added.get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS))
         .hasMessageContaining("quorate.members");
   }
 
@@ -376,7 +377,7 @@ class SingleMemberClusterTest {
           }
         });
     if (!replicator.leadership().localLeader()) {
-      elected.get(5, TimeUnit.SECONDS);
+      elected.get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
   }
 
@@ -389,11 +390,14 @@ class SingleMemberClusterTest {
     return replicator
         .propose(entry.getBytes(UTF_8))
         .toCompletableFuture()
-        .get(10, TimeUnit.SECONDS);
+        .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   private static long readIndex(MicroRaftReplicator replicator) throws Exception {
-    return replicator.readIndex().toCompletableFuture().get(10, TimeUnit.SECONDS);
+    return replicator
+        .readIndex()
+        .toCompletableFuture()
+        .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   private long sizeOfLog() throws IOException {

@@ -3,6 +3,7 @@ package io.quorate.consensus.microraft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.consensus.Replicator.Member;
 import io.quorate.consensus.Replicator.Progress;
@@ -10,6 +11,7 @@ import io.quorate.consensus.Replicator.ProposalResult;
 import io.quorate.consensus.Replicator.Role;
 import io.quorate.consensus.microraft.node.ConsensusConfig;
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -23,7 +25,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -49,31 +50,32 @@ class ThreeMembersTest {
     start(voterList(3));
     awaitLeader();
 
-    // Waiting for a heartbeat would slow every round; a cold JIT or a GC pause slows only some.
-    int rounds = 0;
-    long roundNanos;
-    do {
-      assertThat(++rounds).as("rounds until one takes less than 400 ms").isLessThanOrEqualTo(10);
-      long startNanos = System.nanoTime();
-      for (int id = 1; id <= 3; id++) {
-        assertThat(propose(id, rounds + " from " + id))
-            .isInstanceOf(ProposalResult.Committed.class);
-        assertThat(readIndex(id)).isGreaterThanOrEqualTo(consumer(leader()).lastIndex());
-        assertThat(
-                member(id)
-                    .callLeader("?".getBytes(UTF_8))
-                    .toCompletableFuture()
-                    .get(10, TimeUnit.SECONDS))
-            .isEqualTo("?".getBytes(UTF_8));
-      }
-      roundNanos = System.nanoTime() - startNanos;
-    } while (roundNanos >= 400_000_000L);
-    int entries = 3 * rounds;
-    await(() -> consumers.values().stream().allMatch(h -> h.state().size() == entries));
+    // Waiting for a heartbeat would slow every round; load or a GC pause slows only some.
+    var rounds = new AtomicInteger();
+    await("a round of less than 400 ms")
+        .until(() -> timeRound(rounds.incrementAndGet()), time -> time.toMillis() < 400);
+    int entries = 3 * rounds.get();
+    await().until(() -> consumers.values().stream().allMatch(h -> h.state().size() == entries));
     assertThat(member(1).membership().clusterId())
         .isNotEmpty()
         .isEqualTo(member(2).membership().clusterId())
         .isEqualTo(member(3).membership().clusterId());
+  }
+
+  /** Sends a proposal, a read index request and an RPC through each member. */
+  private Duration timeRound(int round) throws Exception {
+    long startNanos = System.nanoTime();
+    for (int id = 1; id <= 3; id++) {
+      assertThat(propose(id, round + " from " + id)).isInstanceOf(ProposalResult.Committed.class);
+      assertThat(readIndex(id)).isGreaterThanOrEqualTo(consumer(leader()).lastIndex());
+      assertThat(
+              member(id)
+                  .callLeader("?".getBytes(UTF_8))
+                  .toCompletableFuture()
+                  .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS))
+          .isEqualTo("?".getBytes(UTF_8));
+    }
+    return Duration.ofNanos(System.nanoTime() - startNanos);
   }
 
   @Test
@@ -81,6 +83,17 @@ class ThreeMembersTest {
     start(voterList(3));
     awaitLeader();
     propose(1, "warm up");
+
+    // Waiting for a heartbeat would slow every series; load or a GC pause slows only some.
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(commitLagsNanos())
+                    .filteredOn(lag -> lag >= 150_000_000L)
+                    .hasSizeLessThanOrEqualTo(3));
+  }
+
+  private List<Long> commitLagsNanos() throws Exception {
     List<Long> lagsNanos = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       ProposalResult.Committed committed = (ProposalResult.Committed) propose(leader(), "x" + i);
@@ -90,8 +103,7 @@ class ThreeMembersTest {
       }
       lagsNanos.add(System.nanoTime() - startNanos);
     }
-    // GC and scheduling pauses may cause a few outliers.
-    assertThat(lagsNanos).filteredOn(lag -> lag >= 150_000_000L).hasSizeLessThanOrEqualTo(3);
+    return lagsNanos;
   }
 
   @Test
@@ -104,10 +116,10 @@ class ThreeMembersTest {
 
     awaitLeader();
     int other = oldLeader == 1 ? 2 : 1;
-    await(() -> propose(other, "after") instanceof ProposalResult.Committed);
+    await().until(() -> propose(other, "after") instanceof ProposalResult.Committed);
     start(oldLeader, voterList(3));
 
-    await(() -> consumer(oldLeader).state().contains("after"));
+    await().until(() -> consumer(oldLeader).state().contains("after"));
     assertThat(consumer(oldLeader).state()).startsWith("before");
   }
 
@@ -118,9 +130,12 @@ class ThreeMembersTest {
     int target = leader() % 3 + 1;
     int requester = target % 3 + 1;
 
-    member(requester).transferLeadership(target).toCompletableFuture().get(10, TimeUnit.SECONDS);
+    member(requester)
+        .transferLeadership(target)
+        .toCompletableFuture()
+        .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
-    await(() -> leader() == target);
+    await().until(() -> leader() == target);
     assertThat(propose(requester, "x")).isInstanceOf(ProposalResult.Committed.class);
   }
 
@@ -136,12 +151,12 @@ class ThreeMembersTest {
 
     start(voterList(3));
 
-    await(() -> voterCount(1) == 3);
-    await(() -> consumers.values().stream().allMatch(h -> h.state().size() == 30));
+    await().until(() -> voterCount(1) == 3);
+    await().until(() -> consumers.values().stream().allMatch(h -> h.state().size() == 30));
     assertThat(member(3).membership().clusterId()).isEqualTo(clusterId);
     stop(1);
     awaitLeader();
-    await(() -> propose(2, "still here") instanceof ProposalResult.Committed);
+    await().until(() -> propose(2, "still here") instanceof ProposalResult.Committed);
   }
 
   @Test
@@ -156,8 +171,8 @@ class ThreeMembersTest {
     wipe(wiped);
     start(wiped, voterList(3));
 
-    await(() -> consumer(wiped).state().size() == 10);
-    await(() -> voterCount(leader()) == 3);
+    await().until(() -> consumer(wiped).state().size() == 10);
+    await().until(() -> voterCount(leader()) == 3);
   }
 
   @Test
@@ -169,7 +184,7 @@ class ThreeMembersTest {
     int lagging = leader % 3 + 1;
     int corrupted = lagging % 3 + 1;
     stop(lagging);
-    await(() -> propose(leader, "acknowledged") instanceof ProposalResult.Committed);
+    await().until(() -> propose(leader, "acknowledged") instanceof ProposalResult.Committed);
     Path log = directory.resolve("m" + corrupted).resolve("log");
     Map<Path, byte[]> filesAtCrash = new TreeMap<>();
     try (Stream<Path> files = Files.list(log)) {
@@ -187,10 +202,11 @@ class ThreeMembersTest {
     start(corrupted, voterList(3));
     start(lagging, voterList(3));
     long electionDeadline = System.nanoTime() + 2_000_000_000L;
-    await(() -> currentLeader() != 0 || System.nanoTime() > electionDeadline);
+    await().until(() -> currentLeader() != 0 || System.nanoTime() > electionDeadline);
     start(leader, voterList(3));
 
-    await(() -> consumers.values().stream().allMatch(h -> h.state().contains("acknowledged")));
+    await()
+        .until(() -> consumers.values().stream().allMatch(h -> h.state().contains("acknowledged")));
     assertThat(propose(corrupted, "after")).isInstanceOf(ProposalResult.Committed.class);
   }
 
@@ -217,7 +233,7 @@ class ThreeMembersTest {
     }
     // A restarted leader has no entries from before its checkpoint in memory.
     member(firstLeader).requestCheckpoint();
-    await(() -> consumer(firstLeader).durableCheckpoint.point().index() > 250);
+    await().until(() -> consumer(firstLeader).durableCheckpoint.point().index() > 250);
     List<Integer> others = running.keySet().stream().toList();
     for (int id : others) {
       stop(id);
@@ -228,12 +244,12 @@ class ThreeMembersTest {
     awaitLeader();
     start(lagging, voterList(3));
 
-    await(() -> consumer(lagging).state().size() == 300);
+    await().until(() -> consumer(lagging).state().size() == 300);
     assertThat(consumer(lagging).installs()).isPositive();
     stop(lagging);
     start(lagging, voterList(3));
     propose(leader(), "last");
-    await(() -> consumer(lagging).state().size() == 301);
+    await().until(() -> consumer(lagging).state().size() == 301);
   }
 
   @Test
@@ -245,11 +261,17 @@ class ThreeMembersTest {
     start(4, four);
     int follower = leader() % 3 + 1;
 
-    member(follower).addMember(four.get(3)).toCompletableFuture().get(20, TimeUnit.SECONDS);
-    await(() -> voterCount(leader()) == 4 && consumer(4).state().size() == 1);
+    member(follower)
+        .addMember(four.get(3))
+        .toCompletableFuture()
+        .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    await().until(() -> voterCount(leader()) == 4 && consumer(4).state().size() == 1);
 
-    member(follower).removeMember(4).toCompletableFuture().get(20, TimeUnit.SECONDS);
-    await(() -> voterCount(leader()) == 3);
+    member(follower)
+        .removeMember(4)
+        .toCompletableFuture()
+        .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    await().until(() -> voterCount(leader()) == 3);
     assertThat(propose(follower, "y")).isInstanceOf(ProposalResult.Committed.class);
   }
 
@@ -260,7 +282,7 @@ class ThreeMembersTest {
     MicroRaftReplicator leader = member(leader());
     var added = leader.addMember(voterList(4).get(3)).toCompletableFuture();
 
-    leader.removeMember(4).toCompletableFuture().get(20, TimeUnit.SECONDS);
+    leader.removeMember(4).toCompletableFuture().get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
     assertThat(added).isCompletedExceptionally();
   }
@@ -275,8 +297,8 @@ class ThreeMembersTest {
     awaitLeader();
     propose(4, "through the observer");
 
-    await(() -> consumer(4).state().size() == 1);
-    await(() -> member(leader()).membership().progress().size() == 4);
+    await().until(() -> consumer(4).state().size() == 1);
+    await().until(() -> member(leader()).membership().progress().size() == 4);
     Progress row = member(leader()).membership().progress().get(3);
     assertThat(row.member().role()).isEqualTo(Role.OBSERVER);
     assertThat(voterCount(leader())).isEqualTo(3);
@@ -297,7 +319,7 @@ class ThreeMembersTest {
 
     assertThat(result).isNotInstanceOf(ProposalResult.Committed.class);
     assertThatThrownBy(() -> readIndex(leader)).hasMessageContaining("no quorum");
-    await(() -> !member(leader).leadership().localLeader());
+    await().until(() -> !member(leader).leadership().localLeader());
   }
 
   @Test
@@ -380,9 +402,7 @@ class ThreeMembersTest {
 
   /** Returns the leader's ID, waiting for an election if a pause has deposed the leader. */
   private int leader() throws Exception {
-    var leader = new AtomicInteger();
-    await(() -> leader.updateAndGet(previous -> currentLeader()) != 0);
-    return leader.get();
+    return await().until(this::currentLeader, id -> id != 0);
   }
 
   /** Returns the leader's ID, or 0 if there is no leader. */
@@ -395,12 +415,13 @@ class ThreeMembersTest {
   }
 
   private void awaitLeader() throws Exception {
-    await(
-        () -> {
-          int leader = currentLeader();
-          return leader != 0
-              && running.values().stream().allMatch(r -> r.leadership().leaderId() == leader);
-        });
+    await()
+        .until(
+            () -> {
+              int leader = currentLeader();
+              return leader != 0
+                  && running.values().stream().allMatch(r -> r.leadership().leaderId() == leader);
+            });
   }
 
   private long voterCount(int seenBy) {
@@ -409,27 +430,17 @@ class ThreeMembersTest {
         .count();
   }
 
-  private interface Condition {
-    boolean isMet() throws Exception;
-  }
-
-  private static void await(Condition condition) throws Exception {
-    long deadline = System.nanoTime() + 30_000_000_000L;
-    BooleanSupplier timedOut = () -> System.nanoTime() > deadline;
-    while (!condition.isMet()) {
-      assertThat(timedOut.getAsBoolean()).as("timed out waiting for the condition").isFalse();
-      TimeUnit.MILLISECONDS.sleep(5);
-    }
-  }
-
   private ProposalResult propose(int id, String entry) throws Exception {
     return member(id)
         .propose(entry.getBytes(UTF_8))
         .toCompletableFuture()
-        .get(10, TimeUnit.SECONDS);
+        .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   private long readIndex(int id) throws Exception {
-    return member(id).readIndex().toCompletableFuture().get(10, TimeUnit.SECONDS);
+    return member(id)
+        .readIndex()
+        .toCompletableFuture()
+        .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 }

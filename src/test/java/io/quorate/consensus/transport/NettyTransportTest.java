@@ -2,6 +2,7 @@ package io.quorate.consensus.transport;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -244,11 +245,8 @@ class NettyTransportTest {
     NettyTransport one = listen(1, 0, certificates(new TestCertificateAuthority("trusted")));
 
     one.setPeerAddresses(Map.of(2, LOOPBACK + two.port()));
-    long deadline = System.nanoTime() + 60_000_000_000L;
-    while (appender.list.isEmpty() && System.nanoTime() < deadline) {
-      TimeUnit.MILLISECONDS.sleep(2);
-    }
-    TimeUnit.MILLISECONDS.sleep(500); // further attempts follow after 50 ms, 100 ms, …
+    // Further attempts follow after 50 ms, 100 ms, …
+    await().during(Duration.ofMillis(500)).until(() -> !appender.list.isEmpty());
 
     assertThat(appender.list)
         .singleElement()
@@ -353,11 +351,7 @@ class NettyTransportTest {
     return transport;
   }
 
-  private static void awaitConnected(NettyTransport transport) throws InterruptedException {
-    long deadline = System.nanoTime() + 60_000_000_000L;
-    while (!transport.isConnected(2)) {
-      assertThat(System.nanoTime()).as("connected before the deadline").isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(2);
-    }
+  private static void awaitConnected(NettyTransport transport) {
+    await().until(() -> transport.isConnected(2));
   }
 }

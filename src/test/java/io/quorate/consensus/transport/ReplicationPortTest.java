@@ -2,6 +2,7 @@ package io.quorate.consensus.transport;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -229,11 +230,7 @@ class ReplicationPortTest {
       throws Exception {
     NettyTransport transport = listen(id, authentication);
     transport.setPeerAddresses(Map.of(to, LOOPBACK + port));
-    long deadline = System.nanoTime() + 10_000_000_000L;
-    while (!transport.isConnected(to)) {
-      assertThat(System.nanoTime()).as("connected before the deadline").isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(2);
-    }
+    await().until(() -> transport.isConnected(to));
     return transport;
   }
 

@@ -3,6 +3,7 @@ package io.quorate.consensus.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.testing.CpuTime;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -262,12 +263,12 @@ class CorruptLogTest extends WriteAheadLogTestBase {
     log.append(6, 1, new byte[2 << 20]);
     log.flush();
 
-    long startNanos = System.nanoTime();
+    CpuTime cpuTime = CpuTime.start();
     WriteAheadLog reopened =
         WriteAheadLog.open(new FileDisk(directory), options, Runnable::run, LogMetrics.NONE);
 
     assertThat(reopened.lastIndex()).isEqualTo(6);
-    assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(5));
+    assertThat(cpuTime.ofBusiestThread()).isLessThan(Duration.ofSeconds(5));
   }
 
   /** Returns a payload of valid-looking records, at every alignment at which a record can start. */

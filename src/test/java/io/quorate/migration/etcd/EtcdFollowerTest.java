@@ -2,6 +2,7 @@ package io.quorate.migration.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
@@ -33,7 +34,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -90,22 +90,21 @@ class EtcdFollowerTest {
     return Objects.requireNonNull(state().migration().etcd());
   }
 
-  private void await(BooleanSupplier condition) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime() - deadline)
-          .as("%s %s", state().migration(), follower.problems())
-          .isNegative();
-      TimeUnit.MILLISECONDS.sleep(10);
-    }
+  private void awaitFollower(BooleanSupplier condition) {
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(condition.getAsBoolean())
+                    .as("%s %s", state().migration(), follower.problems())
+                    .isTrue());
   }
 
   private void awaitStage(Stage stage) throws InterruptedException {
-    await(() -> state().migration().stage() == stage);
+    awaitFollower(() -> state().migration().stage() == stage);
   }
 
   private void awaitProblem(String text) throws InterruptedException {
-    await(() -> follower.problems().toString().contains(text));
+    awaitFollower(() -> follower.problems().toString().contains(text));
   }
 
   private WriteResult start(String urls) throws IOException {
@@ -114,7 +113,7 @@ class EtcdFollowerTest {
 
   private void follow() throws Exception {
     assertThat(start(FakeEtcd.URLS).outcome().isRejection()).isFalse();
-    await(() -> state().migration().digestCheck() == DigestCheck.EQUAL);
+    awaitFollower(() -> state().migration().digestCheck() == DigestCheck.EQUAL);
   }
 
   private void freeze() throws InterruptedException {
@@ -128,7 +127,7 @@ class EtcdFollowerTest {
   }
 
   private void awaitCancellation(String reason) throws InterruptedException {
-    await(
+    awaitFollower(
         () ->
             state().migration().stage() == Stage.FOLLOWING && !etcdState().freeze().mayBeActive());
     assertThat(etcdState().cancelReason()).contains(reason);
@@ -214,7 +213,7 @@ class EtcdFollowerTest {
 
     startFollower();
 
-    await(() -> state().keys().digest() == etcd.keys().digest());
+    awaitFollower(() -> state().keys().digest() == etcd.keys().digest());
     assertThat(etcd.snapshots).hasValue(2);
   }
 
@@ -239,7 +238,7 @@ class EtcdFollowerTest {
     awaitProblem("etcd may still be frozen");
     etcd.stopped.clear();
 
-    await(() -> !etcdState().freeze().mayBeActive());
+    awaitFollower(() -> !etcdState().freeze().mayBeActive());
     assertThat(etcd.write(put("c"))).isTrue();
     assertThat(state().keys().isEmpty()).isTrue();
     assertKeysAreReadOnly();
@@ -328,7 +327,7 @@ class EtcdFollowerTest {
     follower.confirmStopped(2);
     awaitProblem("stop e2 (http://e2:2379) now");
     etcd.unreachable.add(2L);
-    await(() -> follower.problems().size() == 1);
+    awaitFollower(() -> follower.problems().size() == 1);
 
     assertThat(follower.problems().getFirst()).contains("whether etcd member e3 has stopped");
     assertKeysAreReadOnly();

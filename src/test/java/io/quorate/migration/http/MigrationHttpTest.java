@@ -1,12 +1,13 @@
 package io.quorate.migration.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.migration.zookeeper.EnsembleFollower;
 import io.quorate.migration.zookeeper.FakeEnsemble;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.WebServer;
-import java.util.concurrent.TimeUnit;
+import io.quorate.testing.Waits;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -80,14 +81,12 @@ class MigrationHttpTest {
     }
   }
 
-  private static void awaitStatusContains(WebServer server, String fragment)
-      throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    String last = "";
-    while (!last.contains(fragment)) {
-      assertThat(System.nanoTime()).as(last).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(10);
-      last = server.http().as("admin:secret").get("/migration").text();
-    }
+  private static void awaitStatusContains(WebServer server, String fragment) {
+    await()
+        .pollInterval(Waits.SLOW_POLL)
+        .untilAsserted(
+            () ->
+                assertThat(server.http().as("admin:secret").get("/migration").text())
+                    .contains(fragment));
   }
 }

@@ -1,6 +1,7 @@
 package io.quorate.migration.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.config.TlsFiles;
 import io.quorate.protocol.http.RawHttpClient;
@@ -14,12 +15,11 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import io.quorate.testing.MemberProcess;
 import io.quorate.testing.TestCertificateAuthority;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -58,26 +58,18 @@ class MirrorHttpTest {
                 .formatted(source.port, path, into));
   }
 
-  private static void await(String description, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as(description).isLessThan(deadline);
-      try {
-        TimeUnit.MILLISECONDS.sleep(10);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
-  }
-
   private void awaitText(String path, String text) {
-    await(path + " is " + text, () -> standby.http().get(path).text().equals(text));
+    await(path + " is " + text)
+        .pollInterval(Waits.SLOW_POLL)
+        .until(() -> standby.http().get(path).text().equals(text));
   }
 
   private void awaitFollowing() {
-    await(
-        "the mirror is following",
-        () -> standby.http().get("/mirror").json().path("phase").asString().equals("following"));
+    await("the mirror is following")
+        .pollInterval(Waits.SLOW_POLL)
+        .until(
+            () ->
+                standby.http().get("/mirror").json().path("phase").asString().equals("following"));
   }
 
   @Test
@@ -116,7 +108,9 @@ class MirrorHttpTest {
     source.http().delete("/znodes/app/later");
     awaitText("/znodes/app/config", "green");
     awaitText("/znodes/app/secret", "s");
-    await("the znode is deleted", () -> standby.http().get("/znodes/app/later").status() == 404);
+    await("the znode is deleted")
+        .pollInterval(Waits.SLOW_POLL)
+        .until(() -> standby.http().get("/znodes/app/later").status() == 404);
 
     json(source)
         .post(
@@ -165,12 +159,20 @@ class MirrorHttpTest {
   void missingCountIsUnknownWhenSourceHasNoMajority() {
     source.http().put("/znodes/app/a?parents=true", "1");
     assertThat(startMirror("/", "/").status()).isEqualTo(202);
-    await("the standby is caught up", () -> standby.http().get("/mirror").json().has("lagMs"));
+    await("the standby is caught up")
+        .pollInterval(Waits.SLOW_POLL)
+        .until(() -> standby.http().get("/mirror").json().has("lagMs"));
 
     source.replicator().setQuorum(false);
 
-    await("the problem is reported", () -> problem().contains("cannot reach a majority"));
-    RawResponse promoted = standby.http().post("/mirror/promote", "");
+    await("the problem is reported")
+        .pollInterval(Waits.SLOW_POLL)
+        .until(
+            () -> {
+              source.member.skipRequestTimeout();
+              return problem().contains("cannot reach a majority");
+            });
+    RawResponse promoted = source.member.timeOut(() -> standby.http().post("/mirror/promote", ""));
     assertThat(promoted.json().path("missing").isNull()).as(promoted.toString()).isTrue();
   }
 
@@ -182,15 +184,21 @@ class MirrorHttpTest {
   void mirrorReportsErrorAndResumes() {
     source.http().put("/znodes/app/a?parents=true", "1");
     assertThat(startMirror("/app", "/copies/app").status()).isEqualTo(202);
-    await("the standby is caught up", () -> standby.http().get("/mirror").json().has("lagMs"));
+    await("the standby is caught up")
+        .pollInterval(Waits.SLOW_POLL)
+        .until(() -> standby.http().get("/mirror").json().has("lagMs"));
 
     standby.replicator().failReadIndexOn("quorate-mirror");
     standby.replicator().setLeading(false);
-    await("replication stops", () -> !standby.http().get("/mirror").json().has("lagMs"));
+    await("replication stops")
+        .pollInterval(Waits.SLOW_POLL)
+        .until(() -> !standby.http().get("/mirror").json().has("lagMs"));
     source.http().put("/znodes/app/a", "2");
     standby.replicator().setLeading(true);
 
-    await("the problem is reported", () -> problem().contains("StackOverflowError"));
+    await("the problem is reported")
+        .pollInterval(Waits.SLOW_POLL)
+        .until(() -> problem().contains("StackOverflowError"));
     awaitText("/znodes/copies/app/a", "2");
   }
 
@@ -227,9 +235,12 @@ class MirrorHttpTest {
     standby.replicator().setLeading(true);
 
     awaitText("/znodes/new29", "2");
-    await(
-        "deleted znodes are removed",
-        () -> standby.http().get("/znodes/app?view=stat").json().path("numChildren").asInt() == 15);
+    await("deleted znodes are removed")
+        .pollInterval(Waits.SLOW_POLL)
+        .until(
+            () ->
+                standby.http().get("/znodes/app?view=stat").json().path("numChildren").asInt()
+                    == 15);
     assertThat(standby.http().get("/znodes/app/n11/below").text()).isEqualTo("1");
     State standbyState = standby.bean(Coordinator.class).state();
     assertThat(standbyState.find(ZPath.of("/kept")))
@@ -251,7 +262,9 @@ class MirrorHttpTest {
 
       SourceCluster trusting = secure.bean(SourceHttpClient.class).source(mirror);
 
-      await("the certificate is trusted", () -> hasSameClusterId(secure, trusting));
+      await("the certificate is trusted")
+          .pollInterval(Waits.SLOW_POLL)
+          .until(() -> hasSameClusterId(secure, trusting));
     }
   }
 

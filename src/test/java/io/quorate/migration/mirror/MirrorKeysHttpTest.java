@@ -2,6 +2,7 @@ package io.quorate.migration.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
@@ -24,14 +25,13 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import io.quorate.testing.EtcdAccounts;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -66,34 +66,27 @@ class MirrorKeysHttpTest {
   private void startMirrorAndAwaitFollowing() {
     RawResponse started = startMirror(",\"user\":\"admin:secret\"");
     assertThat(started.json().path("keys").asString()).as(started.toString()).isEqualTo("mirrored");
-    await("the mirror is following", () -> status().path("phase").asString("").equals("following"));
+    await("the mirror is following")
+        .until(() -> status().path("phase").asString("").equals("following"));
   }
 
   private JsonNode status() {
     return standby.http().as("admin:secret").get("/mirror").json();
   }
 
-  private static void await(String description, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as(description).isLessThan(deadline);
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
-    }
-  }
-
   private void awaitSameKeys() {
-    await(
-        "keys, leases and users are the same",
-        () ->
-            keys(standby).revision() == keys(source).revision()
-                && keys(standby).digest() == keys(source).digest()
-                && keys(standby).metadataDigest() == keys(source).metadataDigest());
+    await("keys, leases and users are the same")
+        .until(
+            () ->
+                keys(standby).revision() == keys(source).revision()
+                    && keys(standby).digest() == keys(source).digest()
+                    && keys(standby).metadataDigest() == keys(source).metadataDigest());
   }
 
   private void stopLeading() {
-    await("the lag is reported", () -> status().has("lagMs"));
+    await("the lag is reported").until(() -> status().has("lagMs"));
     standby.replicator().setLeading(false);
-    await("replication stops", () -> !status().has("lagMs"));
+    await("replication stops").until(() -> !status().has("lagMs"));
   }
 
   private static KeySpace keys(WebServer server) {
@@ -172,15 +165,15 @@ class MirrorKeysHttpTest {
     submit(source, new KeyCommand.Grant(7, 2));
     submit(source, put("a", "1", 7));
     awaitSameKeys();
-    try (WebServer clock = WebServer.start()) {
-      submit(clock, new KeyCommand.Grant(1, 3));
-      await("a longer lease has expired elsewhere", () -> keys(clock).leases().isEmpty());
-    }
+    standby.member.elapse(Duration.ofSeconds(3));
+    submit(source, put("a", "2", 7)); // follows any expiry in the standby's log
+    awaitSameKeys();
     assertThat(keys(standby).keys().size()).isOne();
 
     standby.http().post("/mirror/promote", "");
+    standby.member.elapse(Duration.ofSeconds(2));
 
-    await("the lease expires", () -> keys(standby).isEmpty());
+    await("the lease expires").until(() -> keys(standby).isEmpty());
   }
 
   /** Checks the standby's intermediate states: each must be a state that the source had. */
@@ -362,9 +355,8 @@ class MirrorKeysHttpTest {
     submit(source, EtcdAccounts.enable());
     submit(source, put("secret", "1", 0));
 
-    await(
-        "the problem is reported",
-        () -> status().path("problem").asString("").contains("operators"));
+    await("the problem is reported")
+        .until(() -> status().path("problem").asString("").contains("operators"));
     assertThat(keys(standby).keys().size()).isZero();
   }
 

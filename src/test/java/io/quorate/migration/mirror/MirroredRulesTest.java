@@ -1,6 +1,7 @@
 package io.quorate.migration.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.WebServer;
@@ -8,8 +9,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
@@ -18,12 +17,8 @@ class MirroredRulesTest {
     return server.http().as("admin:secret").with("Content-Type", "application/json");
   }
 
-  private static void await(WebServer server, Predicate<State> condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
-    while (!condition.test(server.member.coordinator().state())) {
-      assertThat(System.nanoTime()).isLessThan(deadline);
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
-    }
+  private static void awaitState(WebServer server, Predicate<State> condition) {
+    await().until(server.member.coordinator()::state, condition);
   }
 
   @Test
@@ -40,9 +35,9 @@ class MirroredRulesTest {
               "/mirror",
               "{\"from\":\"http://127.0.0.1:%d\",\"user\":\"admin:secret\"}"
                   .formatted(source.port));
-      await(standby, state -> state.find(path) != null);
+      awaitState(standby, state -> state.find(path) != null);
       operator(source).put("/znodes/shop/a", "{}");
-      await(standby, state -> Objects.requireNonNull(state.find(path)).version() > 0);
+      awaitState(standby, state -> Objects.requireNonNull(state.find(path)).version() > 0);
 
       State mirrored = standby.member.coordinator().state();
       assertThat(mirrored.rules().isSecret(Bytes.utf8("app/x"))).isTrue();
@@ -54,7 +49,7 @@ class MirroredRulesTest {
           .hasSize(2);
 
       operator(source).delete("/rules?path=/shop");
-      await(standby, state -> state.rules().matching(path).isEmpty());
+      awaitState(standby, state -> state.rules().matching(path).isEmpty());
     }
   }
 }

@@ -3,6 +3,7 @@ package io.quorate.migration.zookeeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.security.auth.SessionSecret;
 import io.quorate.server.IndeterminateException;
@@ -19,6 +20,7 @@ import io.quorate.state.Submission;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.testing.TestServer;
+import io.quorate.testing.Waits;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -65,12 +67,13 @@ class EnsembleFollowerTest {
     ensemble.close();
   }
 
-  private State awaitState(Predicate<State> condition) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (!condition.test(server.coordinator().state())) {
-      assertThat(System.nanoTime()).as("%s", problems()).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(5);
-    }
+  private State awaitState(Predicate<State> condition) {
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(condition.test(server.coordinator().state()))
+                    .as("%s", problems())
+                    .isTrue());
     return server.coordinator().state();
   }
 
@@ -82,7 +85,7 @@ class EnsembleFollowerTest {
   void syncWaitsForWritesCommittedByEnsemble() throws Exception {
     long zxid = ensemble.commitWithoutSending();
 
-    State state = server.coordinator().sync().get(10, TimeUnit.SECONDS);
+    State state = server.coordinator().sync().get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
     assertThat(state.zxid()).isGreaterThan(zxid);
     MigrationStepBuilderTest.assertSameTree(ensemble.rig(), state);
@@ -97,7 +100,7 @@ class EnsembleFollowerTest {
         server
             .sessions()
             .attach(session, SessionSecret.ofZooKeeper(session), 10_000)
-            .get(10, TimeUnit.SECONDS);
+            .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
     assertThat(handle).isPresent();
   }
@@ -107,14 +110,14 @@ class EnsembleFollowerTest {
   void clientMovingFromEnsembleSeesAllCommittedWrites() throws Exception {
     long session = 0x3000_0000_0000_0008L;
     ensemble.openSessionWithoutSending(session);
-    server.coordinator().sync().get(10, TimeUnit.SECONDS);
+    server.coordinator().sync().get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     assertThat(server.coordinator().state().session(session)).isPresent();
     long zxid = ensemble.commitWithoutSending();
 
     server
         .sessions()
         .attach(session, SessionSecret.ofZooKeeper(session), 10_000)
-        .get(10, TimeUnit.SECONDS);
+        .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
     assertThat(server.coordinator().state().zxid()).isGreaterThan(zxid);
   }
@@ -332,9 +335,14 @@ class EnsembleFollowerTest {
     awaitProblem("start server 3 (127.0.0.1) again");
     ensemble.stop(1);
 
-    TimeUnit.MILLISECONDS.sleep(300);
-    assertThat(server.coordinator().state().migration().stage()).isEqualTo(Stage.TAKING_OVER);
-    assertThat(problems()).singleElement().asString().contains("the cutover is blocked");
+    await()
+        .during(Duration.ofMillis(300))
+        .untilAsserted(
+            () -> {
+              assertThat(server.coordinator().state().migration().stage())
+                  .isEqualTo(Stage.TAKING_OVER);
+              assertThat(problems()).singleElement().asString().contains("the cutover is blocked");
+            });
   }
 
   private void awaitProblem(String fragment) throws InterruptedException {

@@ -24,12 +24,10 @@ import org.apache.zookeeper.server.quorum.auth.SaslQuorumAuthServer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests the SASL login against the class that ZooKeeper's leader uses to authenticate its peers.
  */
-@Timeout(60)
 class QuorumSaslLoginTest {
   private final Configuration originalConfiguration = Configuration.getConfiguration();
 

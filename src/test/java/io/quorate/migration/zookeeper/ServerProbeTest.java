@@ -1,6 +1,7 @@
 package io.quorate.migration.zookeeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.migration.zookeeper.Ensemble.Server;
 import io.quorate.migration.zookeeper.Ensemble.Vote;
@@ -8,7 +9,6 @@ import io.quorate.migration.zookeeper.ServerProbe.Result;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Tests how a probe decides that a server has stopped, mostly with timestamps set by the test. */
@@ -79,17 +79,11 @@ class ServerProbeTest {
     try (var sawRunning = newProbe(new ServerAddress("127.0.0.1", port.getLocalPort()));
         var neverSawRunning = newProbe(new ServerAddress("127.0.0.1", port.getLocalPort()))) {
       sawRunning.start(1);
-      while (!sawRunning.isRunning()) {
-        TimeUnit.MILLISECONDS.sleep(1);
-      }
+      await().until(sawRunning::isRunning);
       port.close();
-      while (sawRunning.isRunning()) {
-        TimeUnit.MILLISECONDS.sleep(1);
-      }
+      await().until(() -> !sawRunning.isRunning());
       neverSawRunning.start(1);
-      while (!neverSawRunning.hasResult()) {
-        TimeUnit.MILLISECONDS.sleep(1);
-      }
+      await().until(neverSawRunning::hasResult);
 
       assertThat(sawRunning.hasStopped(System.nanoTime())).isTrue();
       assertThat(neverSawRunning.hasStopped(System.nanoTime())).isFalse();

@@ -1,6 +1,7 @@
 package io.quorate.migration.zookeeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.state.Migration;
 import io.quorate.state.Migration.DigestCheck;
@@ -9,19 +10,18 @@ import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.testing.InProcessEnsemble;
 import io.quorate.testing.TestServer;
+import io.quorate.testing.Waits;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,7 +29,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Migrates from real ZooKeeper servers that run in this process, up to and including the cutover.
  */
-@Timeout(value = 2, unit = TimeUnit.MINUTES)
 class ZooKeeperMigrationTest {
   private static final Pattern STOP_INSTRUCTION = Pattern.compile("stop server (\\d+) ");
 
@@ -54,12 +53,14 @@ class ZooKeeperMigrationTest {
     server.close();
   }
 
-  private State awaitState(Predicate<State> condition) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.test(server.coordinator().state())) {
-      assertThat(System.nanoTime()).as("%s", problems()).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(10);
-    }
+  private State awaitState(Predicate<State> condition) {
+    await()
+        .pollInterval(Waits.SLOW_POLL)
+        .untilAsserted(
+            () ->
+                assertThat(condition.test(server.coordinator().state()))
+                    .as("%s", problems())
+                    .isTrue());
     return server.coordinator().state();
   }
 
@@ -81,20 +82,24 @@ class ZooKeeperMigrationTest {
   private Set<Integer> runCutover(InProcessEnsemble ensemble) throws Exception {
     awaitState(state -> migrations.startCutover(false).join().outcome() == Outcome.DONE);
     var stopped = new TreeSet<Integer>();
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (server.coordinator().state().migration().stage() == Stage.TAKING_OVER) {
-      String instructions = String.join("\n", problems());
-      assertThat(System.nanoTime()).as(instructions).isLessThan(deadline);
-      Matcher stop = STOP_INSTRUCTION.matcher(instructions);
-      if (stop.find() && stopped.add(Integer.parseInt(stop.group(1)))) {
-        ensemble.stop(Integer.parseInt(stop.group(1)));
-      }
-      Matcher start = START_INSTRUCTION.matcher(instructions);
-      if (start.find() && stopped.remove(Integer.parseInt(start.group(1)))) {
-        ensemble.start(Integer.parseInt(start.group(1)));
-      }
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
+    await()
+        .pollInSameThread()
+        .pollInterval(Waits.SLOW_POLL)
+        .untilAsserted(
+            () -> {
+              String instructions = String.join("\n", problems());
+              Matcher stop = STOP_INSTRUCTION.matcher(instructions);
+              if (stop.find() && stopped.add(Integer.parseInt(stop.group(1)))) {
+                ensemble.stop(Integer.parseInt(stop.group(1)));
+              }
+              Matcher start = START_INSTRUCTION.matcher(instructions);
+              if (start.find() && stopped.remove(Integer.parseInt(start.group(1)))) {
+                ensemble.start(Integer.parseInt(start.group(1)));
+              }
+              assertThat(server.coordinator().state().migration().stage())
+                  .as(instructions)
+                  .isNotEqualTo(Stage.TAKING_OVER);
+            });
     assertThat(server.coordinator().state().migration().stage()).isEqualTo(Stage.DONE);
     return stopped;
   }

@@ -8,9 +8,7 @@ import io.quorate.testing.TestServer;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(120)
 @SuppressWarnings("NullAway.Init") // each test opens the port with its own audit level
 class CallAuditTest {
   private static final String KEY = "{'key':'" + base64("vault/a") + "'}";

@@ -11,10 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests the rate limit, the request size limit, and calls that require a leader. */
-@Timeout(120)
 class EtcdAdmissionTest {
   private static final String KEY = "{'key':'YQ=='}";
   private static final String WATCH = "{'create_request':" + KEY + "}";

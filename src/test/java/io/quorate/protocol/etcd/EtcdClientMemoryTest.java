@@ -30,12 +30,10 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Checks that partial requests and unread responses are limited by the per-client memory budget.
  */
-@Timeout(60)
 class EtcdClientMemoryTest {
   private static final int MAX_CLIENT_BYTES = 8 << 20;
   private static final int VALUE_BYTES = 1 << 20;

@@ -20,6 +20,7 @@ import io.quorate.server.monitoring.RejectionLogCapture;
 import io.quorate.state.mvcc.Txn;
 import io.quorate.state.tree.Bytes;
 import io.quorate.testing.TestCertificateAuthority;
+import io.quorate.testing.Waits;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientOptions;
@@ -50,10 +51,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(60)
 class GrpcHandlerTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("a");
 
@@ -176,12 +175,7 @@ class GrpcHandlerTest {
     }
 
     GrpcReadStream<WatchResponse> response = stream.get(20, TimeUnit.SECONDS);
-    int before;
-    do {
-      before = server.keys.deliveredEvents();
-      Thread.sleep(100);
-    } while (server.keys.deliveredEvents() > before);
-    assertThat(server.keys.deliveredEvents()).isLessThan(50);
+    assertThat(Waits.untilStable(server.keys::deliveredEvents)).isLessThan(50);
 
     response.resume();
     Awaitility.await().until(() -> receivedEvents.get() == 100);

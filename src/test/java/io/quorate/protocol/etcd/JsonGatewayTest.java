@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.state.tree.Identity;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
+import io.quorate.testing.Waits;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -150,7 +151,7 @@ class JsonGatewayTest {
   void eachStreamMessageIsOneHttpChunk() throws Exception {
     String body = "{\"create_request\":{\"key\":\"Y2h1bms\"}}";
     try (var socket = new Socket("127.0.0.1", server.port())) {
-      socket.setSoTimeout(10_000);
+      socket.setSoTimeout(Waits.TIMEOUT_MS);
       socket
           .getOutputStream()
           .write(

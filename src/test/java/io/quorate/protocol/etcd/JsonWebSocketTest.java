@@ -13,9 +13,7 @@ import java.net.Socket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(120)
 class JsonWebSocketTest {
   private static final String WATCH = "{'create_request':{'key':'YQ=='}}";
   private static final int MAX_CONNECTIONS = 8;

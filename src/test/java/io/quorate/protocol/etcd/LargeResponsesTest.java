@@ -44,12 +44,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks that 12 MB responses reach a client whose memory budget is 4 MB. */
-@Timeout(180)
 class LargeResponsesTest {
   private static final int BUDGET_BYTES = 4 << 20;
   private static final int KEYS = 120;

@@ -23,13 +23,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests bearer tokens from a real OpenID Connect provider on requests, event streams and
  * WebSockets.
  */
-@Timeout(180)
 class BearerTokensTest {
   private static TokenServer provider;
   private static WebServer server;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.quorate.Seeds;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.testing.Waits;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,21 +14,18 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Fuzzes HTTP requests and WebSocket frames: invalid parameters, mutated bytes, wrong lengths and
  * disconnects mid-request. Each must get a well-formed response or a closed connection, a
  * well-behaved client must still be served, and nothing outside {@code /fuzz} may change.
  */
-@Timeout(180)
 class HttpFuzzTest {
   private static final int REQUESTS = 300;
   private static final int SOCKETS = 60;
@@ -203,7 +201,6 @@ class HttpFuzzTest {
     assertThat(server.http().get("/znodes?view=stat").json().path("version").asInt()).isZero();
     assertThat(server.http().get("/znodes?view=stat").json().path("aversion").asInt()).isOne();
     await()
-        .atMost(Duration.ofSeconds(20))
         .untilAsserted(
             () -> {
               assertThat(server.member.watches().count()).isZero();
@@ -215,20 +212,33 @@ class HttpFuzzTest {
   private static void fuzzRequests(Random random) {
     for (int i = 0; i < REQUESTS; i++) {
       byte[] request = randomRequest(random);
-      try (var socket = new Socket("localhost", server.port)) {
-        socket.setSoTimeout(10_000);
-        socket.getOutputStream().write(request);
-        socket.shutdownOutput();
-        assertWellFormedResponse(request, socket.getInputStream());
-      } catch (SocketException e) {
-        // Closed while the request was still being sent: allowed.
-      } catch (IOException e) {
-        throw new AssertionError(text(request), e);
+      if (new String(request, StandardCharsets.ISO_8859_1)
+          .contains("Quorate-Min-Zxid")) { // may wait for a zxid that never comes
+        server.member.timeOut(
+            () -> {
+              sendAndCheck(request);
+              return request;
+            });
+      } else {
+        sendAndCheck(request);
       }
       if (i % 50 == 0) {
         RawResponse good = server.http().put("/znodes/fuzz/good", "still here");
         assertThat(good.status()).as(good.toString()).isIn(200, 201);
       }
+    }
+  }
+
+  private static void sendAndCheck(byte[] request) {
+    try (var socket = new Socket("localhost", server.port)) {
+      socket.setSoTimeout(Waits.TIMEOUT_MS);
+      socket.getOutputStream().write(request);
+      socket.shutdownOutput();
+      assertWellFormedResponse(request, socket.getInputStream());
+    } catch (SocketException e) {
+      // Closed while the request was still being sent: allowed.
+    } catch (IOException e) {
+      throw new AssertionError(text(request), e);
     }
   }
 
@@ -295,7 +305,7 @@ class HttpFuzzTest {
   private static void fuzzWebSockets(Random random) {
     for (int i = 0; i < SOCKETS; i++) {
       try (var socket = new Socket("localhost", server.port)) {
-        socket.setSoTimeout(10_000);
+        socket.setSoTimeout(Waits.TIMEOUT_MS);
         socket.getOutputStream().write((HANDSHAKE + "\r\n").getBytes(StandardCharsets.US_ASCII));
         assertThat(RawResponse.readLine(socket.getInputStream())).startsWith("HTTP/1.1 101");
         var frames = new ByteArrayOutputStream();

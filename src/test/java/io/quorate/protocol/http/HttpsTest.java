@@ -35,11 +35,9 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the HTTP port with TLS and client certificates. */
-@Timeout(120)
 class HttpsTest {
   private static final Duration MONTH = Duration.ofDays(30);
   private static final int FUZZ_CONNECTIONS = 100;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import io.quorate.testing.Waits;
 import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class LongPollTest {
@@ -23,12 +23,12 @@ class LongPollTest {
               poll(server, "/znodes/waited?view=acl"),
               poll(server, "/locks/waited"),
               poll(server, "/groups/waited"));
-      Thread.sleep(300);
+      server.awaitLongPolls(polls.size());
 
       server.http().put("/znodes/other", "");
 
       await()
-          .atMost(10, TimeUnit.SECONDS)
+          .pollInterval(Waits.SLOW_POLL)
           .until(
               () -> {
                 System.gc();

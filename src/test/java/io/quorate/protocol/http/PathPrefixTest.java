@@ -3,6 +3,7 @@ package io.quorate.protocol.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import io.quorate.testing.Waits;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
@@ -90,7 +91,7 @@ class PathPrefixTest {
               .buildAsync(
                   URI.create("ws://localhost:" + prefixed.port + "/quorate/watch"),
                   new WebSocket.Listener() {})
-              .get(10, TimeUnit.SECONDS);
+              .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
       socket.abort();
     }
   }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.quorate.Seeds;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.server.recipes.RecipeService;
+import io.quorate.testing.Waits;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -16,13 +17,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Fuzzes lock, group, queue, counter and barrier requests on shared paths. Every request must get a
  * response, none may wait forever, and another session's lock must stay held.
  */
-@Timeout(120)
 class RecipeFuzzTest {
   private static final int REQUESTS = 400;
   private static final int SOCKETS = 40;
@@ -101,6 +100,7 @@ class RecipeFuzzTest {
   @Test
   void malformedRequestsGetResponsesAndLeaveHeldLockIntact() {
     try (WebServer server = WebServer.start()) {
+      server.member.pauseClock(); // the holder sends no heartbeats
       String holderToken = openSession(server, "40s");
       RawResponse held =
           server.http().with("Quorate-Session", holderToken).post("/locks/held", "{}");
@@ -119,6 +119,7 @@ class RecipeFuzzTest {
             }
           });
 
+      server.member.resumeClock();
       await()
           .atMost(Duration.ofSeconds(20))
           .untilAsserted(
@@ -172,7 +173,7 @@ class RecipeFuzzTest {
         ("Content-Length: " + body.length + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
     request.writeBytes(body);
     try (var socket = new Socket("localhost", server.port)) {
-      socket.setSoTimeout(10_000);
+      socket.setSoTimeout(Waits.TIMEOUT_MS);
       socket.getOutputStream().write(request.toByteArray());
       HttpFuzzTest.assertWellFormedResponse(request.toByteArray(), socket.getInputStream());
     } catch (SocketException e) {
@@ -184,7 +185,7 @@ class RecipeFuzzTest {
 
   private static void fuzzWebSocket(WebServer server, Random random, List<String> tokens) {
     try (var socket = new Socket("localhost", server.port)) {
-      socket.setSoTimeout(10_000);
+      socket.setSoTimeout(Waits.TIMEOUT_MS);
       String handshake =
           HttpFuzzTest.HANDSHAKE
               + ("Quorate-Session: " + tokens.get(random.nextInt(2)) + "\r\n\r\n");

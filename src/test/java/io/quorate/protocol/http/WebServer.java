@@ -1,5 +1,7 @@
 package io.quorate.protocol.http;
 
+import static org.awaitility.Awaitility.await;
+
 import io.quorate.backup.BackupService;
 import io.quorate.config.ClientAuthMode;
 import io.quorate.config.ConfigValues;
@@ -7,6 +9,7 @@ import io.quorate.config.MemberConfiguration;
 import io.quorate.migration.zookeeper.EnsembleFollower;
 import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.protocol.http.connection.Https;
+import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.handler.RequestTimer;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.security.tls.ReloadingCredentials;
@@ -25,6 +28,7 @@ import io.quorate.storage.encryption.Encryption;
 import io.quorate.testing.InMemoryCheckpointStore;
 import io.quorate.testing.InMemoryReplicator;
 import io.quorate.testing.TestServer;
+import io.quorate.testing.Waits;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpFilter;
@@ -60,7 +64,6 @@ public final class WebServer implements AutoCloseable {
       new ClusterSettings(
           1024 * 1024, 100_000, 64L << 20, 1_000, 40_000, 50, 600_000, 100, 32L << 20, false);
 
-  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
   private static final Https PLAIN = new Https(Optional.empty(), ClientAuthMode.NONE, -1);
   private static @Nullable TestServer startingMember;
   private static Https https = PLAIN;
@@ -110,12 +113,10 @@ public final class WebServer implements AutoCloseable {
   }
 
   public static WebServer start(ClusterSettings settings, String... options) {
-    return start(settings, REQUEST_TIMEOUT, options);
+    return start(settings, Waits.TIMEOUT, options);
   }
 
-  /**
-   * Starts with a request timeout other than the default, which is short so that tests can hit it.
-   */
+  /** Starts with another request timeout. To test a timeout, use {@link TestServer#timeOut}. */
   public static synchronized WebServer start(
       ClusterSettings settings, Duration requestTimeout, String... options) {
     TestServer member = TestServer.start(settings, requestTimeout, new InMemoryCheckpointStore());
@@ -153,6 +154,11 @@ public final class WebServer implements AutoCloseable {
   /** Advances the {@link Clock} bean, which times paged listings and token expiry. */
   public void advance(Duration time) {
     context.getBean(OffsetClock.class).offsetMs.addAndGet(time.toMillis());
+  }
+
+  /** Waits until exactly {@code count} long polls are waiting for a change. */
+  public void awaitLongPolls(int count) {
+    await().until(bean(LongPoll.class)::waitingCount, waiting -> waiting == count);
   }
 
   public RawHttpClient http() {

@@ -27,6 +27,7 @@ public abstract class WebServerTestBase {
     server.replicator().setProposalOutcome(ProposalOutcome.COMMITTED);
     server.replicator().setQuorum(true);
     server.replicator().setDiskSpaceAvailable(true);
+    server.member.resumeClock();
   }
 
   protected static RawHttpClient http() {

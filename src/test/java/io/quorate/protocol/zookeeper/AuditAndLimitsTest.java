@@ -10,6 +10,7 @@ import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.server.limit.RateLimiter;
 import io.quorate.server.monitoring.AuditLog;
+import io.quorate.testing.TestServer;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -29,19 +30,17 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests that HTTP and the ZooKeeper protocol share one audit log and one set of rate limits. */
-@Timeout(120)
 class AuditAndLimitsTest {
   private static final String SECRET = "must not be logged";
 
   private final List<AuditLog.Event> events = new CopyOnWriteArrayList<>();
 
   private static ZooKeeperPort startZooKeeperPort(
-      WebServer web, AuditLog audit, RateLimiter rateLimiter) {
+      TestServer member, AuditLog audit, RateLimiter rateLimiter) {
     return ZooKeeperPortRig.serve(
-        web.member,
+        member,
         0,
         ZooKeeperPort.Options.HANDSHAKE_TIMEOUT,
         WebServer.SUPER,
@@ -68,7 +67,7 @@ class AuditAndLimitsTest {
   void deniedRequestsAreAuditedOnBothProtocols() throws Exception {
     var audit = new AuditLog(AuditLevel.REFUSED, events::add);
     try (WebServer web = WebServer.start(audit, RateLimiter.NONE);
-        ZooKeeperPort zooKeeperPort = startZooKeeperPort(web, audit, RateLimiter.NONE)) {
+        ZooKeeperPort zooKeeperPort = startZooKeeperPort(web.member, audit, RateLimiter.NONE)) {
       web.http().as("web:pw").put("/znodes/own?acl=creator", SECRET);
       web.http().get("/znodes/missing");
       assertThat(events).isEmpty();
@@ -98,7 +97,7 @@ class AuditAndLimitsTest {
   void eachWriteOfTransactionIsAudited() throws Exception {
     var audit = new AuditLog(AuditLevel.WRITES, events::add);
     try (WebServer web = WebServer.start(audit, RateLimiter.NONE);
-        ZooKeeperPort zooKeeperPort = startZooKeeperPort(web, audit, RateLimiter.NONE)) {
+        ZooKeeperPort zooKeeperPort = startZooKeeperPort(web.member, audit, RateLimiter.NONE)) {
       RawHttpClient json = web.http().with("Content-Type", "application/json");
       json.post("/txn", "{\"then\":[{\"create\":\"/a-\",\"sequential\":true},{\"get\":\"/\"}]}");
       ZooKeeper client = ZooKeeperPortRig.connect("127.0.0.1:" + zooKeeperPort.port(), 20_000);
@@ -222,8 +221,8 @@ class AuditAndLimitsTest {
   @Test
   void rateLimitDelaysZooKeeperRequests() throws Exception {
     var rateLimiter = new RateLimiter(20, 0, 0, System::nanoTime);
-    try (WebServer web = WebServer.start(AuditLog.OFF, RateLimiter.NONE);
-        ZooKeeperPort zooKeeperPort = startZooKeeperPort(web, AuditLog.OFF, rateLimiter)) {
+    try (TestServer member = TestServer.start();
+        ZooKeeperPort zooKeeperPort = startZooKeeperPort(member, AuditLog.OFF, rateLimiter)) {
       ZooKeeper client = ZooKeeperPortRig.connect("127.0.0.1:" + zooKeeperPort.port(), 20_000);
       long startNanos = System.nanoTime();
 

@@ -1,6 +1,7 @@
 package io.quorate.protocol.zookeeper;
 
 import java.io.IOException;
+import java.time.Duration;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
@@ -23,13 +24,16 @@ public interface ClientRig extends AutoCloseable {
   /** Returns the maximum session timeout that the server negotiates. */
   int maxTimeoutMs();
 
+  /** Advances the server's clock. An external cluster follows real time and ignores this. */
+  default void elapse(Duration time) {}
+
   @Override
   void close() throws InterruptedException;
 
   static ClientRig start() throws Exception {
     String externalAddresses = System.getProperty("quorate.compat.zookeeper", "");
     return externalAddresses.isEmpty()
-        ? ZooKeeperPortRig.start()
+        ? ZooKeeperPortRig.start(ZooKeeperPortRig.settings(10_000, 40_000, false), 0)
         : ExternalClusterRig.connectAndClear(externalAddresses);
   }
 

@@ -2,6 +2,7 @@ package io.quorate.protocol.zookeeper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
@@ -13,10 +14,8 @@ import java.util.regex.Pattern;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ClientInfo;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests the four-letter-word commands that monitoring tools send. */
-@Timeout(60)
 class FourLetterWordsTest extends RawClientTestBase {
 
   private String sendWord(String word) throws IOException {
@@ -126,7 +125,7 @@ class FourLetterWordsTest extends RawClientTestBase {
     assertThat(sendWord("crst")).isEqualTo("Connection stats reset.\n");
 
     assertThat(maxValueAfter(sendWord("srvr"), "Received: ")).isLessThan(50);
-    await(() -> maxValueAfter(sendWord("stat"), "recved=") < 50);
+    await().until(() -> maxValueAfter(sendWord("stat"), "recved=") < 50);
   }
 
   private static long maxValueAfter(String text, String key) {

@@ -20,14 +20,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
 /**
  * Sends malformed input: random bytes, mutated requests, wrong lengths and disconnects in
  * mid-frame. A well-behaved client must still be served, and no Netty buffer may leak.
  */
-@Timeout(180)
 class FuzzTest {
   private static final int CONNECTIONS = 250;
   private static final List<Integer> OPS =
@@ -95,10 +93,7 @@ class FuzzTest {
         good.request(1_000_000, OpCode.GET_CHILDREN, new Body().string("/").bool(false).bytes());
         assertThat(nextReply(good).error()).isZero();
       }
-      for (int i = 0; i < 500 && rig.zooKeeperPort.connectionCount() > 0; i++) {
-        Thread.sleep(10);
-      }
-      assertThat(rig.zooKeeperPort.connectionCount()).isZero();
+      await().untilAsserted(() -> assertThat(rig.zooKeeperPort.connectionCount()).isZero());
       // A closing connection leaves the connection count before it releases its requests.
       await()
           .untilAsserted(() -> assertThat(rig.zooKeeperPort.traffic().outstanding.sum()).isZero());

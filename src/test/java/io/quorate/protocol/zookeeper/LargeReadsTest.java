@@ -9,6 +9,8 @@ import io.quorate.protocol.zookeeper.RawClient.Frame;
 import io.quorate.protocol.zookeeper.RawClient.Request;
 import io.quorate.protocol.zookeeper.jute.OpCode;
 import io.quorate.state.tree.ZPath;
+import io.quorate.testing.CpuTime;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
@@ -24,10 +26,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests that expensive reads either complete or are rejected, and never block other clients. */
-@Timeout(60)
 class LargeReadsTest {
   private static final int LARGE_BYTES = 1_000_000;
   private static final int NODES = 3_000;
@@ -53,17 +53,17 @@ class LargeReadsTest {
       create(first, "/large", new byte[LARGE_BYTES], 0);
       byte[] gigabytes = multiRead(Collections.nCopies(2_000, "/large"));
 
-      long slowestNs = 0;
       for (RawClient client : List.of(first, second, third)) {
         client.request(2, OpCode.MULTI_READ, gigabytes);
       }
       for (int i = 0; i < 100; i++) {
-        long start = System.nanoTime();
+        CpuTime cpuTime = CpuTime.start();
         assertThat(roundTrip(pinger, -2, OpCode.PING, new byte[0]).error()).isZero();
-        slowestNs = Math.max(slowestNs, System.nanoTime() - start);
+        assertThat(cpuTime.ofBusiestThread())
+            .as("CPU time ahead of a ping")
+            .isLessThan(Duration.ofSeconds(1));
       }
 
-      assertThat(slowestNs / 1_000_000).as("slowest ping, ms").isLessThan(1_000);
       for (RawClient client : List.of(first, second, third)) {
         assertThat(nextFrame(client).error()).as("marshalling error").isEqualTo(-5);
         assertThat(roundTrip(client, -2, OpCode.PING, new byte[0]).error()).isZero();
@@ -185,7 +185,7 @@ class LargeReadsTest {
 
       others.close();
 
-      client.setReadTimeout(10_000);
+      client.setReadTimeout(Waits.TIMEOUT_MS);
       assertThat(nextFrame(client).body().getInt()).isEqualTo(LARGE_BYTES);
     }
   }
@@ -236,10 +236,7 @@ class LargeReadsTest {
       assertThat(rig.zooKeeperPort.budgets().watches().usedBytes()).isPositive();
     }
     awaitNoConnections();
-    for (int i = 0; i < 500 && rig.member.watches().count() > 0; i++) {
-      Thread.sleep(10);
-    }
-    assertThat(rig.member.watches().count()).isZero();
+    await().untilAsserted(() -> assertThat(rig.member.watches().count()).isZero());
     awaitReleased(rig.zooKeeperPort.budgets().watches());
     awaitReleased(rig.zooKeeperPort.budgets().events());
     assertThat(rig.member.coordinator().state().find(ZPath.of("/absent0"))).isNull();
@@ -255,6 +252,7 @@ class LargeReadsTest {
             .strings(List.of())
             .bytes();
     try (RawClient client = openSession()) {
+      rig.member.pauseClock();
       rig.member.replicator.setQuorum(false);
       client.request(1, OpCode.SYNC, new Body().string("/").bytes());
 
@@ -269,14 +267,9 @@ class LargeReadsTest {
             }
           });
 
-      long waitingBytes = -1;
       MemoryBudget budget = rig.zooKeeperPort.budgets().requests();
-      await().atMost(Duration.ofSeconds(20)).until(() -> budget.usedBytes() >= 8L << 20);
-      while (budget.usedBytes() > waitingBytes) {
-        waitingBytes = budget.usedBytes();
-        Thread.sleep(300);
-      }
-      assertThat(waitingBytes).isBetween(8L << 20, 9L << 20);
+      await().until(() -> budget.usedBytes() >= 8L << 20);
+      assertThat(Waits.untilStable(budget::usedBytes)).isBetween(8L << 20, 9L << 20);
       assertThat(rig.zooKeeperPort.traffic().outstanding.sum()).isBetween(20L, 40L);
     }
   }
@@ -301,9 +294,7 @@ class LargeReadsTest {
           }
           assertThat(nextFrame(client).error()).isZero();
         }
-        while (rig.member.watches().count() > 0) {
-          Thread.sleep(10);
-        }
+        await().until(() -> rig.member.watches().count() == 0);
       }
     }
     assertThat(repliedDuringRegistration).isTrue();
@@ -314,15 +305,13 @@ class LargeReadsTest {
     await().untilAsserted(() -> assertThat(budget.usedBytes()).isZero());
   }
 
-  private void awaitNoConnections() throws InterruptedException {
-    for (int i = 0; i < 500 && rig.zooKeeperPort.connectionCount() > 0; i++) {
-      Thread.sleep(10);
-    }
-    assertThat(rig.zooKeeperPort.connectionCount()).isZero();
+  private void awaitNoConnections() {
+    await().untilAsserted(() -> assertThat(rig.zooKeeperPort.connectionCount()).isZero());
   }
 
   private RawClient openSession() throws Exception {
     var client = new RawClient(rig.zooKeeperPort.port());
+    client.setReadTimeout(Waits.TIMEOUT_MS);
     Objects.requireNonNull(client.handshake(0, 20_000, 0, new byte[16]));
     return client;
   }

@@ -1,6 +1,9 @@
 package io.quorate.protocol.zookeeper;
 
+import static org.awaitility.Awaitility.await;
+
 import io.quorate.testing.MemberProcess;
+import io.quorate.testing.Waits;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -8,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -90,30 +94,34 @@ final class MemberProcessCluster implements AutoCloseable {
   }
 
   /** Polls the running members until one reports a leader, and returns the leader's index. */
-  int leader() throws Exception {
-    for (int tries = 0; tries < 600; tries++) {
-      for (MemberProcess process : processes) {
-        if (process.isAlive()) {
-          try {
-            String text =
-                http.send(
-                        HttpRequest.newBuilder(process.uri("/cluster"))
-                            .timeout(Duration.ofSeconds(2))
-                            .build(),
-                        HttpResponse.BodyHandlers.ofString())
-                    .body();
-            Matcher leader = LEADER.matcher(text);
-            if (leader.find()) {
-              return Integer.parseInt(leader.group(1)) - 1;
-            }
-          } catch (java.io.IOException e) {
-            // Try the next member.
+  int leader() {
+    return await("a leader")
+        .pollInterval(Waits.SLOW_POLL)
+        .until(this::reportedLeader, OptionalInt::isPresent)
+        .getAsInt();
+  }
+
+  private OptionalInt reportedLeader() throws InterruptedException {
+    for (MemberProcess process : processes) {
+      if (process.isAlive()) {
+        try {
+          String text =
+              http.send(
+                      HttpRequest.newBuilder(process.uri("/cluster"))
+                          .timeout(Duration.ofSeconds(2))
+                          .build(),
+                      HttpResponse.BodyHandlers.ofString())
+                  .body();
+          Matcher leader = LEADER.matcher(text);
+          if (leader.find()) {
+            return OptionalInt.of(Integer.parseInt(leader.group(1)) - 1);
           }
+        } catch (java.io.IOException e) {
+          // Try the next member.
         }
       }
-      Thread.sleep(50);
     }
-    throw new IllegalStateException("no leader was elected");
+    return OptionalInt.empty();
   }
 
   void kill(int index) throws InterruptedException {

@@ -12,7 +12,6 @@ import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.ZnodeTree;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -74,7 +73,7 @@ class PermissionsTest {
 
   @BeforeAll
   static void start() {
-    web = WebServer.start(WebServer.SETTINGS, Duration.ofSeconds(30));
+    web = WebServer.start();
     zooKeeperPort =
         ZooKeeperPortRig.serve(
             web.member,

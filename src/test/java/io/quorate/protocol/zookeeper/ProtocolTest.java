@@ -2,6 +2,7 @@ package io.quorate.protocol.zookeeper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.zookeeper.RawClient.Body;
 import io.quorate.protocol.zookeeper.RawClient.ConnectResponse;
@@ -10,18 +11,19 @@ import io.quorate.protocol.zookeeper.jute.OpCode;
 import io.quorate.security.auth.SessionSecret;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
+import io.quorate.testing.Waits;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests protocol behaviour that a stock client never triggers or exposes: handshake variants,
  * limits and disconnects.
  */
-@Timeout(60)
 class ProtocolTest extends RawClientTestBase {
   @Test
   void readOnlyFlagIsReturnedOnlyIfSent() throws Exception {
@@ -101,7 +103,7 @@ class ProtocolTest extends RawClientTestBase {
       rig.member
           .sessions()
           .attach(session.sessionId(), SessionSecret.of(session.secret()), 0)
-          .get(10, java.util.concurrent.TimeUnit.SECONDS);
+          .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
       client.request(1, OpCode.CREATE, createRequest("/late", new byte[0]));
 
@@ -127,6 +129,7 @@ class ProtocolTest extends RawClientTestBase {
   void sessionExpiryClosesConnection() throws Exception {
     try (RawClient client = connect()) {
       assertThat(client.handshake(0, 400, 0, NO_SECRET)).isNotNull();
+      rig.member.elapse(Duration.ofMillis(400));
       assertThat(client.readFrame()).isNull();
     }
   }
@@ -139,20 +142,12 @@ class ProtocolTest extends RawClientTestBase {
       assertThat(roundTrip(client, OpCode.EXISTS, root).error()).isZero();
 
       rig.member.replicator.setQuorum(false);
-      long partitionedAtNs = System.nanoTime();
       // The majority may expire the session after 1.5 s, so the client must be disconnected before
       // then.
-      while (true) {
-        Thread.sleep(20);
-        Duration sentAfter = Duration.ofNanos(System.nanoTime() - partitionedAtNs);
-        client.request(1, OpCode.EXISTS, root); // a client sends pings only when idle
-        if (client.readFrame() == null) {
-          break;
-        }
-        assertThat(sentAfter)
-            .as("send time of a read that got a reply")
-            .isLessThan(Duration.ofMillis(1_500));
-      }
+      rig.member.elapse(Duration.ofMillis(1_499));
+      client.request(1, OpCode.EXISTS, root); // a client sends pings only when idle
+
+      assertThat(client.readFrame()).isNull();
     }
   }
 
@@ -220,7 +215,7 @@ class ProtocolTest extends RawClientTestBase {
       assertThat(third.read()).isNull();
       assertThat(roundTrip(first, OpCode.PING, new byte[0]).error()).isZero();
       second.close();
-      assertThat(eventuallyConnects()).isTrue();
+      await().until(this::connects);
     }
   }
 
@@ -229,14 +224,22 @@ class ProtocolTest extends RawClientTestBase {
     rig.close();
     rig = ZooKeeperPortRig.start(ZooKeeperPortRig.SETTINGS, 1);
     for (int i = 0; i < 20; i++) {
-      assertThat(eventuallyConnects()).isTrue();
+      await().until(this::connects);
     }
   }
 
   @Test
   void handshakeTimeoutClosesConnection() throws Exception {
     rig.close();
-    rig = ZooKeeperPortRig.start(ZooKeeperPortRig.SETTINGS, 0, Duration.ofMillis(1_500));
+    rig = ZooKeeperPortRig.start(ZooKeeperPortRig.SETTINGS, 0, Duration.ofMillis(300));
+
+    // Netty's timer follows real time. Load can spoil an attempt, but cannot make one pass.
+    await()
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .untilAsserted(this::assertOnlyIncompleteHandshakesTimeOut);
+  }
+
+  private void assertOnlyIncompleteHandshakesTimeOut() throws IOException {
     try (RawClient inTime = openSession();
         RawClient silent = connect();
         RawClient halfway = connect()) {
@@ -252,16 +255,10 @@ class ProtocolTest extends RawClientTestBase {
     }
   }
 
-  private boolean eventuallyConnects() throws Exception {
-    for (int i = 0; i < 200; i++) {
-      try (RawClient next = connect()) {
-        if (next.handshake(0, 5_000, 0, NO_SECRET) != null) {
-          return true;
-        }
-      }
-      Thread.sleep(10);
+  private boolean connects() throws IOException {
+    try (RawClient next = connect()) {
+      return next.handshake(0, 5_000, 0, NO_SECRET) != null;
     }
-    return false;
   }
 
   @Test

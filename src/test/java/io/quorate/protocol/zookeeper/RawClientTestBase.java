@@ -4,14 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.zookeeper.RawClient.Body;
 import io.quorate.protocol.zookeeper.RawClient.Frame;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Timeout;
 
 /** Base class for tests that send raw ZooKeeper frames to a fresh in-process member. */
-@Timeout(60)
 abstract class RawClientTestBase {
   static final byte[] NO_SECRET = new byte[16];
   static final byte[] OPEN_ACL =
@@ -22,6 +21,7 @@ abstract class RawClientTestBase {
   @BeforeEach
   void start() {
     rig = ZooKeeperPortRig.start();
+    rig.member.pauseClock();
   }
 
   @AfterEach
@@ -30,7 +30,9 @@ abstract class RawClientTestBase {
   }
 
   RawClient connect() throws IOException {
-    return new RawClient(rig.zooKeeperPort.port());
+    var client = new RawClient(rig.zooKeeperPort.port());
+    client.setReadTimeout(Waits.TIMEOUT_MS);
+    return client;
   }
 
   RawClient openSession() throws IOException {
@@ -46,16 +48,5 @@ abstract class RawClientTestBase {
 
   static byte[] createRequest(String path, byte[] data) {
     return new Body().string(path).buffer(data).raw(OPEN_ACL).int32(0).bytes();
-  }
-
-  interface Condition {
-    boolean holds() throws Exception;
-  }
-
-  static void await(Condition condition) throws Exception {
-    for (int i = 0; i < 1_000 && !condition.holds(); i++) {
-      Thread.sleep(20);
-    }
-    assertThat(condition.holds()).isTrue();
   }
 }

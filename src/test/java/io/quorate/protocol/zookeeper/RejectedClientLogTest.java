@@ -1,6 +1,7 @@
 package io.quorate.protocol.zookeeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -92,10 +93,8 @@ class RejectedClientLogTest {
     assertThat(logged().get(4)).contains("speaks TLS");
   }
 
-  private static void awaitNoConnections(ZooKeeperPortRig rig) throws InterruptedException {
-    while (rig.zooKeeperPort.connectionCount() > 0) {
-      Thread.sleep(1);
-    }
+  private static void awaitNoConnections(ZooKeeperPortRig rig) {
+    await().until(() -> rig.zooKeeperPort.connectionCount() == 0);
   }
 
   @Test

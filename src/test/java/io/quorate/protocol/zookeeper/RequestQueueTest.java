@@ -1,6 +1,7 @@
 package io.quorate.protocol.zookeeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
@@ -11,6 +12,7 @@ import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
+import io.quorate.testing.Waits;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -111,11 +113,13 @@ class RequestQueueTest {
     queue.stateFor(add(2, new Request.Ping()));
     queue.removeHead();
 
-    for (int i = 0; i < 100 && oldState.get() != null; i++) {
-      System.gc();
-      Thread.sleep(10);
-    }
-    assertThat(oldState.get()).isNull();
+    await()
+        .pollInterval(Waits.SLOW_POLL)
+        .until(
+            () -> {
+              System.gc();
+              return oldState.get() == null;
+            });
   }
 
   private PendingRequest add(int xid, Request request) {

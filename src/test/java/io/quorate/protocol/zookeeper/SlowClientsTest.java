@@ -1,6 +1,7 @@
 package io.quorate.protocol.zookeeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
@@ -8,13 +9,15 @@ import io.quorate.protocol.zookeeper.RawClient.Body;
 import io.quorate.protocol.zookeeper.RawClient.Frame;
 import io.quorate.protocol.zookeeper.jute.OpCode;
 import io.quorate.server.watch.WatchTable;
+import io.quorate.testing.Waits;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests backpressure on clients that do not read their replies and events. */
-@Timeout(60)
 class SlowClientsTest extends RawClientTestBase {
   @Test
   void stalledClientIsBackpressuredWithoutBlockingOthers() throws Exception {
@@ -48,11 +51,7 @@ class SlowClientsTest extends RawClientTestBase {
       for (int i = 0; i < 2_000; i++) { // 1 GB of replies
         stalled.request(i, OpCode.GET_DATA, read);
       }
-      long sent;
-      do { // until the server stops sending
-        sent = rig.zooKeeperPort.traffic().sent.sum();
-        Thread.sleep(200);
-      } while (rig.zooKeeperPort.traffic().sent.sum() > sent);
+      long sent = Waits.untilStable(rig.zooKeeperPort.traffic().sent::sum);
 
       assertThat(sent).as("replies sent to the stalled client").isLessThan(1_000);
       assertThat(usedBufferBytes() - buffersBefore).isLessThan(16 << 20);
@@ -81,7 +80,13 @@ class SlowClientsTest extends RawClientTestBase {
         stalled.request(i, OpCode.GET_DATA, read);
       }
 
-      await(() -> rig.zooKeeperPort.connectionCount() == 1);
+      await()
+          .until(
+              () -> {
+                rig.member.elapse(Duration.ofMillis(400));
+                assertThat(roundTrip(other, OpCode.PING, new byte[0]).error()).isZero();
+                return rig.zooKeeperPort.connectionCount() == 1;
+              });
       assertThat(roundTrip(other, OpCode.PING, new byte[0]).error()).isZero();
     }
   }
@@ -93,14 +98,15 @@ class SlowClientsTest extends RawClientTestBase {
       roundTrip(stalled, OpCode.ADD_WATCH, new Body().string("/").int32(1).bytes());
       String name = "n".repeat(100_000); // an event carries the path
 
-      await(
-          () -> {
-            for (int i = 0; i < 20 && rig.zooKeeperPort.connectionCount() == 2; i++) {
-              roundTrip(other, OpCode.CREATE, createRequest("/" + name, new byte[0]));
-              roundTrip(other, OpCode.DELETE, new Body().string("/" + name).int32(-1).bytes());
-            }
-            return rig.zooKeeperPort.connectionCount() == 1;
-          });
+      await()
+          .until(
+              () -> {
+                for (int i = 0; i < 20 && rig.zooKeeperPort.connectionCount() == 2; i++) {
+                  roundTrip(other, OpCode.CREATE, createRequest("/" + name, new byte[0]));
+                  roundTrip(other, OpCode.DELETE, new Body().string("/" + name).int32(-1).bytes());
+                }
+                return rig.zooKeeperPort.connectionCount() == 1;
+              });
     }
   }
 
@@ -118,9 +124,9 @@ class SlowClientsTest extends RawClientTestBase {
       watches.atomically(
           state -> {
             try {
-              client.request(2, OpCode.GET_CHILDREN, watched); // blocks on the watch table
-              Thread.sleep(200);
-            } catch (IOException | InterruptedException e) {
+              client.request(2, OpCode.GET_CHILDREN, watched);
+              await().until(() -> isThreadBlockedOn(watches));
+            } catch (IOException e) {
               throw new AssertionError(e);
             }
             watches.replaceState(state); // as installing a snapshot does
@@ -129,5 +135,12 @@ class SlowClientsTest extends RawClientTestBase {
 
       assertThat(client.readFrame()).isNull();
     }
+  }
+
+  private static boolean isThreadBlockedOn(Object monitor) {
+    return Arrays.stream(ManagementFactory.getThreadMXBean().dumpAllThreads(false, false, 0))
+        .map(thread -> thread.getLockInfo())
+        .anyMatch(
+            lock -> lock != null && lock.getIdentityHashCode() == System.identityHashCode(monitor));
   }
 }

@@ -3,6 +3,7 @@ package io.quorate.protocol.zookeeper;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.apache.zookeeper.ZooDefs.Ids.OPEN_ACL_UNSAFE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.zookeeper.RawClient.Body;
 import io.quorate.protocol.zookeeper.RawClient.ConnectResponse;
@@ -30,15 +31,14 @@ import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests the sessions, reads and watches of ZooKeeper clients that move between members. All tests
  * share one cluster of three processes, which takes seconds to start.
  */
-@Timeout(300)
 @NullUnmarked // an unexpected rejection returns null, which fails the test
 class ThreeMembersIT {
   private static final byte[] NO_SECRET = new byte[16];
@@ -305,6 +305,7 @@ class ThreeMembersIT {
   }
 
   @Test
+  @Tag("campaign") // must kill the leader within the last 3 s of a real session timeout
   void newLeaderResetsSessionTimeoutsAndContinuesSequenceNumbers() throws Exception {
     var session = new MovingSession(); // with a 10 s timeout
     RawClient client = session.connectTo((cluster.leader() + 1) % MemberProcessCluster.COUNT);
@@ -422,9 +423,7 @@ class ThreeMembersIT {
                   return null;
                 }));
       }
-      while (acquisitions.get() < 30) {
-        Thread.sleep(10);
-      }
+      await().until(() -> acquisitions.get() >= 30);
       int leader = cluster.leader();
       cluster.kill(leader);
       killed.countDown();

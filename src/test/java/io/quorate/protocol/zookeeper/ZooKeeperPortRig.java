@@ -2,12 +2,11 @@ package io.quorate.protocol.zookeeper;
 
 import io.quorate.security.auth.Authenticator;
 import io.quorate.security.auth.SaslAuthenticator;
-import io.quorate.server.Clock;
 import io.quorate.server.limit.RateLimiter;
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.state.ClusterSettings;
-import io.quorate.testing.InMemoryCheckpointStore;
 import io.quorate.testing.TestServer;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,6 +25,9 @@ public final class ZooKeeperPortRig implements ClientRig {
 
   /** {@code super:secret}, as ZooKeeper's {@code DigestAuthenticationProvider} writes it. */
   public static final String SUPER_DIGEST = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";
+
+  /** A timeout would hide that the server failed to close a connection for another reason. */
+  private static final Duration NO_HANDSHAKE_TIMEOUT = Duration.ofHours(1);
 
   public final TestServer member;
   public final ZooKeeperPort zooKeeperPort;
@@ -57,7 +59,7 @@ public final class ZooKeeperPortRig implements ClientRig {
   }
 
   public static ZooKeeperPortRig start(ClusterSettings settings, int maxConnectionsPerAddress) {
-    return start(settings, maxConnectionsPerAddress, ZooKeeperPort.Options.HANDSHAKE_TIMEOUT);
+    return start(settings, maxConnectionsPerAddress, NO_HANDSHAKE_TIMEOUT);
   }
 
   public static ZooKeeperPortRig start(
@@ -74,8 +76,7 @@ public final class ZooKeeperPortRig implements ClientRig {
 
   /** Starts a rig with a TLS port and rate limits. */
   public static ZooKeeperPortRig start(ZooKeeperPort.Secure secure, RateLimiter rateLimiter) {
-    TestServer member =
-        TestServer.start(SETTINGS, Duration.ofSeconds(10), new InMemoryCheckpointStore());
+    TestServer member = TestServer.start(SETTINGS);
     ZooKeeperPort zooKeeperPort =
         serve(
             member,
@@ -95,8 +96,7 @@ public final class ZooKeeperPortRig implements ClientRig {
       Duration handshakeTimeout,
       Optional<ZooKeeperPort.Secure> secure,
       Optional<SaslAuthenticator> sasl) {
-    TestServer member =
-        TestServer.start(settings, Duration.ofSeconds(10), new InMemoryCheckpointStore());
+    TestServer member = TestServer.start(settings);
     ZooKeeperPort zooKeeperPort =
         serve(member, maxConnectionsPerAddress, handshakeTimeout, SUPER_DIGEST, secure, sasl);
     return new ZooKeeperPortRig(member, zooKeeperPort);
@@ -149,7 +149,7 @@ public final class ZooKeeperPortRig implements ClientRig {
             member.coordinator(),
             member.sessions(),
             member.watches(),
-            Clock.SYSTEM,
+            member.server.clock(),
             new Authenticator(Optional.of(superDigest)),
             sasl,
             audit,
@@ -182,7 +182,7 @@ public final class ZooKeeperPortRig implements ClientRig {
                 connected.countDown();
               }
             });
-    if (!connected.await(20, TimeUnit.SECONDS)) {
+    if (!connected.await(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       client.close(1000);
       throw new IOException("timed out connecting to " + address);
     }
@@ -193,7 +193,7 @@ public final class ZooKeeperPortRig implements ClientRig {
   public static void sync(ZooKeeper client) throws InterruptedException {
     var done = new CountDownLatch(1);
     client.sync("/", (code, path, context) -> done.countDown(), null);
-    if (!done.await(20, TimeUnit.SECONDS)) {
+    if (!done.await(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       throw new IllegalStateException("sync timed out");
     }
   }
@@ -206,6 +206,11 @@ public final class ZooKeeperPortRig implements ClientRig {
   @Override
   public int maxTimeoutMs() {
     return member.coordinator().state().settings().maxSessionTimeoutMs();
+  }
+
+  @Override
+  public void elapse(Duration time) {
+    member.elapse(time);
   }
 
   @Override

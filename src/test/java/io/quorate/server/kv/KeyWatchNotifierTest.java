@@ -24,7 +24,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class KeyWatchNotifierTest {
   /** Enough watchers to reach the maximum batching delay. */
   private static final int GROUP_SIZE = 500;

@@ -12,6 +12,7 @@ import io.quorate.state.mvcc.Lease;
 import io.quorate.state.tree.ZPath;
 import io.quorate.testing.Clocks;
 import io.quorate.testing.TestServer;
+import io.quorate.testing.Waits;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +32,7 @@ class LeaseTrackerTest {
   @BeforeEach
   void start() {
     server = TestServer.start();
+    server.pauseClock(); // the member's own tracker must expire nothing
     server.replicator.setLeading(true);
     tracker = newLeader();
   }
@@ -47,7 +49,7 @@ class LeaseTrackerTest {
   }
 
   private void grant(long id, long seconds) throws Exception {
-    server.server.keys().grant(id, seconds).get(10, TimeUnit.SECONDS);
+    server.server.keys().grant(id, seconds).get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     tracker.tick(true, TICK_MS);
   }
 
@@ -136,7 +138,7 @@ class LeaseTrackerTest {
     grant(7, 60);
     advance(50);
 
-    server.server.keys().revoke(7).get(10, TimeUnit.SECONDS);
+    server.server.keys().revoke(7).get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     grant(7, 60);
 
     assertThat(request(LeaseOp.TIME_TO_LIVE, 7)).isEqualTo(new TtlResult.Remaining(60_000));

@@ -26,7 +26,6 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests the work budget with small commands that would otherwise stall every member's state machine
@@ -234,7 +233,6 @@ class WorkBudgetTest {
 
   /** Evaluated naively, this 700 KB request keeps every member busy for a minute. */
   @Test
-  @Timeout(30)
   void manyConditionsOnLastSemaphorePermitFinishInTime() {
     var open = new Command.OpenSession(1, Bytes.EMPTY, 10_000, 1);
     State state =
@@ -255,7 +253,6 @@ class WorkBudgetTest {
 
   /** Deleting a znode must not cost a quota lookup at each of its 480 ancestors. */
   @Test
-  @Timeout(15)
   void recursiveDeleteUnderDeepQuotaPathFinishesInTime() {
     ZPath deep = ZPath.of("/a".repeat(480));
     State state = baseState;

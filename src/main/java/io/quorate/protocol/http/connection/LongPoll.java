@@ -158,6 +158,11 @@ public final class LongPoll implements SmartLifecycle {
     }
   }
 
+  /** Returns the number of waiting requests. */
+  public int waitingCount() {
+    return waiters.size();
+  }
+
   /** Returns the state to respond from, or null if the request must keep waiting. */
   private @Nullable State poll(Waiter waiter, Predicate<State> condition, long deadlineNanos) {
     // Events fire before their state is published.

@@ -17,13 +17,11 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * The test thread acts as the connection's event loop. A write completes only when the test lets
  * the client read.
  */
-@Timeout(120)
 class ChunkedTransferTest {
   private static final int BUDGET_BYTES = 4 << 20;
   private static final BytesValue SMALL = BytesValue.of(ByteString.copyFromUtf8("small"));

@@ -67,8 +67,8 @@ class EtcdOperatorsHttpTest {
       var forged =
           server.http().with("Authorization", "Bearer " + token.replace("root.", "root.1"));
 
-      assertThat(root.get("/activity").status()).isEqualTo(200);
-      assertThat(forged.get("/activity").status()).isEqualTo(401);
+      assertThat(server.member.timeOut(() -> root.get("/activity")).status()).isEqualTo(200);
+      assertThat(server.member.timeOut(() -> forged.get("/activity")).status()).isEqualTo(401);
     }
   }
 

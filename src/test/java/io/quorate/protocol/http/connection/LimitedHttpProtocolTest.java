@@ -13,9 +13,9 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.apache.catalina.connector.Connector;
 import org.apache.catalina.startup.Tomcat;
 import org.junit.jupiter.api.Test;
@@ -121,23 +121,31 @@ class LimitedHttpProtocolTest {
   void disconnectedStreamClosesSoonWhenConnectionsAreScarce() throws IOException {
     try (var server =
         WebServer.start(WebServer.SETTINGS, "--server.tomcat.max-connections=" + MAX_CONNECTIONS)) {
-      try (var stream = connect(server, 1)) {
-        stream.getOutputStream().write("GET /watch HTTP/1.0\r\n\r\n".getBytes("US-ASCII"));
-        assertThat(read(stream)).isEqualTo('H');
-        await().until(() -> server.member.watches().count() == 1);
-      }
-      var idle = new ArrayList<Socket>();
-      for (int lastOctet = 2; idle.size() <= MAX_CONNECTIONS * 3 / 4; lastOctet++) {
-        idle.add(connect(server, lastOctet));
-        idle.add(connect(server, lastOctet));
-      }
-
-      await().atMost(5, TimeUnit.SECONDS).until(() -> server.member.watches().count() == 0);
-
-      for (Socket socket : idle) {
-        socket.close();
-      }
+      // Load can spoil an attempt, but cannot make the next bookmark, after 10 s, come earlier.
+      await().until(() -> timeToDetectDisconnect(server), time -> time.toSeconds() < 5);
     }
+  }
+
+  private static Duration timeToDetectDisconnect(WebServer server) throws IOException {
+    try (var stream = connect(server, 1)) {
+      stream.getOutputStream().write("GET /watch HTTP/1.0\r\n\r\n".getBytes("US-ASCII"));
+      assertThat(read(stream)).isEqualTo('H');
+      await().until(() -> server.member.watches().count() == 1);
+    }
+    var idle = new ArrayList<Socket>();
+    for (int lastOctet = 2; idle.size() <= MAX_CONNECTIONS * 3 / 4; lastOctet++) {
+      idle.add(connect(server, lastOctet));
+      idle.add(connect(server, lastOctet));
+    }
+
+    long startNanos = System.nanoTime();
+    await().until(() -> server.member.watches().count() == 0);
+    Duration time = Duration.ofNanos(System.nanoTime() - startNanos);
+
+    for (Socket socket : idle) {
+      socket.close();
+    }
+    return time;
   }
 
   @Test

@@ -11,9 +11,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(20)
 class RequestThreadTest {
   private final Executor delayedExecutor =
       CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS);

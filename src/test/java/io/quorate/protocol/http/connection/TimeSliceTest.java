@@ -1,9 +1,9 @@
 package io.quorate.protocol.http.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class TimeSliceTest {
@@ -22,12 +22,21 @@ class TimeSliceTest {
   void waitTimeDoesNotCountTowardsSlice() {
     var slice = new TimeSlice();
     slice.bindToCurrentThread();
-    var written = new CompletableFuture<String>();
-    written.completeOnTimeout("written", 300, TimeUnit.MILLISECONDS);
+    var written = new CompletableFuture<Long>();
+    Thread waiter = Thread.currentThread();
+    Thread.startVirtualThread(
+        () -> {
+          await()
+              .until(
+                  () ->
+                      written.getNumberOfDependents() > 0
+                          && waiter.getState() != Thread.State.RUNNABLE);
+          written.complete(System.nanoTime());
+        });
 
-    RequestThread.await(written);
+    long writtenAtNanos = RequestThread.await(written);
 
-    assertThat(slice.usedNanos()).isLessThan(200 * MS);
+    assertThat(slice.usedNanos()).isLessThanOrEqualTo(System.nanoTime() - writtenAtNanos);
   }
 
   @Test

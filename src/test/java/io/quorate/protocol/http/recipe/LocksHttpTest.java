@@ -13,12 +13,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /** Tests locks over HTTP. */
 class LocksHttpTest extends RecipeTestBase {
+  @BeforeEach
+  void pauseClock() {
+    server.member.pauseClock();
+  }
+
   /** The client never got the session token, so the lock could not be released for 47 minutes. */
   @Test
   void failedLockRequestClosesItsNewSession() {
@@ -36,7 +41,10 @@ class LocksHttpTest extends RecipeTestBase {
         .replicator()
         .blockProposalThread(
             () -> server.replicator().setProposalOutcome(ProposalOutcome.LOST_UNKNOWN));
+    int failedBefore = server.replicator().failedProposalCount();
     requested.countDown();
+    await().until(() -> server.replicator().failedProposalCount() > failedBefore);
+    server.member.skipRequestTimeout();
     expect(504, awaitResponse(failed));
 
     server.replicator().setProposalOutcome(ProposalOutcome.COMMITTED);
@@ -48,6 +56,7 @@ class LocksHttpTest extends RecipeTestBase {
   void lockCommittedAfterRequestTimeoutIsReleased() {
     var requested = new CountDownLatch(1);
     var responded = new CountDownLatch(1);
+    var blocked = new CountDownLatch(1);
     server.replicator().blockProposalThread(() -> awaitLatch(requested));
     CompletableFuture<RawResponse> failed =
         sendAsync(() -> http().post("/locks/late", "{\"ttl\":\"46m\"}"));
@@ -60,13 +69,21 @@ class LocksHttpTest extends RecipeTestBase {
         .replicator()
         .blockProposalThread(
             () -> {
+              blocked.countDown();
               awaitLatch(responded);
               server.replicator().setProposalOutcome(ProposalOutcome.COMMITTED);
             });
+    awaitLatch(blocked);
+    await().until(() -> server.replicator().pendingProposalCount() > 0);
+    server.member.skipRequestTimeout();
     expect(504, awaitResponse(failed));
 
     responded.countDown();
-    await().until(() -> hasSessionWithTimeout(46 * 60_000));
+    await()
+        .until(
+            () ->
+                server.member.sessions().diagnostics().endedSessions(Integer.MAX_VALUE).stream()
+                    .anyMatch(session -> session.timeoutMs() == 46 * 60_000));
     awaitNoSessionWithTimeout(46 * 60_000);
   }
 
@@ -239,14 +256,13 @@ class LocksHttpTest extends RecipeTestBase {
     RawHttpClient billing = http().as("billing:pw");
     expect(201, billing.put("/znodes/closed-word?acl=creator", "word"));
     RawResponse number = expect(201, billing.put("/znodes/closed-number?acl=creator", "17"));
-    RawHttpClient anonymous = http().with("Prefer", "wait=5");
+    RawHttpClient anonymous = http().with("Prefer", "wait=60");
 
     expect(401, anonymous.with("If-None-Match", "\"x\"").get("/counters/closed-word"));
     expect(401, anonymous.with("If-None-Match", "\"x\"").get("/counters/closed-number"));
-    long startNanos = System.nanoTime();
-    expect(
-        401, anonymous.with("If-None-Match", number.header("ETag")).get("/counters/closed-number"));
-    assertThat(System.nanoTime() - startNanos).isLessThan(TimeUnit.SECONDS.toNanos(4));
+    // A request that waited for a change would outlast awaitResponse.
+    RawHttpClient upToDate = anonymous.with("If-None-Match", number.header("ETag"));
+    expect(401, awaitResponse(sendAsync(() -> upToDate.get("/counters/closed-number"))));
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.quorate.testing.InMemoryReplicator.ProposalOutcome;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -20,6 +21,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullUnmarked;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
@@ -84,6 +86,11 @@ class RecipeSocketTest extends WebServerTestBase {
     }
   }
 
+  @BeforeEach
+  void pauseClock() {
+    server.member.pauseClock();
+  }
+
   @Test
   void lockPassesToWaiterAndLossIsNotified() {
     try (var first = new Client("20s");
@@ -134,12 +141,18 @@ class RecipeSocketTest extends WebServerTestBase {
     try (var client = new Client("6s")) {
       client.sendText("{'op':'lock','id':'1','path':'/s/doubt'}");
       assertThat(client.nextOp()).isEqualTo("held");
-      long startNanos = System.nanoTime();
 
       server.replicator().setQuorum(false);
+      server.member.elapse(Duration.ofSeconds(3));
 
       assertThat(client.nextOp()).isEqualTo("lost");
-      assertThat(System.nanoTime() - startNanos).isLessThan(TimeUnit.SECONDS.toNanos(6));
+      assertThat(
+              server
+                  .member
+                  .coordinator()
+                  .state()
+                  .session(Long.parseUnsignedLong(client.id.substring(2), 16)))
+          .isPresent();
     }
   }
 
@@ -147,42 +160,36 @@ class RecipeSocketTest extends WebServerTestBase {
   @Test
   void lockReportedLostIsReleasedEvenIfItsDataChanged() {
     try (var client = new Client("6s")) {
-      // After this heartbeat the member can confirm that the session is alive.
-      server.http().with("Quorate-Session", client.token).put("/sessions/" + client.id, "");
       client.sendText("{'op':'lock','id':'1','path':'/s/renamed','owner':'one'}");
       assertThat(client.nextOp()).isEqualTo("held");
       client.sendText("{'op':'lock','id':'2','path':'/s/renamed','owner':'two'}");
       assertThat(client.nextOp()).isEqualTo("held");
 
       server.replicator().setQuorum(false);
+      server.member.elapse(Duration.ofSeconds(3));
       assertThat(client.nextOp()).isEqualTo("lost");
       server.replicator().setQuorum(true);
 
-      // Heartbeats rule out session expiry as the cause of the release.
-      await()
-          .atMost(20, TimeUnit.SECONDS)
-          .untilAsserted(
-              () -> {
-                server
-                    .http()
-                    .with("Quorate-Session", client.token)
-                    .put("/sessions/" + client.id, "");
-                assertThat(holderNodeName("/s/renamed")).isEmpty();
-              });
+      // The paused clock rules out session expiry as the cause of the release.
+      await().untilAsserted(() -> assertThat(holderNodeName("/s/renamed")).isEmpty());
     }
   }
 
   @Test
   void reacquiredLockIsNotReleasedByEarlierLoss() throws InterruptedException {
-    try (var client = new Client("6s")) {
+    // With this timeout no ping is due, which would close the socket while there is no quorum.
+    try (var client = new Client("30m")) {
       client.sendText("{'op':'lock','id':'1','path':'/s/again'}");
       assertThat(client.nextOp()).isEqualTo("held");
       server.replicator().setProposalOutcome(ProposalOutcome.REJECTED);
       server.replicator().setQuorum(false);
+      server.member.skip(Duration.ofMinutes(15));
       assertThat(client.nextOp()).isEqualTo("lost");
       // The member's attempt to delete the lock node fails along with this write, and is retried
       // later.
-      assertThat(server.http().put("/znodes/s/cut", "").status()).isEqualTo(503);
+      RawResponse write =
+          server.member.timeOutAfterProposal(() -> server.http().put("/znodes/s/cut", ""));
+      assertThat(write.status()).isEqualTo(503);
 
       server.replicator().setQuorum(true);
       server.replicator().setProposalOutcome(ProposalOutcome.COMMITTED);

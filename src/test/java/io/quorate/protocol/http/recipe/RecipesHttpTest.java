@@ -9,11 +9,17 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /** Tests groups, queues, counters and barriers over HTTP. */
 class RecipesHttpTest extends RecipeTestBase {
+  @BeforeEach
+  void pauseClock() {
+    server.member.pauseClock();
+  }
+
   @Test
   void groupElectsLeaderAndLongPollSeesChange() {
     String member = "{\"id\":\"%s\",\"data\":\"http://%s:9000\",\"leads\":%s,\"ttl\":\"15s\"}";
@@ -99,6 +105,7 @@ class RecipesHttpTest extends RecipeTestBase {
 
   @Test
   void expiredLeaseRedeliversItemToWaiter() {
+    server.member.resumeClock();
     expect(201, http().post("/queues/lease", "x"));
     RawResponse first = expect(200, http().post("/queues/lease?take=1&lease=1s", ""));
 

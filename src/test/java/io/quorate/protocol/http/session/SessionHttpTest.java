@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
@@ -8,6 +9,7 @@ import io.quorate.protocol.http.WebServer;
 import io.quorate.protocol.http.WebServerTestBase;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.state.State;
+import java.time.Duration;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
@@ -151,19 +153,19 @@ class SessionHttpTest extends WebServerTestBase {
 
   @Test
   void sessionWithoutHeartbeatsExpiresWithItsEphemerals() throws Exception {
+    server.member.pauseClock();
     // Opened first, so it would expire first if heartbeats had no effect.
     TestSession active = openSession("3s");
     TestSession idle = openSession("3s");
     idle.http().put("/znodes/silent?mode=ephemeral", "");
     active.http().put("/znodes/lively?mode=ephemeral", "");
 
-    long deadline = System.nanoTime() + 20_000_000_000L;
-    while (http().get("/znodes/silent").status() == 200 && System.nanoTime() < deadline) {
-      assertThat(active.http().send("PUT", "/sessions/" + active.id, null).status()).isEqualTo(204);
-      Thread.sleep(100);
-    }
+    server.member.elapse(Duration.ofMillis(2_999));
+    assertThat(active.http().send("PUT", "/sessions/" + active.id, null).status()).isEqualTo(204);
+    assertThat(http().put("/znodes/silent", "still there").status()).isEqualTo(200);
+    server.member.elapse(Duration.ofMillis(1));
 
-    assertThat(http().get("/znodes/silent").status()).isEqualTo(404);
+    await().untilAsserted(() -> assertThat(http().get("/znodes/silent").status()).isEqualTo(404));
     assertThat(http().get("/znodes/lively").status()).isEqualTo(200);
     assertThat(idle.http().send("PUT", "/sessions/" + idle.id, null).status()).isEqualTo(410);
   }

@@ -15,12 +15,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.yaml.snakeyaml.Yaml;
 import tools.jackson.databind.JsonNode;
 
 /** Checks a member's WebSocket frames against {@code openapi/websocket.yaml}. */
-@Timeout(180)
 class AsyncApiTest extends WatchTestBase {
   private final JsonSchemas schemas;
   private final Map<String, JsonNode> requests;

@@ -16,13 +16,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests watches over server-sent events. */
-@Timeout(60)
 class WatchHttpTest extends WatchTestBase {
   /** A parsed server-sent event. */
   private record SseEvent(String kind, String id, JsonNode data) {}

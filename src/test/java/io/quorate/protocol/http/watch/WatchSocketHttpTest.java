@@ -27,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -37,12 +38,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.springframework.web.socket.WebSocketSession;
 import tools.jackson.databind.JsonNode;
 
 /** Tests watches over WebSockets. */
-@Timeout(60)
 class WatchSocketHttpTest extends WatchTestBase {
   /** A 50 KB frame could inflate to 50 MB, and compression would cost 300 KB per open socket. */
   @Test
@@ -355,8 +354,9 @@ class WatchSocketHttpTest extends WatchTestBase {
 
   @Test
   void socketKeepsItsSessionAlive() throws Exception {
-    JsonNode headerSession = http().post("/sessions", "{\"timeout\":\"3s\"}").json();
-    JsonNode frameSession = http().post("/sessions", "{\"timeout\":\"3s\"}").json();
+    server.member.pauseClock();
+    JsonNode headerSession = http().post("/sessions", "{\"timeout\":\"1s\"}").json();
+    JsonNode frameSession = http().post("/sessions", "{\"timeout\":\"1s\"}").json();
     http()
         .with("Quorate-Session", headerSession.path("token").asString())
         .put("/znodes/ws-one?mode=ephemeral", "");
@@ -369,16 +369,30 @@ class WatchSocketHttpTest extends WatchTestBase {
       byFrame.send(
           "{\"op\":\"attach\",\"token\":\"" + frameSession.path("token").asString() + "\"}");
       assertThat(byFrame.next().path("op").asString()).isEqualTo("attached");
-      Thread.sleep(5_000);
+      for (int i = 0; i < 5; i++) {
+        server.member.elapse(Duration.ofMillis(400));
+        long nowMs = System.currentTimeMillis();
+        await()
+            .until(
+                () ->
+                    lastHeartbeatMs(headerSession) > nowMs
+                        && lastHeartbeatMs(frameSession) > nowMs);
+      }
       assertThat(http().get("/znodes/ws-one").status()).isEqualTo(200);
       assertThat(http().get("/znodes/ws-two").status()).isEqualTo(200);
     }
 
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (http().get("/znodes/ws-one").status() == 200 && System.nanoTime() < deadline) {
-      Thread.sleep(100);
-    }
-    assertThat(http().get("/znodes/ws-one").status()).isEqualTo(404);
+    await()
+        .untilAsserted(
+            () -> {
+              server.member.elapse(Duration.ofSeconds(1));
+              assertThat(http().get("/znodes/ws-one").status()).isEqualTo(404);
+            });
+  }
+
+  private static long lastHeartbeatMs(JsonNode session) {
+    long id = Long.parseUnsignedLong(session.path("id").asString().substring(2), 16);
+    return server.member.sessions().diagnostics().contact(id).orElseThrow().lastHeartbeatMs();
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import java.net.URI;
@@ -8,7 +9,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
@@ -17,7 +17,6 @@ import tools.jackson.databind.JsonNode;
  * Tests that {@code /watch} serves both server-sent events and WebSockets to clients with default
  * settings.
  */
-@Timeout(120)
 class WatchUrlTest extends WatchTestBase {
   @Test
   void clientOfferingHttp2ReceivesEvents() throws Exception {
@@ -42,8 +41,10 @@ class WatchUrlTest extends WatchTestBase {
     String first = http().get("/watch?duration=50ms&path=" + path).text();
     http().put("/znodes" + path, "between");
     String since = first.replaceAll("(?s).*event: bookmark\\nid: (\\S+).*", "$1");
+    String resumed = "/watch?duration=200ms&include=data&path=" + path + "&since=" + since;
+    // On a busy machine the duration can pass before the first event is sent.
     String second =
-        http().get("/watch?duration=2s&include=data&path=" + path + "&since=" + since).text();
+        await().until(() -> http().get(resumed).text(), text -> text.contains("event: changed"));
 
     assertThat(second).contains("between").doesNotContain("before");
   }

@@ -1,10 +1,13 @@
 package io.quorate.protocol.http.znode;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.server.limit.ClientMemoryBudget;
+import io.quorate.testing.Waits;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -101,13 +104,15 @@ class FreshnessHttpTest extends ZnodeTestBase {
     String target = uniqueTarget();
     String zxid = http().put(target, "x").header("Quorate-Zxid");
     server.replicator().setQuorum(false);
+    server.member.pauseClock();
 
-    RawResponse linearizable = http().get(target);
+    RawResponse linearizable = server.member.timeOut(() -> http().get(target));
     RawResponse local = http().get(target + "?consistency=local");
     RawResponse session =
         http().with("Quorate-Min-Zxid", zxid).get(target + "?consistency=session");
     RawResponse future =
-        http().with("Quorate-Min-Zxid", "0xffffff").get(target + "?consistency=session");
+        server.member.timeOut(
+            () -> http().with("Quorate-Min-Zxid", "0xffffff").get(target + "?consistency=session"));
 
     assertThat(linearizable.status()).isEqualTo(503);
     assertThat(linearizable.outcome()).isEqualTo("not-applied");
@@ -122,13 +127,13 @@ class FreshnessHttpTest extends ZnodeTestBase {
     String path = uniqueTarget();
     http().put(path, "x");
     String target = path + "?consistency=local";
-    while (!http().get(target).has("Quorate-Staleness-Ms")) {
-      Thread.sleep(20);
-    }
+    await()
+        .pollInterval(Waits.SLOW_POLL)
+        .until(() -> http().get(target).has("Quorate-Staleness-Ms"));
     server.replicator().setQuorum(false);
-    while (Long.parseLong(http().get(target).header("Quorate-Staleness-Ms")) <= 200) {
-      Thread.sleep(20);
-    }
+    server.member.skip(Duration.ofMillis(201));
+    assertThat(Long.parseLong(http().get(target).header("Quorate-Staleness-Ms")))
+        .isGreaterThan(200);
 
     RawResponse tooOld = http().with("Quorate-Max-Staleness", "200ms").get(target);
     RawResponse newEnough = http().with("Quorate-Max-Staleness", "1h").get(target);
@@ -174,7 +179,7 @@ class FreshnessHttpTest extends ZnodeTestBase {
                     .with("Prefer", "respond-async")
                     .with("Prefer", "Wait=90")
                     .get(target));
-    Thread.sleep(200);
+    server.awaitLongPolls(1);
     assertThat(poll.isDone()).isFalse();
 
     http().put(target, "new");
@@ -209,13 +214,13 @@ class FreshnessHttpTest extends ZnodeTestBase {
     var creation =
         CompletableFuture.supplyAsync(
             () -> http().with("If-None-Match", "\"0x0\"").with("Prefer", "wait=30").get(target));
-    Thread.sleep(100);
+    server.awaitLongPolls(1);
     String etag = http().put(target, "born").header("ETag");
     RawResponse created = creation.get();
     var deletion =
         CompletableFuture.supplyAsync(
             () -> http().with("If-None-Match", etag).with("Prefer", "wait=30").get(target));
-    Thread.sleep(100);
+    server.awaitLongPolls(1);
     http().delete(target);
 
     assertThat(created.status()).isEqualTo(200);
@@ -235,15 +240,17 @@ class FreshnessHttpTest extends ZnodeTestBase {
                 http()
                     .with("If-None-Match", childrenEtag)
                     .with("Prefer", "wait=30")
-                    .get(target + "?view=children"));
+                    .get(target + "?view=children"),
+            Thread::startVirtualThread);
     var aclPoll =
         CompletableFuture.supplyAsync(
             () ->
                 http()
                     .with("If-None-Match", aclEtag)
                     .with("Prefer", "wait=30")
-                    .get(target + "?view=acl"));
-    Thread.sleep(100);
+                    .get(target + "?view=acl"),
+            Thread::startVirtualThread);
+    server.awaitLongPolls(2);
     http().put(target, "data is not a child");
     http().put(target + "/a", "");
     http()

@@ -392,7 +392,8 @@ class ZnodeHttpTest extends ZnodeTestBase {
   void rejectedProposalReturns503() {
     server.replicator().setProposalOutcome(ProposalOutcome.REJECTED);
 
-    RawResponse response = http().put(uniqueTarget(), "x");
+    RawResponse response =
+        server.member.timeOutAfterProposal(() -> http().put(uniqueTarget(), "x"));
 
     assertThat(response.status()).isEqualTo(503);
     assertThat(response.outcome()).isEqualTo("not-applied");
@@ -404,7 +405,7 @@ class ZnodeHttpTest extends ZnodeTestBase {
     String target = uniqueTarget();
     server.replicator().setProposalOutcome(ProposalOutcome.LOST_UNKNOWN);
 
-    RawResponse response = http().put(target, "x");
+    RawResponse response = server.member.timeOutAfterProposal(() -> http().put(target, "x"));
 
     assertThat(response.status()).isEqualTo(504);
     assertThat(response.outcome()).isEqualTo("unknown");

@@ -35,12 +35,10 @@ import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests that Curator's recipes and Quorate's own locks share one wait queue and exclude each other.
  */
-@Timeout(120)
 @NullUnmarked // a missing node fails the test
 class CuratorInteropTest {
   private static final ZPath PATH = ZPath.of("/shared");

@@ -2,8 +2,10 @@ package io.quorate.protocol.zookeeper.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.zookeeper.ClientRig;
+import io.quorate.testing.Waits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -42,10 +44,8 @@ import org.apache.zookeeper.CreateMode;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests unmodified Curator recipes against the ZooKeeper port. */
-@Timeout(120)
 class CuratorTest {
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final List<CuratorFramework> clients = new ArrayList<>();
@@ -208,15 +208,15 @@ class CuratorTest {
       cache.start();
       // The cache reads the znode after each event, and misses one that is deleted by then.
       writer.create().creatingParentsIfNeeded().forPath("/cache/a/b", "1".getBytes(UTF_8));
-      await(seen, "NODE_CREATED /cache/a/b");
+      awaitEvent(seen, "NODE_CREATED /cache/a/b");
       writer.setData().forPath("/cache/a/b", "2".getBytes(UTF_8));
-      await(seen, "NODE_CHANGED /cache/a/b");
+      awaitEvent(seen, "NODE_CHANGED /cache/a/b");
       writer.delete().deletingChildrenIfNeeded().forPath("/cache/a");
-      await(seen, "NODE_DELETED /cache/a");
+      awaitEvent(seen, "NODE_DELETED /cache/a");
     }
   }
 
-  private static void await(BlockingQueue<String> seen, String expected)
+  private static void awaitEvent(BlockingQueue<String> seen, String expected)
       throws InterruptedException {
     String event = "";
     while (!event.equals(expected)) {
@@ -361,15 +361,14 @@ class CuratorTest {
       assertThat(node.waitForInitialCreate(20, TimeUnit.SECONDS)).isTrue();
       assertThat(ttl.waitForInitialCreate(20, TimeUnit.SECONDS)).isTrue();
       client().delete().forPath("/node");
-      for (int i = 0; i < 500; i++) {
-        if (one.getCurrentMembers().size() == 2 && client.checkExists().forPath("/node") != null) {
-          break;
-        }
-        Thread.sleep(20);
-      }
 
-      assertThat(one.getCurrentMembers()).containsOnlyKeys("one", "two");
-      assertThat(client.checkExists().forPath("/node")).isNotNull();
+      await()
+          .pollInterval(Waits.SLOW_POLL)
+          .untilAsserted(
+              () -> {
+                assertThat(one.getCurrentMembers()).containsOnlyKeys("one", "two");
+                assertThat(client.checkExists().forPath("/node")).isNotNull();
+              });
     }
   }
 

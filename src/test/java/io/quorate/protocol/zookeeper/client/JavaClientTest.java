@@ -13,6 +13,7 @@ import static org.apache.zookeeper.ZooDefs.Ids.READ_ACL_UNSAFE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.zookeeper.ClientRig;
+import io.quorate.testing.Waits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,10 +34,8 @@ import org.apache.zookeeper.data.ClientInfo;
 import org.apache.zookeeper.data.Id;
 import org.apache.zookeeper.data.Stat;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests ZooKeeper's unmodified Java client against the ZooKeeper port. */
-@Timeout(60)
 class JavaClientTest extends JavaClientTestBase {
   // Nodes
 
@@ -166,7 +165,7 @@ class JavaClientTest extends JavaClientTestBase {
         },
         null);
 
-    assertThat(done.get(10, TimeUnit.SECONDS))
+    assertThat(done.get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS))
         .extracting(result -> ((OpResult.ErrorResult) result).getErr())
         .containsExactly(0, Code.NONODE.intValue(), Code.RUNTIMEINCONSISTENCY.intValue());
     assertThat(code.get()).isEqualTo(Code.NONODE.intValue());
@@ -247,7 +246,7 @@ class JavaClientTest extends JavaClientTestBase {
         (rc, p, c, data, s) -> recordCallback(order, "get " + new String(data, UTF_8), done),
         null);
 
-    assertThat(done.await(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(done.await(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
     assertThat(order).containsExactly("set", "sync 0 /n", "get 1");
   }
 
@@ -329,7 +328,7 @@ class JavaClientTest extends JavaClientTestBase {
 
     zk.addAuthInfo("nonsense", bytes("x"));
 
-    assertThat(failed.await(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(failed.await(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
     assertFailsWith(Code.AUTHFAILED, () -> zk.exists("/", false));
   }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.protocol.zookeeper.ClientRig;
+import io.quorate.testing.Waits;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -20,10 +21,8 @@ import org.apache.zookeeper.Watcher.Event.EventType;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Timeout;
 
 /** Base class for tests that use ZooKeeper's Java client against a {@link ClientRig}. */
-@Timeout(60)
 abstract class JavaClientTestBase {
   ClientRig rig;
   ZooKeeper zk;
@@ -59,7 +58,7 @@ abstract class JavaClientTestBase {
     }
 
     String next() throws InterruptedException {
-      WatchedEvent event = queue.poll(10, TimeUnit.SECONDS);
+      WatchedEvent event = queue.poll(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
       return event == null ? "nothing" : event.getType() + " " + event.getPath();
     }
 

@@ -6,6 +6,8 @@ import static org.apache.zookeeper.ZooDefs.Ids.OPEN_ACL_UNSAFE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.zookeeper.ZooKeeperPortRig;
+import io.quorate.testing.Waits;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -13,10 +15,8 @@ import org.apache.zookeeper.Watcher.Event.EventType;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests sessions with ZooKeeper's Java client. */
-@Timeout(60)
 class JavaSessionsTest extends JavaClientTestBase {
 
   @Test
@@ -48,6 +48,7 @@ class JavaSessionsTest extends JavaClientTestBase {
     // ZooKeeper's own test hook for stopping a client's heartbeats.
     other.getTestable().injectSessionExpiration();
     other.close(100);
+    rig.elapse(Duration.ofMillis(other.getSessionTimeout()));
 
     assertThat(events.next()).isEqualTo("NodeDeleted /e");
   }
@@ -109,7 +110,7 @@ class JavaSessionsTest extends JavaClientTestBase {
             zk.getSessionId(),
             new byte[16]);
 
-    assertThat(expired.await(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(expired.await(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
     assertThat(zk.exists("/e", false)).isNotNull();
     assertThat(stateChanges.get()).isZero();
     impostor.close();

@@ -5,6 +5,7 @@ import static org.apache.zookeeper.ZooDefs.Ids.CREATOR_ALL_ACL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.zookeeper.ZooKeeperPortRig;
+import io.quorate.testing.Waits;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -17,10 +18,8 @@ import org.apache.zookeeper.Watcher.WatcherType;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests watches with ZooKeeper's Java client. */
-@Timeout(60)
 class JavaWatchesTest extends JavaClientTestBase {
 
   @Test
@@ -87,7 +86,7 @@ class JavaWatchesTest extends JavaClientTestBase {
       var done = new CountDownLatch(2);
       zk.exists("/w", event -> recordCallback(order, "event", done));
       zk.setData("/w", null, -1, (rc, p, c, s) -> recordCallback(order, "reply", done), null);
-      assertThat(done.await(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(done.await(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
       assertThat(order).containsExactly("event", "reply");
     }
   }
@@ -113,7 +112,7 @@ class JavaWatchesTest extends JavaClientTestBase {
       for (int j = 0; j < 20; j++) {
         zk.exists("/w", false, check, null);
       }
-      assertThat(done.await(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(done.await(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
       other.sync("/w", (rc, p, c) -> {}, null);
       other.exists("/w", false);
       assertThat(readsAheadOfEvent.get()).isZero();

@@ -28,11 +28,9 @@ import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests Kerberos authentication of ZooKeeper's Java client against a real KDC. */
-@Timeout(60)
 @NullUnmarked // the JDK takes null for no configuration
 class KerberosClientTest {
   private static final String SERVICE = "zookeeper/localhost@EXAMPLE.COM";

@@ -13,9 +13,7 @@ import io.quorate.state.tree.ZPath;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class LargestValueTest {
   /** If the value were sent, ZooKeeper's Java client would disconnect and retry forever. */
   @Test

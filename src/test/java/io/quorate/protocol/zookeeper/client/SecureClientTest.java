@@ -14,7 +14,6 @@ import io.quorate.protocol.zookeeper.ZooKeeperPortRig;
 import io.quorate.security.auth.SaslAuthenticator;
 import io.quorate.security.tls.ReloadingCredentials;
 import io.quorate.server.limit.RateLimiter;
-import io.quorate.state.FormatLevel;
 import io.quorate.testing.TestCertificateAuthority;
 import io.quorate.testing.TestCertificateAuthority.Issued;
 import io.quorate.testing.TlsFuzzer;
@@ -48,11 +47,9 @@ import org.apache.zookeeper.data.Id;
 import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests ZooKeeper's Java client with TLS and SASL. */
-@Timeout(60)
 @NullUnmarked // the JDK takes null for no configuration
 class SecureClientTest {
   private static final Duration MONTH = Duration.ofDays(30);
@@ -225,9 +222,6 @@ class SecureClientTest {
       assertThat(web.whoAmI())
           .extracting(ClientInfo::getAuthScheme, ClientInfo::getUser)
           .contains(org.assertj.core.api.Assertions.tuple("sasl", "web"));
-      while (rig.member.coordinator().state().level() == FormatLevel.FIRST) {
-        Thread.sleep(10); // until the format level supports SASL identities
-      }
       web.create("/a", new byte[0], Ids.CREATOR_ALL_ACL, CreateMode.PERSISTENT);
       assertThat(web.getACL("/a", null)).containsExactly(new ACL(Perms.ALL, new Id("sasl", "web")));
       ZooKeeper job = connect(rig, digest("job", "early"));

@@ -1,6 +1,7 @@
 package io.quorate.protocol.zookeeper.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.MemberProcess;
 import java.io.IOException;
@@ -89,24 +90,20 @@ class SpringCloudExample {
   }
 
   /** Polls {@code uri} until the response body contains {@code expected}. */
-  private void awaitResponse(URI uri, String expected) throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    String lastResponse = "";
-    while (System.nanoTime() < deadline) {
-      try {
-        lastResponse =
-            client
-                .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
-                .body();
-        if (lastResponse.contains(expected)) {
-          return;
-        }
-      } catch (IOException e) {
-        lastResponse = e.toString(); // the application has not started yet
-      }
-      TimeUnit.MILLISECONDS.sleep(200);
-    }
-    throw new AssertionError(
-        uri + " returned " + lastResponse + ", expected " + expected + "\n" + output());
+  private void awaitResponse(URI uri, String expected) {
+    HttpRequest request = HttpRequest.newBuilder(uri).build();
+    await()
+        .atMost(TIMEOUT)
+        .pollInterval(Duration.ofMillis(200))
+        .untilAsserted(
+            () -> {
+              String response;
+              try {
+                response = client.send(request, HttpResponse.BodyHandlers.ofString()).body();
+              } catch (IOException e) {
+                response = e.toString(); // the application has not started yet
+              }
+              assertThat(response).as("%s%n%s", uri, output()).contains(expected);
+            });
   }
 }

@@ -21,6 +21,7 @@ import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.testing.InMemoryCheckpointStore;
 import io.quorate.testing.TestServer;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -130,7 +131,7 @@ class ZnodeWatchStreamTest {
                   sender.completeExceptionally(e);
                 }
               });
-      stream.whenCaughtUp().get(5, TimeUnit.SECONDS);
+      stream.whenCaughtUp().get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
       for (int i = 0; i < EventQueue.MAX_EVENTS + 500; i++) {
         member.submit(
