@@ -27,6 +27,9 @@
     <!-- Tests that need minutes, real networks or root; the profile "campaigns" runs them, too. -->
     <skippedTests>campaign</skippedTests>
     <campaigns>false</campaigns>
+    <!-- C2 and a concurrent GC cost tests more CPU time than they save. The initial sizes avoid full GCs, and without C2
+         the code cache would default to 48 MB, which the tests overflow. -->
+    <testJvmOptions>-Xms1g -Xmx2g -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</testJvmOptions>
     <!-- Ends a test JVM that ignores the interrupt of JUnit's timeout (junit-platform.properties); 0 for no limit. -->
     <testJvmTimeoutSeconds>3600</testJvmTimeoutSeconds>
     <testTimeouts>disabled_on_debug</testTimeouts>
@@ -536,7 +539,9 @@
                  collector may have them all, and seldom begins. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseParallelGC</arg>
-            <arg>-J-XX:NewSize=700m</arg>
+            <arg>-J-Xms1g</arg>
+            <arg>-J-Xmn600m</arg>
+            <arg>-J-XX:MetaspaceSize=128m</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
@@ -574,6 +579,7 @@
           <execution>
             <id>default-compile</id>
             <configuration>
+              <proc>none</proc>
               <excludes>
                 <exclude>io/quorate/app/Main.java</exclude>
               </excludes>
@@ -682,9 +688,9 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Tests are over before the second compiler and a concurrent collector pay. -->
-          <argLine>@{coverageAgent} -Xmx2g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED ${openJavacForTools}</argLine>
+          <argLine>@{coverageAgent} ${testJvmOptions} ${openJavacForTools}</argLine>
           <forkCount>${testJvms}</forkCount>
+          <!-- The same order on every machine; it ends with short tests, so that no JVM finishes long after the others. -->
           <runOrder>alphabetical</runOrder>
           <forkedProcessTimeoutInSeconds>${testJvmTimeoutSeconds}</forkedProcessTimeoutInSeconds>
           <excludedGroups>${skippedTests}</excludedGroups>
@@ -702,7 +708,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <argLine>@{coverageAgent} -Xmx2g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</argLine>
+          <argLine>@{coverageAgent} ${testJvmOptions}</argLine>
           <forkCount>${testJvms}</forkCount>
           <runOrder>alphabetical</runOrder>
           <forkedProcessTimeoutInSeconds>${testJvmTimeoutSeconds}</forkedProcessTimeoutInSeconds>

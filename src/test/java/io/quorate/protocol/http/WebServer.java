@@ -46,6 +46,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.catalina.startup.Tomcat;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ApplicationContextFactory;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.tomcat.TomcatWebServer;
@@ -127,7 +128,10 @@ public final class WebServer implements AutoCloseable {
     args.add("--management.endpoint.health.group.readiness.include=readinessState");
     args.add("--server.port=0");
     args.add("--logging.level.root=warn");
-    var context = new SpringApplicationBuilder(Wiring.class).run(args.toArray(String[]::new));
+    var context =
+        new SpringApplicationBuilder(Wiring.class)
+            .contextFactory(ApplicationContextFactory.of(CachingWebContext::new))
+            .run(args.toArray(String[]::new));
     var server = new WebServer(member, context);
     member.server.advertisePorts(server.port, -1);
     return server;
