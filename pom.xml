@@ -28,7 +28,7 @@
     <skippedTests>campaign</skippedTests>
     <campaigns>false</campaigns>
     <!-- C2 and a concurrent GC cost tests more CPU time than they save. The initial sizes avoid full GCs, and without C2
-         the code cache would default to 48 MB, which the tests overflow. -->
+         the code cache would default to 48 MB, whose growth triggers them too. -->
     <testJvmOptions>-Xms1g -Xmx2g -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</testJvmOptions>
     <!-- Ends a test JVM that ignores the interrupt of JUnit's timeout (junit-platform.properties); 0 for no limit. -->
     <testJvmTimeoutSeconds>3600</testJvmTimeoutSeconds>

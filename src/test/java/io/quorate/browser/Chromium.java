@@ -65,6 +65,13 @@ final class Chromium implements AutoCloseable {
                 "--disable-background-networking",
                 "--disable-component-update",
                 "--disable-sync",
+                // Without these, most CPU time goes to a new renderer process for each page, to
+                // the browser's own UI, and to drawing animations in software.
+                "--process-per-site",
+                "--renderer-process-limit=1",
+                "--disable-site-isolation-trials",
+                "--disable-features=InitialWebUI,PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup",
+                "--force-prefers-reduced-motion",
                 "--remote-debugging-port=0",
                 "--user-data-dir=" + profile,
                 "about:blank")
