@@ -63,13 +63,13 @@ test('queue put rejects an object or missing data', async () => {
 });
 
 test('a write rejected for lack of a quorum has the outcome not-applied', async () => {
-  const { q } = await client(() => json(503, { code: 'CONNECTIONLOSS', outcome: 'not-applied' }));
+  const { q } = await client(() => json(503, { code: 'CONNECTIONLOSS', outcome: 'not-applied' }), { timeout: 300 });
 
   await assert.rejects(q.set('/colour', 'blue'), { outcome: 'not-applied' });
 });
 
 test('an unknown outcome is not overridden by later attempts', async () => {
-  const { q } = await client((_, count) => json(count === 1 ? 504 : 503, {}));
+  const { q } = await client((_, count) => json(count === 1 ? 504 : 503, {}), { timeout: 300 });
 
   await assert.rejects(q.set('/colour', 'blue'), { outcome: 'unknown', code: 'OPERATIONTIMEOUT' });
 });

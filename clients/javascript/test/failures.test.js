@@ -8,7 +8,6 @@ import { runInNewContext } from 'node:vm';
 import { connect } from '../index.js';
 import { HELD, SESSION, client, eventually, json, lockServer, hang } from './support/fake.js';
 
-const LONG_TIMEOUT = { timeout: '60s' };
 const written = () => json(200, {}, { 'Quorate-Version': '3' });
 
 function broken() {
@@ -44,7 +43,7 @@ function eventStream() {
 
 test("a proxy's 404 is not an absent znode", async () => {
   for (const body of ['<html>', 'null', '{"code":404}', '{"code":"not_found"}']) {
-    const { q } = await client(() => new Response(body, { status: 404 }), { ...LONG_TIMEOUT, check: false });
+    const { q } = await client(() => new Response(body, { status: 404 }), { check: false });
 
     for (const read of [() => q.find('/a'), () => q.exists('/a'), () => q.counter('/a').get()]) {
       await assert.rejects(read, { code: 'HTTP404', outcome: 'not-applied' });
@@ -56,7 +55,7 @@ test("a proxy's 404 is retried once a member has responded, and listener and log
   const absent = () => new Response('', { status: 404 });
   const [states, levels] = [[], []];
   const logger = { info: () => levels.push('info'), warn: () => levels.push('warn') };
-  const { q } = await client(inSequence(absent, absent, written), { ...LONG_TIMEOUT, logger });
+  const { q } = await client(inSequence(absent, absent, written), { logger });
   q.onState((state) => states.push(state));
 
   assert.equal((await q.get('/a')).version, 3);
@@ -67,8 +66,8 @@ test("a proxy's 404 is retried once a member has responded, and listener and log
 });
 
 test("a proxy's login page or redirect is an error", async () => {
-  const { q } = await client(() => new Response('<html>', { headers: { 'Content-Type': 'text/html' } }), LONG_TIMEOUT);
-  const redirected = await client(() => Response.redirect('http://login/'), LONG_TIMEOUT);
+  const { q } = await client(() => new Response('<html>', { headers: { 'Content-Type': 'text/html' } }));
+  const redirected = await client(() => Response.redirect('http://login/'));
 
   for (const read of [() => q.find('/a'), () => q.exists('/a'), () => q.watch('/a').ready, () => q.cache('/a')]) {
     await assert.rejects(read, { code: 'BADRESPONSE', outcome: 'not-applied' });
@@ -80,7 +79,7 @@ test("a proxy's login page or redirect is an error", async () => {
 });
 
 test('a missing path is not the root', async () => {
-  const { q, requests } = await client(written, LONG_TIMEOUT);
+  const { q, requests } = await client(written);
 
   for (const path of [undefined, null, '']) {
     await assert.rejects(q.delete(path, { recursive: true }), { code: 'BADARGUMENTS' });
@@ -91,7 +90,7 @@ test('a missing path is not the root', async () => {
 });
 
 test('a call with a short timeout fails over from an unresponsive member', async () => {
-  const { q } = await client(inSequence(hang, written), LONG_TIMEOUT);
+  const { q } = await client(inSequence(hang, written));
 
   assert.equal((await q.get('/a', { timeout: '4s' })).version, 3);
 });
@@ -106,7 +105,7 @@ test("a call's timeout overrides the client's", async () => {
 });
 
 test('a write in flight at close has an unknown outcome', async () => {
-  const { q, requests } = await client(hang, LONG_TIMEOUT);
+  const { q, requests } = await client(hang);
   const rejected = assert.rejects(q.counter('/a').add(), { code: 'CLOSED', outcome: 'unknown' });
   await eventually(() => requests.length > 0);
 
@@ -117,8 +116,8 @@ test('a write in flight at close has an unknown outcome', async () => {
 });
 
 test('a rejection after a lost response is definite only if it was checked against the idempotency key', async () => {
-  const unchecked = await client(inSequence(broken, () => json(401, { code: 'AUTHFAILED' })), LONG_TIMEOUT);
-  const checked = await client(inSequence(broken, () => json(412, { code: 'BADVERSION' }, { 'Quorate-Zxid': '0x1' })), LONG_TIMEOUT);
+  const unchecked = await client(inSequence(broken, () => json(401, { code: 'AUTHFAILED' })));
+  const checked = await client(inSequence(broken, () => json(412, { code: 'BADVERSION' }, { 'Quorate-Zxid': '0x1' })));
 
   await assert.rejects(unchecked.q.set('/a', 'x'), { code: 'AUTHFAILED', outcome: 'unknown' });
   await assert.rejects(checked.q.set('/a', 'x'), { code: 'BADVERSION', outcome: 'not-applied' });
@@ -127,7 +126,7 @@ test('a rejection after a lost response is definite only if it was checked again
 test('a write without an idempotency key is retried only while it is known to be unapplied', async () => {
   const tooLarge = () => json(413, { code: 'TOOLARGE', detail: 'too large for an Idempotency-Key' });
   const noQuorum = () => json(503, { code: 'CONNECTIONLOSS', outcome: 'not-applied' });
-  const { q, requests } = await client(inSequence(tooLarge, noQuorum, broken), LONG_TIMEOUT);
+  const { q, requests } = await client(inSequence(tooLarge, noQuorum, broken));
 
   await assert.rejects(q.transaction([{ set: '/a' }]), { outcome: 'unknown' });
 
@@ -144,7 +143,7 @@ test('throttling and a full queue keep their codes', async () => {
 
 test('an untrusted certificate fails after one round, and nothing was applied', async () => {
   const untrusted = () => Promise.reject(new TypeError('fetch failed', { cause: { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' } }));
-  const { q, requests } = await client(untrusted, LONG_TIMEOUT);
+  const { q, requests } = await client(untrusted);
 
   await assert.rejects(q.set('/a', 'x'), { outcome: 'not-applied', message: /TLS handshake/ });
 
@@ -153,7 +152,7 @@ test('an untrusted certificate fails after one round, and nothing was applied', 
 
 test('the auth function is called before each attempt', async () => {
   const tokens = ['one', 'two\n'];
-  const { q, requests } = await client(inSequence(broken, written), { ...LONG_TIMEOUT, check: false, auth: async () => tokens.shift() });
+  const { q, requests } = await client(inSequence(broken, written), { check: false, auth: async () => tokens.shift() });
 
   await q.set('/a', 'x');
 
@@ -171,7 +170,7 @@ test('a rejected heartbeat does not lose a lock before its deadline', async () =
       return json(200, { ephemerals: ['/r/place'] });
     }
     return heartbeats++ === 0 ? json(401, { code: 'AUTHFAILED' }) : new Response(null, { status: 204 });
-  }, LONG_TIMEOUT);
+  });
   const lock = await q.lock('/r');
 
   await eventually(() => requests.at(-1).method === 'GET');
@@ -181,7 +180,7 @@ test('a rejected heartbeat does not lose a lock before its deadline', async () =
 });
 
 test('the name of a lock is percent-encoded in its fencing token', async () => {
-  const { q, requests } = await client(lockServer(written), LONG_TIMEOUT);
+  const { q, requests } = await client(lockServer(written));
 
   await (await q.lock('/größe/100% a+b@c')).set('/result', 'x');
 
@@ -190,7 +189,7 @@ test('the name of a lock is percent-encoded in its fencing token', async () => {
 });
 
 test('concurrent calls share one listener of their signal', async () => {
-  const { q, requests } = await client(hang, LONG_TIMEOUT);
+  const { q, requests } = await client(hang);
   const stop = new AbortController();
   const reads = Promise.allSettled(Array.from({ length: 20 }, () => q.get('/a', { signal: stop.signal })));
   await eventually(() => requests.length >= 20);
@@ -226,7 +225,7 @@ test('a watch still closes its connection after a GC', async (t) => {
 
 test('an idle watch stream times out and resumes on another member', async (t) => {
   const [frozen, healthy] = [eventStream(), eventStream()];
-  const { q, requests } = await client(inSequence(frozen.response, healthy.response), LONG_TIMEOUT);
+  const { q, requests } = await client(inSequence(frozen.response, healthy.response));
   const { setTimeout } = globalThis;
   t.mock.method(globalThis, 'setTimeout', (callback, ms) => setTimeout(callback, ms === 25_000 && requests.length === 1 ? 0 : ms));
   healthy.send('changed', '0x2.0', { path: '/a' });
@@ -240,7 +239,7 @@ test('an idle watch stream times out and resumes on another member', async (t) =
 
 test('a cache swaps in a second snapshot only when it is complete', async () => {
   const [first, second] = [eventStream(), eventStream()];
-  const { q, requests } = await client(inSequence(first.response, () => json(410, { code: 'GONE' }), second.response), LONG_TIMEOUT);
+  const { q, requests } = await client(inSequence(first.response, () => json(410, { code: 'GONE' }), second.response));
   first.send('created', '0x5.1073741824', { path: '/a', data: '1', initial: true });
   first.send('bookmark', '0x5.1073741824');
   first.send('created', '0x5.1073741825', { path: '/a/gone', data: '1', initial: true });

@@ -24,7 +24,7 @@ export async function client(handler, options) {
     requests.push(request);
     return handler(request, requests.length);
   };
-  return { q: await connect('http://a', 'http://b', { fetch, timeout: 300, ...options }), requests };
+  return { q: await connect('http://a', 'http://b', { fetch, timeout: '60s', ...options }), requests };
 }
 
 /** Grants a session with a lock, and passes other requests to `other`. */
