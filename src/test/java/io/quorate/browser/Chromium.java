@@ -1,6 +1,7 @@
 package io.quorate.browser;
 
 import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -24,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -87,7 +89,7 @@ final class Chromium implements AutoCloseable {
               .buildAsync(pageUri(client, awaitDebugPort(process, profile, dir)), listener)
               .join();
       var chromium = new Chromium(process, socket, listener);
-      for (String domain : List.of("Page", "Runtime", "Log")) {
+      for (String domain : List.of("Page", "Runtime", "Log", "Performance")) {
         chromium.call(domain + ".enable", Map.of());
       }
       return chromium;
@@ -97,21 +99,19 @@ final class Chromium implements AutoCloseable {
     }
   }
 
-  private static int awaitDebugPort(Process process, Path profile, Path dir)
-      throws IOException, InterruptedException {
+  private static int awaitDebugPort(Process process, Path profile, Path dir) throws IOException {
     Path file = profile.resolve("DevToolsActivePort");
-    long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
-    while (System.nanoTime() < deadline && process.isAlive()) {
-      if (Files.exists(file)) {
-        List<String> lines = Files.readAllLines(file);
-        if (lines.size() > 1) {
-          return Integer.parseInt(lines.getFirst());
-        }
-      }
-      TimeUnit.MILLISECONDS.sleep(50);
+    Awaitility.await("Chromium's debug port")
+        .atMost(START_TIMEOUT)
+        .pollInterval(Waits.SLOW_POLL)
+        .until(
+            () ->
+                !process.isAlive() || (Files.exists(file) && Files.readAllLines(file).size() > 1));
+    if (!process.isAlive()) {
+      throw new IllegalStateException(
+          "Chromium did not start; output:\n" + Files.readString(dir.resolve("chromium.out")));
     }
-    throw new IllegalStateException(
-        "Chromium did not start; output:\n" + Files.readString(dir.resolve("chromium.out")));
+    return Integer.parseInt(Files.readAllLines(file).getFirst());
   }
 
   private static URI pageUri(HttpClient client, int port) throws IOException, InterruptedException {
@@ -204,6 +204,16 @@ final class Chromium implements AutoCloseable {
     var all = new ArrayList<>(listener.log);
     listener.log.clear();
     return all;
+  }
+
+  /** Returns the CPU time that the page's main thread has used for scripts, layout and painting. */
+  Duration cpuTime() {
+    for (JsonNode metric : call("Performance.getMetrics", Map.of()).path("metrics")) {
+      if (metric.path("name").asString().equals("ThreadTime")) {
+        return Duration.ofMillis(Math.round(metric.path("value").asDouble() * 1_000));
+      }
+    }
+    throw new IllegalStateException("Chromium reports no ThreadTime metric");
   }
 
   void open(URI address) {

@@ -405,11 +405,11 @@ class ConsoleIT {
       assertThat(postJson("/txn", Map.of("then", operations))).isEqualTo(200);
     }
     open("/many");
-    long startNanos = System.nanoTime();
+    Duration cpuAtStart = browser.cpuTime();
 
     browser.click(expander("/many"));
     browser.await(row("/many/n000000"), LONG_TIMEOUT);
-    Duration opened = Duration.ofNanos(System.nanoTime() - startNanos);
+    Duration opened = browser.cpuTime().minus(cpuAtStart);
     browser.run(
         """
         const tree = document.querySelector('#tree');
@@ -418,11 +418,12 @@ class ConsoleIT {
     browser.await(row("/many/n050000"), LONG_TIMEOUT);
     browser.run("document.querySelector('#tree').scrollTop = 1e9;");
     browser.await(row("/many/n099999"), LONG_TIMEOUT);
-    Duration scrolled = Duration.ofNanos(System.nanoTime() - startNanos);
+    Duration scrolled = browser.cpuTime().minus(cpuAtStart);
 
-    System.out.println("100 000 children: opened " + opened + ", scrolled to the end " + scrolled);
-    assertThat(opened).isLessThan(Duration.ofSeconds(10));
-    assertThat(scrolled).isLessThan(Duration.ofSeconds(30));
+    System.out.println(
+        "100 000 children, CPU time: opened " + opened + ", scrolled to the end " + scrolled);
+    assertThat(opened).isPositive().isLessThan(Duration.ofSeconds(10));
+    assertThat(scrolled).isPositive().isLessThan(Duration.ofSeconds(30));
     assertThat(browser.run("return document.querySelectorAll('.row').length;").asInt())
         .isLessThan(120);
     put("/many/n099998x", "");
@@ -441,30 +442,30 @@ class ConsoleIT {
     put("/large/" + kind, value.toString());
     open("/large");
     browser.await("document.querySelector('.value')");
-    long startNanos = System.nanoTime();
+    Duration cpuAtStart = browser.cpuTime();
 
     browser.run("location.hash = '#/large/" + kind + "';");
     browser.await("document.querySelector('h1')?.textContent === '" + kind + "'");
     browser.await("document.querySelector('.value')?.textContent.includes('name')");
     browser.run("await new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)));");
-    Duration shown = Duration.ofNanos(System.nanoTime() - startNanos);
+    Duration shown = browser.cpuTime().minus(cpuAtStart);
     browser.screenshot(Path.of("target", "console-large-" + kind + ".png"));
 
-    System.out.println("1 MB of " + kind + ": shown after " + shown);
-    assertThat(shown).isLessThan(Duration.ofSeconds(5));
+    System.out.println("1 MB of " + kind + ": shown after CPU time " + shown);
+    assertThat(shown).isPositive().isLessThan(Duration.ofSeconds(5));
     if (!kind.equals("hex")) {
       assertThat(browser.run("return document.querySelector('.value').textContent.length;").asInt())
           .isLessThan(200_000);
-      startNanos = System.nanoTime();
+      cpuAtStart = browser.cpuTime();
       browser.click("#show-all");
       browser.await(
           "document.querySelector('.value').textContent.length >= 1_000_000"
               + " && !document.querySelector('#show-all')",
           LONG_TIMEOUT);
       browser.run("await new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)));");
-      Duration shownInFull = Duration.ofNanos(System.nanoTime() - startNanos);
-      System.out.println("full value shown after " + shownInFull);
-      assertThat(shownInFull).isLessThan(Duration.ofSeconds(20));
+      Duration shownInFull = browser.cpuTime().minus(cpuAtStart);
+      System.out.println("full value shown after CPU time " + shownInFull);
+      assertThat(shownInFull).isPositive().isLessThan(Duration.ofSeconds(20));
     }
   }
 

@@ -1,5 +1,7 @@
 package io.quorate.testing;
 
+import static org.awaitility.Awaitility.await;
+
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -17,7 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
+import org.awaitility.core.ConditionTimeoutException;
+import org.awaitility.core.TerminalFailureException;
 
 /**
  * An S3Mock server with one bucket, in a child process. Clients connect through a TCP proxy, which
@@ -70,13 +73,15 @@ public final class S3MockServer implements AutoCloseable {
    */
   public static S3MockServer start(Path directory) throws IOException, InterruptedException {
     var store = new S3MockServer(Files.createDirectories(directory));
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
-    while (!store.isResponding()) {
-      if (!store.process.isAlive() || System.nanoTime() > deadline) {
-        store.close();
-        throw new IllegalStateException(Files.readString(output(directory)));
-      }
-      TimeUnit.MILLISECONDS.sleep(50);
+    try {
+      await()
+          .atMost(Duration.ofMinutes(2))
+          .pollInterval(Waits.SLOW_POLL)
+          .failFast(() -> !store.process.isAlive())
+          .until(store::isResponding);
+    } catch (ConditionTimeoutException | TerminalFailureException e) {
+      store.close();
+      throw new IllegalStateException(Files.readString(output(directory)), e);
     }
     return store;
   }

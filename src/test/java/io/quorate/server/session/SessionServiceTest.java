@@ -59,6 +59,7 @@ class SessionServiceTest {
   @Test
   void sessionTimeoutStartsWhenHttpPortOpens() {
     try (var member = TestServer.start()) {
+      member.pauseClock(); // the member's own tracker must expire nothing
       var clock = new TestClock();
       long id = get(member.sessions().open(10_000)).id();
       var restarted = new SessionService(member.coordinator(), clock, 1);
