@@ -98,8 +98,11 @@ class LimitsPageTest {
       entries in flight to an observer | consensus/microraft/observer/ObserverFeeds WINDOW_BYTES
       mirrored changes per transaction | migration/mirror/MirrorBatch MAX_OPERATIONS MAX_BYTES
       apply queue | server/ApplyQueue MAX_TASKS MAX_BYTES
-      heap budget for data | server/limit/HeapBudget MIN_STATE_PERCENT MAX_STATE_PERCENT WORKING_MEMORY_BYTES
+      heap budget for data | server/limit/HeapSize MIN_STATE_PERCENT MAX_STATE_PERCENT WORKING_MEMORY_BYTES
       heap budget for data | server/limit/HeapBudget SMALL_WRITE_EXTRA_PERCENT SMALL_WRITE_BYTES
+      live heap | server/limit/LiveHeapMonitor MAX_LIVE_PERCENT
+      heap of a learner | server/limit/HeapBudget MIN_HEAP_PERCENT
+      history of znodes and keys | server/limit/TrimPolicy HEADROOM_PERCENT SPARED_PERCENT
       heap budget including replaced | server/limit/HeapBudget RETAINED_EXTRA_PERCENT SMALL_WRITE_BYTES
       changes buffered for the archive | backup/Archive MIN_PENDING_BYTES MAX_PENDING_BYTES
       disk space for a backup | backup/BackupService RESERVE_BYTES

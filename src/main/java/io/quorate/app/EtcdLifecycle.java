@@ -17,7 +17,6 @@ import io.quorate.protocol.etcd.rpc.MemberRaftStatus;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.cluster.ClusterAdmin;
-import io.quorate.server.limit.HeapBudget;
 import io.quorate.server.limit.HeapBudget.KeyUsage;
 import io.quorate.server.limit.RateLimiter;
 import io.quorate.server.monitoring.AuditLog;
@@ -99,7 +98,10 @@ final class EtcdLifecycle implements SmartLifecycle {
     replicator.addLeadershipListener(memberMetrics::onLeadership);
     memberMetrics.onLeadership(replicator.leadership());
     io.quorate.config.RetentionLimit retention = configuration.etcd().retention();
-    server.setRevisionRetention(new RevisionRetention(retention.count(), retention.bytes()));
+    server.setRevisionRetention(
+        configuration.etcd().isRetentionSet()
+            ? new RevisionRetention(retention.count(), retention.bytes())
+            : RevisionRetention.BY_AGE);
     configuration.etcd().port().filter(port -> port > 0).ifPresent(this::requireFreePort);
     configuration.etcd().metricsAddress().ifPresent(this::bindMetricsPort);
   }
@@ -201,8 +203,7 @@ final class EtcdLifecycle implements SmartLifecycle {
 
   private EtcdServer.Dependencies member() {
     ClusterAdmin cluster = server.cluster();
-    Supplier<KeyUsage> keyUsage =
-        () -> HeapBudget.keyUsage(server.coordinator().state(), Runtime.getRuntime().maxMemory());
+    Supplier<KeyUsage> keyUsage = server::keyUsage;
     var etcdMetrics = new EtcdMetrics(server.coordinator(), memberMetrics, keyUsage);
     memberMetrics.setFsyncListener(etcdMetrics::recordFsync);
     replicator.setPeerMetrics(etcdMetrics);

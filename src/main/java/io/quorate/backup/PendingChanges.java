@@ -58,6 +58,11 @@ final class PendingChanges implements AppliedEntryListener {
   }
 
   @Override
+  public synchronized void onStateReleased() {
+    state = null;
+  }
+
+  @Override
   public synchronized void onApplied(CommittedEntry entry, State newState) {
     entries.add(entry);
     bytes += sizeOf(entry);

@@ -366,7 +366,8 @@ public final class ConfigKeys {
               size("0B", "1TB"),
               "a count and a size, such as \"100000 revisions, 64MB\""),
           "Auto-compaction limit: the old revisions of etcd keys that are retained if no client"
-              + " calls `compact`");
+              + " calls `compact`. If not set, revisions are also retained for 10 minutes while the"
+              + " heap allows");
 
   static final ConfigKey<SnapshotFormat> ETCD_SNAPSHOT_FORMAT =
       define(

@@ -9,6 +9,8 @@ import java.util.Optional;
  *
  * @param port 0 for any free port, -1 to disable; empty for {@link #DEFAULT_PORT}, if it is free
  * @param retention the old revisions that are retained if no client compacts them
+ * @param isRetentionSet false if {@code retention} is the default, which recent revisions may
+ *     exceed
  * @param snapshotFormat the file that the Snapshot RPC streams
  * @param progressInterval the interval between progress notifications to idle watches
  * @param metricsAddress the plaintext port for health checks and metrics; empty for none
@@ -16,6 +18,7 @@ import java.util.Optional;
 public record EtcdConfiguration(
     Optional<Integer> port,
     RetentionLimit retention,
+    boolean isRetentionSet,
     SnapshotFormat snapshotFormat,
     Duration progressInterval,
     Optional<InetSocketAddress> metricsAddress) {
@@ -37,6 +40,7 @@ public record EtcdConfiguration(
     return new EtcdConfiguration(
         port,
         values.get(ConfigKeys.ETCD_RETENTION),
+        values.rawValues().containsKey(ConfigKeys.ETCD_RETENTION.name()),
         values.get(ConfigKeys.ETCD_SNAPSHOT_FORMAT),
         values.get(ConfigKeys.ETCD_PROGRESS_INTERVAL),
         values

@@ -88,7 +88,7 @@ public final class Member implements AutoCloseable {
             restored);
     server.coordinator().setAuditLog(options.audit());
     server.setZones(options.zone(), options.leaderZones());
-    server.cluster().persistEtcdPortsIn(consensus.dataDir().resolve("etcd-ports"));
+    server.cluster().persistReportsIn(consensus.dataDir());
     zooKeeperPort =
         new ZooKeeperPort(
             options.zooKeeperPort(),

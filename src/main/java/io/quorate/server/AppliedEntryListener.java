@@ -25,6 +25,11 @@ public interface AppliedEntryListener {
    */
   void onStateReplaced(State state, long index);
 
+  /**
+   * Called before {@link #onStateReplaced} if the listener must drop its reference to the state.
+   */
+  default void onStateReleased() {}
+
   /** Called after an entry is applied and the resulting state is published. */
   void onApplied(CommittedEntry entry, State after);
 

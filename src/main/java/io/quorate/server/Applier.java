@@ -2,6 +2,7 @@ package io.quorate.server;
 
 import io.quorate.consensus.CriticalThreads;
 import io.quorate.consensus.LogConsumer;
+import io.quorate.server.limit.HeapBudget;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.state.ApplyResult;
 import io.quorate.state.Command;
@@ -23,14 +24,18 @@ import io.quorate.state.mvcc.KeySpace;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,6 +67,7 @@ final class Applier implements LogConsumer {
   private final PublishedState published;
   private final Batcher batcher;
   private final Checkpointer checkpointer;
+  private final HeapBudget heapBudget;
   private final RestorePoint restorePoint;
   private final ChangeListener listener;
   private final ServerMetrics metrics;
@@ -69,6 +75,12 @@ final class Applier implements LogConsumer {
   private final Consumer<String> divergenceHandler;
   private final UnaryOperator<byte[]> leaderRpcHandler;
   private final Thread thread = CriticalThreads.register(new Thread(this::run, "quorate-applier"));
+
+  /** Completes when the applier thread ends. */
+  private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
+
+  /** The pending request of {@link #trimHistory}; 0 if there is none. */
+  private final AtomicLong trimThroughZxid = new AtomicLong();
 
   /** Set before {@link #start}. */
   private AppliedEntryListener entryListener = AppliedEntryListener.NONE;
@@ -79,7 +91,7 @@ final class Applier implements LogConsumer {
   private long appliedIndex;
   private boolean diverged;
   private Policies publishedPolicies;
-  private KeySpace publishedKeys;
+  private @Nullable KeySpace publishedKeys;
   private int treeReplacements;
   private final List<AppliedStep> unpublishedSteps = new ArrayList<>();
   private final RecentDigests recentDigests = new RecentDigests(MAX_RECENT_DIGESTS);
@@ -99,6 +111,14 @@ final class Applier implements LogConsumer {
      * are unknown.
      */
     void onStateReplaced(State after);
+
+    /**
+     * Drops all references to the state, and runs {@code load}. Then acts like {@link
+     * #onStateReplaced}, and ends the release of the {@link PublishedState}.
+     *
+     * @param outcome fails if {@code load} does
+     */
+    void reloadState(Supplier<State> load, CompletionStage<?> outcome);
 
     /**
      * Called for every applied command.
@@ -126,7 +146,11 @@ final class Applier implements LogConsumer {
 
     record SnapshotAt(long index, CompletableFuture<Snapshot> future) implements Task {}
 
-    record Install(long index, byte[] logMeta, State state) implements Task {}
+    record Install(
+        long index, byte[] logMeta, InputStream snapshot, CompletableFuture<Boolean> loaded)
+        implements Task {}
+
+    record WakeUp() implements Task {}
 
     record Stop() implements Task {}
   }
@@ -135,6 +159,7 @@ final class Applier implements LogConsumer {
       PublishedState published,
       Batcher batcher,
       Checkpointer checkpointer,
+      HeapBudget heapBudget,
       RestorePoint restorePoint,
       ChangeListener listener,
       ServerMetrics metrics,
@@ -144,13 +169,14 @@ final class Applier implements LogConsumer {
     this.published = published;
     this.batcher = batcher;
     this.checkpointer = checkpointer;
+    this.heapBudget = heapBudget;
     this.restorePoint = restorePoint;
     this.listener = listener;
     this.metrics = metrics;
     this.fatalErrorHandler = fatalErrorHandler;
     this.divergenceHandler = divergenceHandler;
     this.leaderRpcHandler = leaderRpcHandler;
-    this.state = published.view().state();
+    this.state = published.state();
     this.publishedHistory = state.history();
     this.publishedPolicies = state.policies();
     this.publishedKeys = state.keys();
@@ -170,6 +196,12 @@ final class Applier implements LogConsumer {
   void stop() throws InterruptedException {
     enqueue(new Task.Stop());
     thread.join(5_000);
+  }
+
+  /** Requests that the znode history is dropped through {@code zxid}. Does not block. */
+  void trimHistory(long zxid) {
+    trimThroughZxid.set(zxid);
+    queue.offer(new Task.WakeUp());
   }
 
   // Called on the replicator thread
@@ -217,7 +249,17 @@ final class Applier implements LogConsumer {
 
   @Override
   public void installSnapshot(long index, byte[] logMeta, InputStream snapshot) throws IOException {
-    enqueue(new Task.Install(index, logMeta, SnapshotCodec.read(snapshot)));
+    var loaded = new CompletableFuture<Boolean>();
+    enqueue(new Task.Install(index, logMeta, snapshot, loaded));
+    try {
+      CompletableFuture.anyOf(loaded, terminated).join();
+    } catch (CompletionException e) {
+      Throwable cause = Failures.causeOf(e);
+      throw new IOException(cause.getMessage(), cause);
+    }
+    if (!loaded.isDone()) {
+      throw new IOException("the applier stopped before it loaded the snapshot");
+    }
   }
 
   @Override
@@ -273,16 +315,30 @@ final class Applier implements LogConsumer {
   private void run() {
     try {
       while (process(nextTask())) {
+        trimHistoryIfRequested();
         metrics.onEntryApplied(state);
+        if (heapBudget.mustFreeRetainedData(state)) {
+          checkpointer.freeRetainedData();
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (Throwable e) {
+      terminated.completeExceptionally(e);
       fatalErrorHandler.accept(e);
+    } finally {
+      terminated.complete(true);
     }
   }
 
-  private boolean process(Task task) throws CorruptEntryException {
+  private void trimHistoryIfRequested() {
+    if (trimThroughZxid.get() != 0) {
+      state = state.withHistory(state.history().trimmedThrough(trimThroughZxid.getAndSet(0)));
+      publish(appliedIndex, List.of());
+    }
+  }
+
+  private boolean process(Task task) throws CorruptEntryException, InterruptedException {
     switch (task) {
       case Task.Apply apply -> {
         switch (apply.entry) {
@@ -305,27 +361,62 @@ final class Applier implements LogConsumer {
       }
       case Task.SnapshotAt snapshot -> {
         requireAppliedIndex(snapshot.index);
-        snapshot.future.complete(new PinnedSnapshot(state, state.history().pin()));
+        snapshot.future.complete(
+            new PinnedSnapshot(state, state.history().pin(), heapBudget.requiredHeapBytes(state)));
       }
-      case Task.Install install -> {
-        state = install.state;
-        treeReplacements = state.treeReplacements();
-        appliedIndex = install.index;
-        // Save even if diverged: the log cannot be compacted until this checkpoint is durable.
-        checkpointer.requestCheckpoint(state, install.index, install.logMeta);
-        if (diverged) {
-          return true;
-        }
-        listener.onStateReplaced(state);
-        entryListener.onStateReplaced(state, appliedIndex);
-        publishState();
-        batcher.reconcile(state.nextBatches().get(batcher.member()));
-      }
+      case Task.Install install -> install(install);
+      case Task.WakeUp wakeUp -> {}
       case Task.Stop stop -> {
         return false;
       }
     }
     return true;
+  }
+
+  private void install(Task.Install install) throws InterruptedException {
+    if (diverged) {
+      load(install);
+      return;
+    }
+    if (heapBudget.fitsBesideSnapshot(state)) {
+      listener.onStateReplaced(load(install));
+    } else {
+      LOG.info(
+          "Releasing the state to load a snapshot; requests wait or fail: index={}", install.index);
+      checkpointer.releaseStates();
+      entryListener.onStateReleased();
+      listener.reloadState(
+          () -> {
+            releaseState();
+            return load(install);
+          },
+          terminated);
+    }
+    entryListener.onStateReplaced(state, appliedIndex);
+    publishState();
+    batcher.reconcile(state.nextBatches().get(batcher.member()));
+  }
+
+  private void releaseState() {
+    published.release(terminated);
+    state = State.initial(state.settings());
+    publishedHistory = state.history();
+    publishedKeys = null;
+    metrics.onEntryApplied(state);
+  }
+
+  private State load(Task.Install install) {
+    try {
+      state = SnapshotCodec.read(install.snapshot, heapBudget::requireHeap);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e.getMessage(), e);
+    }
+    install.loaded.complete(true);
+    treeReplacements = state.treeReplacements();
+    appliedIndex = install.index;
+    // Save even if diverged: the log cannot be compacted until this checkpoint is durable.
+    checkpointer.requestCheckpoint(state, install.index, install.logMeta);
+    return state;
   }
 
   private void apply(CommittedEntry.NewTerm term) {
@@ -492,7 +583,7 @@ final class Applier implements LogConsumer {
     if (!changes.isEmpty() || state.keys() != publishedKeys) {
       recordDigest();
     }
-    checkpointer.recordReplacedBytes(state.keys().replacedBytesAfter(publishedKeys.revision()));
+    checkpointer.recordDropped(published.state(), state);
     // A purge replaces the history without a change, and watches must not read the retired one.
     if (!changes.isEmpty()
         || state.policies() != publishedPolicies
@@ -527,10 +618,11 @@ final class Applier implements LogConsumer {
     }
   }
 
-  private record PinnedSnapshot(State state, History.Pin hold) implements Snapshot {
+  private record PinnedSnapshot(State state, History.Pin hold, long requiredHeapBytes)
+      implements Snapshot {
     @Override
     public void writeTo(OutputStream out) throws IOException {
-      SnapshotCodec.write(state, out);
+      SnapshotCodec.write(state, requiredHeapBytes, out);
     }
 
     @Override

@@ -37,6 +37,11 @@ final class ApplyQueue<T> {
     tasks.put(task);
   }
 
+  /** Adds a task of size 0, unless the queue is full. */
+  void offer(T task) {
+    tasks.offer(task);
+  }
+
   @Nullable T poll(long timeoutNanos) throws InterruptedException {
     return releasePermits(tasks.poll(timeoutNanos, TimeUnit.NANOSECONDS));
   }

@@ -1,5 +1,7 @@
 package io.quorate.server;
 
+import io.quorate.server.limit.HeapSize;
+import io.quorate.server.limit.HeapUsage;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.state.State;
 import io.quorate.state.codec.CheckpointCodec;
@@ -7,9 +9,11 @@ import io.quorate.state.codec.CheckpointCodec.Baseline;
 import io.quorate.state.codec.StreamedValue;
 import io.quorate.state.history.Change;
 import io.quorate.state.history.HistoryEntry;
+import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.tree.Znode;
 import io.quorate.storage.checkpoint.CheckpointStore;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
@@ -29,6 +33,7 @@ final class Checkpointer implements AutoCloseable {
 
   private final CheckpointStore store;
   private final ServerMetrics metrics;
+  private final HeapSize heap = HeapSize.ofThisJvm();
   private final ScheduledThreadPoolExecutor executor =
       new ScheduledThreadPoolExecutor(
           1, task -> Thread.ofPlatform().name("quorate-checkpoint").daemon().unstarted(task));
@@ -54,6 +59,9 @@ final class Checkpointer implements AutoCloseable {
   /** Data size of the state that is being written; 0 between checkpoints. */
   private volatile long writingBytes;
 
+  /** Size of the key history of the state that is being written. */
+  private volatile long writingHistoryBytes;
+
   /** Total bytes of data replaced or deleted since startup. Written by the applier thread. */
   private volatile long replacedBytes;
 
@@ -65,6 +73,9 @@ final class Checkpointer implements AutoCloseable {
 
   /** Whether the checkpoint in progress retains more obsolete data than the limit allows. */
   private volatile boolean retainsTooMuch;
+
+  /** Whether the applier thread waits for the checkpoint thread. */
+  private volatile boolean isAwaited;
 
   private record Request(State state, long replacedBytes, long index, byte[] logMeta) {}
 
@@ -95,7 +106,7 @@ final class Checkpointer implements AutoCloseable {
 
   /** Sets the urgency of the next checkpoint, in percent. Thread-safe. */
   void setUrgency(int percent) {
-    store.setUrgency(retainsTooMuch ? 100 : percent);
+    store.setUrgency(retainsTooMuch || isAwaited ? 100 : percent);
   }
 
   /**
@@ -107,21 +118,38 @@ final class Checkpointer implements AutoCloseable {
     for (HistoryEntry entry : changes) {
       for (Change change : entry.changes()) {
         Znode before = change.before();
-        bytes += before == null ? 0 : before.dataLength();
+        bytes += before == null ? 0 : HeapUsage.arrayBytes(before.dataLength(), heap);
       }
     }
     recordReplacedBytes(bytes);
   }
 
-  /** Records the size of replaced or deleted data. Called on the applier thread. */
-  void recordReplacedBytes(long bytes) {
+  /**
+   * Records the revisions and kept versions that {@code after} has dropped. Until then, a replaced
+   * key is counted as part of the state. Called on the applier thread.
+   */
+  void recordDropped(State before, State after) {
+    long bytes = Math.max(0, before.kept().weightBytes() - after.kept().weightBytes());
+    long oldest = after.keys().compactRevision();
+    if (oldest > before.keys().compactRevision()) {
+      KeySpace.RevisionCursor revisions = before.keys().eventsFrom(0);
+      while (revisions.next() && revisions.revision() < oldest) {
+        bytes += HeapUsage.revisionBytes(revisions, heap);
+      }
+    }
+    recordReplacedBytes(bytes);
+  }
+
+  private void recordReplacedBytes(long bytes) {
     if (bytes > 0) {
       replacedBytes += bytes;
     }
   }
 
-  private static long dataBytes(State state) {
-    return state.tree().weightBytes() + state.keys().currentBytes();
+  /** Returns the size of the parts of {@code state} that a {@link Baseline} references. */
+  private long dataBytes(State state) {
+    HeapUsage usage = HeapUsage.of(state, heap);
+    return usage.dataBytes() + usage.keptBytes();
   }
 
   /**
@@ -132,7 +160,12 @@ final class Checkpointer implements AutoCloseable {
     long saved = savedBytes;
     long replacedSince =
         replacedBytes - (saved > 0 ? replacedBytesAtSaved : replacedBytesAtWriting);
-    return Math.min(saved + writingBytes, replacedSince);
+    long writing = writingBytes;
+    long ofWriting =
+        writing == 0
+            ? 0
+            : Math.min(writing + writingHistoryBytes, replacedBytes - replacedBytesAtWriting);
+    return Math.min(saved + ofWriting, replacedSince);
   }
 
   /**
@@ -160,6 +193,38 @@ final class Checkpointer implements AutoCloseable {
   }
 
   /**
+   * Frees the retained data: completes the requested checkpoints unthrottled, and releases the last
+   * one's tree. Blocks.
+   */
+  void freeRetainedData() throws InterruptedException {
+    if (executor.isShutdown()) {
+      return;
+    }
+    var freed = new CountDownLatch(1);
+    isAwaited = true;
+    store.setUrgency(100);
+    executor.execute(
+        () -> {
+          saved = Baseline.EMPTY;
+          savedBytes = 0;
+          freed.countDown();
+        });
+    freed.await();
+    isAwaited = false;
+  }
+
+  /**
+   * Drops every reference to a state. The caller must request a newer checkpoint afterwards.
+   * Blocks.
+   */
+  void releaseStates() throws InterruptedException {
+    synchronized (lock) {
+      pendingRequest = null;
+    }
+    freeRetainedData();
+  }
+
+  /**
    * Requests an asynchronous checkpoint of {@code state}. History that newer states have dropped by
    * the time of writing is left out.
    */
@@ -174,16 +239,25 @@ final class Checkpointer implements AutoCloseable {
   }
 
   private void writePending() {
+    // Compact last, because it may copy the entire checkpoint and must delay neither the release of
+    // the log that this checkpoint covers, nor that of its state.
+    if (trySavePending() && !isAwaited) {
+      store.compact();
+    }
+  }
+
+  private boolean trySavePending() {
     Request request;
     synchronized (lock) {
       request = pendingRequest;
       pendingRequest = null;
     }
     if (request == null) {
-      return;
+      return false;
     }
     long start = System.nanoTime();
     replacedBytesAtWriting = request.replacedBytes;
+    writingHistoryBytes = HeapUsage.of(request.state, heap).keyHistoryBytes();
     writingBytes = dataBytes(request.state);
     try {
       var written =
@@ -206,9 +280,7 @@ final class Checkpointer implements AutoCloseable {
       writingBytes = 0;
       metrics.onCheckpoint(System.nanoTime() - start);
       durableListener.accept(request.index);
-      // Compact last, because it may copy the entire checkpoint and must not delay the release of
-      // the log that this checkpoint covers.
-      store.compact();
+      return true;
     } catch (RuntimeException | OutOfMemoryError e) {
       if (savedTreesReleased) {
         saved = Baseline.EMPTY;
@@ -223,6 +295,7 @@ final class Checkpointer implements AutoCloseable {
           executor.schedule(this::writePending, RETRY_DELAY_SECONDS, TimeUnit.SECONDS);
         }
       }
+      return false;
     } finally {
       writingBytes = 0;
     }

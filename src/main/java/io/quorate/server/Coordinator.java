@@ -116,6 +116,9 @@ public final class Coordinator {
 
   private CompletableFuture<WriteResult> submitTraced(
       Submission submission, SubmitOptions options) {
+    if (published.isReleased()) {
+      return CompletableFuture.failedFuture(loadingSnapshot());
+    }
     Tracer tracer = Tracers.current();
     WriteTrace trace =
         options.protocol() == AuditLog.Protocol.ZOOKEEPER
@@ -175,14 +178,12 @@ public final class Coordinator {
                   + " low on disk space; reads and deletes still work. Delete data or free disk"
                   + " space"));
     }
-    if (grows && !heapBudget.hasCapacityFor(submission.command(), encoded.length, state())) {
+    State admittedIn = state();
+    if (grows && !heapBudget.hasCapacityFor(submission.command(), encoded.length, admittedIn)) {
       return CompletableFuture.failedFuture(
-          new NotAppliedException(
-              Reason.HEAP_FULL,
-              "this member's heap budget for data is exhausted; reads, deletes and updates that do"
-                  + " not grow a value still work. Delete data, or raise -Xmx on all members"));
+          new NotAppliedException(Reason.HEAP_FULL, heapBudget.rejectionDetail(admittedIn)));
     }
-    if (grows && !heapBudget.hasCapacityWithRetainedData(encoded.length, state())) {
+    if (grows && !heapBudget.hasCapacityWithRetainedData(encoded.length, admittedIn)) {
       return CompletableFuture.failedFuture(
           new NotAppliedException(
               Reason.HEAP_FULL,
@@ -197,6 +198,9 @@ public final class Coordinator {
             sessionOf(submission, options),
             options,
             clock.monotonicMs() + timeout.toMillis());
+    if (grows) {
+      heapBudget.reserveUntil(future, submission.command(), encoded.length, admittedIn);
+    }
     submitListener.run();
     metrics.onWriteSubmitted();
     future.whenComplete(
@@ -258,6 +262,9 @@ public final class Coordinator {
     if (divergenceDetail != null) {
       return CompletableFuture.failedFuture(
           new NotAppliedException(Reason.DIVERGED, divergenceDetail));
+    }
+    if (published.isReleased()) {
+      return CompletableFuture.failedFuture(loadingSnapshot());
     }
     long deadlineMs = clock.monotonicMs() + timeout.toMillis();
     if (!caughtUp && !(consistency instanceof Consistency.Linearizable)) {
@@ -399,6 +406,11 @@ public final class Coordinator {
             + " including local ones; use another member, or start a majority of the members");
   }
 
+  private static NotAppliedException loadingSnapshot() {
+    return new NotAppliedException(
+        Reason.NO_QUORUM, "this member is loading a snapshot; retry, or use another member");
+  }
+
   private static NotAppliedException noQuorum() {
     return new NotAppliedException(
         Reason.NO_QUORUM, "no quorum confirmed the read index in time; nothing was applied");
@@ -428,14 +440,17 @@ public final class Coordinator {
     return published.whenZxid(zxid);
   }
 
-  /** Returns the latest published state. Costs one volatile read. */
+  /**
+   * Returns the latest published state. Costs one volatile read, but blocks while a snapshot
+   * replaces a large state; see {@code StateHolder}.
+   */
   public State state() {
-    return published.view().state();
+    return published.state();
   }
 
   /** Returns the index of the last log entry applied to {@link #state()}. */
   public long appliedIndex() {
-    return published.view().index();
+    return published.index();
   }
 
   /** Returns the replicator, for reports on membership and leadership. */

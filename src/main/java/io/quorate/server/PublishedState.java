@@ -1,11 +1,13 @@
 package io.quorate.server;
 
+import io.quorate.server.watch.StateHolder;
 import io.quorate.state.State;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /**
  * Holds the latest state that is visible to readers, and the requests that wait for a later log
@@ -21,7 +23,10 @@ public final class PublishedState {
       new PriorityQueue<>(Comparator.comparingLong(Waiter::target));
   private final PriorityQueue<Waiter> byZxid =
       new PriorityQueue<>(Comparator.comparingLong(Waiter::target));
-  private volatile View view;
+  private final StateHolder holder;
+
+  /** Written after {@link #holder}, so the state is at least as new. */
+  private volatile long appliedIndex;
 
   /**
    * Number of waiters at which the cancelled and timed-out ones are removed. Guarded by {@code
@@ -30,20 +35,28 @@ public final class PublishedState {
   private int sweepThreshold = MIN_SWEEP_THRESHOLD;
 
   PublishedState(State state) {
-    this.view = new View(state, 0);
+    holder = new StateHolder(state);
   }
-
-  /**
-   * A state and its position in the log.
-   *
-   * @param index the index of the last applied entry
-   */
-  public record View(State state, long index) {}
 
   private record Waiter(long target, CompletableFuture<State> future) {}
 
-  public View view() {
-    return view;
+  /** See {@link StateHolder#get}. */
+  State state() {
+    return holder.get();
+  }
+
+  /** Returns the index of the last applied entry. */
+  long index() {
+    return appliedIndex;
+  }
+
+  boolean isReleased() {
+    return holder.peek() == null;
+  }
+
+  /** See {@link StateHolder#release}. */
+  void release(CompletionStage<?> load) {
+    holder.release(load);
   }
 
   /**
@@ -52,27 +65,24 @@ public final class PublishedState {
    * waiting.
    */
   CompletableFuture<State> whenApplied(long index) {
-    View current = view;
-    return current.index >= index
-        ? CompletableFuture.completedFuture(current.state)
-        : addWaiter(byIndex, index);
+    State current = appliedIndex >= index ? holder.peek() : null;
+    return current != null ? CompletableFuture.completedFuture(current) : addWaiter(byIndex, index);
   }
 
   /** As {@link #whenApplied}, but waits until the state reaches {@code zxid}. */
   CompletableFuture<State> whenZxid(long zxid) {
-    View current = view;
-    return current.state.zxid() >= zxid
-        ? CompletableFuture.completedFuture(current.state)
+    State current = holder.peek();
+    return current != null && current.zxid() >= zxid
+        ? CompletableFuture.completedFuture(current)
         : addWaiter(byZxid, zxid);
   }
 
   private CompletableFuture<State> addWaiter(PriorityQueue<Waiter> waiters, long target) {
     var future = new CompletableFuture<State>();
     synchronized (lock) {
-      View current = view;
-      long reached = waiters == byIndex ? current.index : current.state.zxid();
-      if (reached >= target) {
-        return CompletableFuture.completedFuture(current.state);
+      State current = holder.peek();
+      if (current != null && (waiters == byIndex ? appliedIndex : current.zxid()) >= target) {
+        return CompletableFuture.completedFuture(current);
       }
       if (byIndex.size() + byZxid.size() >= sweepThreshold) {
         byIndex.removeIf(waiter -> waiter.future.isDone());
@@ -84,10 +94,19 @@ public final class PublishedState {
     return future;
   }
 
+  /**
+   * Ends a {@link #release} without running callbacks, which may need locks that waiting readers
+   * hold.
+   */
+  void resume(State state) {
+    holder.set(state);
+  }
+
   void publish(State state, long index) {
     var ready = new ArrayList<CompletableFuture<State>>();
     synchronized (lock) {
-      view = new View(state, index);
+      holder.set(state);
+      appliedIndex = index;
       drainReady(byIndex, index, ready);
       drainReady(byZxid, state.zxid(), ready);
     }

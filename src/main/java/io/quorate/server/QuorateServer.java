@@ -1,5 +1,6 @@
 package io.quorate.server;
 
+import io.quorate.consensus.LogConsumer;
 import io.quorate.consensus.Replicator;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.cluster.LeaderPlacement;
@@ -9,7 +10,11 @@ import io.quorate.server.kv.KvStore;
 import io.quorate.server.kv.ReplicatedKvStore;
 import io.quorate.server.limit.ClientMemoryBudget;
 import io.quorate.server.limit.HeapBudget;
+import io.quorate.server.limit.HeapSize;
+import io.quorate.server.limit.HeapTooSmallException;
 import io.quorate.server.limit.KeyHistoryTrimmer;
+import io.quorate.server.limit.LiveHeapMonitor;
+import io.quorate.server.limit.ZnodeHistoryTrimmer;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.server.session.SessionService;
 import io.quorate.server.watch.WatchTable;
@@ -29,12 +34,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +63,7 @@ public final class QuorateServer implements AutoCloseable {
   private static final int RETAINED_DATA_HEAP_DIVISOR = 8;
 
   private static final long REAP_PERIOD_MS = 1_000;
+  private static final long TRIM_PERIOD_MS = 50;
 
   /** Delay before the next reaper round when a round reached its limit. */
   private static final long REAP_BACKLOG_DELAY_MS = 100;
@@ -77,7 +86,10 @@ public final class QuorateServer implements AutoCloseable {
   private final Batcher batcher;
   private final Checkpointer checkpointer;
   private final HeapBudget heapBudget;
-  private final KeyHistoryTrimmer historyTrimmer;
+  private final HeapSize heap;
+  private final LiveHeapMonitor liveHeap;
+  private final KeyHistoryTrimmer keyTrimmer;
+  private final ZnodeHistoryTrimmer znodeTrimmer;
   private final Applier applier;
   private final Coordinator coordinator;
   private final SessionService sessions;
@@ -98,6 +110,8 @@ public final class QuorateServer implements AutoCloseable {
   private boolean bootstrapped;
   private long lastFormatLevelCheckMs = Long.MIN_VALUE / 2;
   private long lastReapMs;
+  private long lastTrimMs;
+  private CompletableFuture<?> keyTrim = CompletableFuture.completedFuture(true);
   private final Reaper reaper;
   private LeaderPlacement placement = new LeaderPlacement(Set.of());
   private long lastConsistencyCheckMs;
@@ -131,17 +145,26 @@ public final class QuorateServer implements AutoCloseable {
    */
   public QuorateServer(
       Options options, Replicator replicator, CheckpointStore store, RestoredState restored) {
+    this(options, replicator, store, restored, HeapSize.ofThisJvm());
+  }
+
+  QuorateServer(
+      Options options,
+      Replicator replicator,
+      CheckpointStore store,
+      RestoredState restored,
+      HeapSize heap) {
+    this.heap = heap;
     this.options = options;
     this.replicator = replicator;
     reaper = new Reaper(options.clock(), options.containerDelay());
     checkpointer =
         new Checkpointer(
-            store,
-            restored,
-            options.metrics(),
-            Runtime.getRuntime().maxMemory() / RETAINED_DATA_HEAP_DIVISOR);
-    heapBudget = new HeapBudget(Runtime.getRuntime().maxMemory(), checkpointer::retainedBytes);
-    historyTrimmer = new KeyHistoryTrimmer(heapBudget);
+            store, restored, options.metrics(), heap.maxBytes() / RETAINED_DATA_HEAP_DIVISOR);
+    heapBudget = new HeapBudget(options.member(), heap, checkpointer::retainedBytes);
+    liveHeap = new LiveHeapMonitor(heap, options.clock()::monotonicMs);
+    keyTrimmer = new KeyHistoryTrimmer(heapBudget);
+    znodeTrimmer = new ZnodeHistoryTrimmer(heapBudget);
     published = new PublishedState(restored.state());
     watches = new WatchTable(restored.state());
     batcher =
@@ -172,6 +195,7 @@ public final class QuorateServer implements AutoCloseable {
             published,
             batcher,
             checkpointer,
+            heapBudget,
             restored.point(),
             newChangeListener(),
             options.metrics(),
@@ -212,6 +236,19 @@ public final class QuorateServer implements AutoCloseable {
       }
 
       @Override
+      public void reloadState(Supplier<State> load, CompletionStage<?> outcome) {
+        pinnedStates.evictAll();
+        watches.releaseDuring(
+            outcome,
+            () -> {
+              State loaded = load.get();
+              watches.replaceState(loaded);
+              published.resume(loaded);
+            });
+        coordinator.migrationGate().onStateReplaced();
+      }
+
+      @Override
       public void onCommandApplied(
           Command command, State before, State after, StateMachine.CommandResult commandResult) {
         sessions.diagnostics().onApplied(command, before, after, commandResult);
@@ -242,6 +279,8 @@ public final class QuorateServer implements AutoCloseable {
   public void start() {
     applier.start();
     replicator.start(applier);
+    memberStatus.setHeap(options.member(), heap, false);
+    heapBudget.setMembers(memberStatus.heaps(replicator.membership()));
     ticker.start();
   }
 
@@ -291,6 +330,10 @@ public final class QuorateServer implements AutoCloseable {
     placement = new LeaderPlacement(leaderZones);
   }
 
+  LogConsumer logConsumer() {
+    return applier;
+  }
+
   public ClusterAdmin cluster() {
     return new ClusterAdmin(coordinator, memberStatus);
   }
@@ -311,6 +354,10 @@ public final class QuorateServer implements AutoCloseable {
   /** Returns the key-value store behind the etcd API. */
   public KvStore keys() {
     return keys;
+  }
+
+  public HeapBudget.KeyUsage keyUsage() {
+    return heapBudget.keyUsage(coordinator.state());
   }
 
   public WatchTable watches() {
@@ -387,19 +434,41 @@ public final class QuorateServer implements AutoCloseable {
       if (isLeader && now - lastReapMs >= REAP_PERIOD_MS) {
         lastReapMs = now;
         reap();
-        historyTrimmer
-            .maybeTrim(coordinator.state(), now)
-            .ifPresent(drop -> coordinator.submit(Submission.of(Author.CLUSTER, drop)));
+      }
+      memberStatus.setHeap(options.member(), heap, liveHeap.poll());
+      if (now - lastTrimMs >= TRIM_PERIOD_MS) {
+        lastTrimMs = now;
+        enforceHeapBudget(isLeader, now);
       }
       if (isLeader && now - lastConsistencyCheckMs >= CONSISTENCY_CHECK_PERIOD_MS) {
         lastConsistencyCheckMs = now;
         proposeConsistencyCheck();
       }
+    } catch (HeapTooSmallException e) {
+      options.fatalErrorHandler().accept(e);
     } catch (RuntimeException e) {
       LOG.error("Periodic tasks failed; retrying at the next tick", e);
     } catch (Throwable e) {
       // Fatal: without ticks, expiry and timeouts would silently stop.
       options.fatalErrorHandler().accept(e);
+    }
+  }
+
+  private void enforceHeapBudget(boolean isLeader, long now) {
+    heapBudget.setMembers(memberStatus.heaps(replicator.membership()));
+    boolean mayTrimKeys =
+        isLeader && keyTrim.isDone(); // first, so that the state includes that trim
+    State state = coordinator.state();
+    heapBudget.requireHeap(heapBudget.requiredHeapBytes(state));
+    znodeTrimmer.maybeTrim(state, now).ifPresent(applier::trimHistory);
+    if (mayTrimKeys) {
+      // The result is discarded because it references a state.
+      keyTrimmer
+          .maybeTrim(state, now)
+          .ifPresent(
+              drop ->
+                  keyTrim =
+                      coordinator.submit(Submission.of(Author.CLUSTER, drop)).thenRun(() -> {}));
     }
   }
 

@@ -75,6 +75,9 @@ public final class FormatLevel {
   /** The consistency check covers leases, users and roles. */
   public static final int KEY_METADATA_DIGEST = 5;
 
+  /** Every member reports its heap, and as leader enforces {@code RevisionRetention.BY_AGE}. */
+  public static final int RETENTION_BY_AGE = 6;
+
   /** Adds migration from etcd. See {@code EtcdMigration}. */
   static final int ETCD_MIGRATION = 5;
 

@@ -412,7 +412,7 @@ final class ConnectionWatches implements WatchTable.Subscriber {
   }
 
   @Override
-  public void onStateReplaced(State before, State after) {
+  public void onStateReplaced(State after) {
     sink.onEventsLost();
   }
 }

@@ -13,11 +13,13 @@ import io.quorate.server.IndeterminateException;
 import io.quorate.server.LeaderRpc;
 import io.quorate.server.NotAppliedException;
 import io.quorate.server.NotAppliedException.Reason;
+import io.quorate.server.limit.HeapUsage;
 import io.quorate.state.FormatLevel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -162,9 +164,18 @@ public final class ClusterAdmin {
         : member.etcd();
   }
 
-  /** Persists the ports for {@link #lastEtcdAddress} in {@code file}. Call before startup. */
-  public void persistEtcdPortsIn(Path file) {
-    statusTable.etcdPorts().load(file);
+  /**
+   * Estimates the heap usage of the local state on a member; empty if it has never reported its
+   * heap.
+   */
+  public Optional<HeapUsage> heapUsage(int id) {
+    return statusTable.knownHeaps().heapOf(id).map(heap -> HeapUsage.of(coordinator.state(), heap));
+  }
+
+  /** Persists the members' etcd ports and heaps in {@code directory}. Call before startup. */
+  public void persistReportsIn(Path directory) {
+    statusTable.etcdPorts().load(directory.resolve("etcd-ports"));
+    statusTable.knownHeaps().load(directory.resolve("heaps"));
   }
 
   /** Combines the host of a member's replication address with one of its client ports. */

@@ -4,6 +4,8 @@ import io.quorate.consensus.Replicator;
 import io.quorate.consensus.Replicator.MembershipView;
 import io.quorate.server.Clock;
 import io.quorate.server.LeaderRpc;
+import io.quorate.server.limit.HeapSize;
+import io.quorate.server.limit.MemberHeap;
 import io.quorate.state.FormatLevel;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -12,6 +14,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -36,9 +39,12 @@ public final class MemberStatusTable {
   private final Clock clock;
   private final PendingMembers pendingMembers;
   private final KnownEtcdPorts etcdPorts = new KnownEtcdPorts();
+  private final KnownHeaps heaps = new KnownHeaps();
+  private final BitSet exhaustedHeaps = new BitSet();
   private final Map<Integer, ReceivedReport> received = new TreeMap<>();
   private Ports ports = Ports.UNKNOWN;
   private String zone = "";
+  private int localId;
   private boolean rpcInFlight;
 
   public MemberStatusTable(Clock clock) {
@@ -108,6 +114,26 @@ public final class MemberStatusTable {
   /** Sets the local etcd port to report. It may open later than the other ports. */
   public synchronized void setEtcdPort(int port) {
     ports = ports.withEtcd(port);
+  }
+
+  /** Sets the local heap to report. See {@link MemberHeap}. */
+  public synchronized void setHeap(int id, HeapSize heap, boolean exhausted) {
+    localId = id;
+    heaps.onReport(id, heap);
+    exhaustedHeaps.set(id, exhausted);
+  }
+
+  /** Returns the last reported heap of each member that has ever reported one. */
+  public synchronized List<MemberHeap> heaps(MembershipView cluster) {
+    var known = new ArrayList<MemberHeap>();
+    for (Replicator.Progress progress : cluster.progress()) {
+      int id = progress.member().id();
+      boolean isVoter = progress.member().role() == Replicator.Role.VOTER;
+      boolean isExhausted =
+          exhaustedHeaps.get(id) && (id == localId || recentReport(id).isPresent());
+      heaps.heapOf(id).ifPresent(heap -> known.add(new MemberHeap(id, heap, isVoter, isExhausted)));
+    }
+    return known;
   }
 
   synchronized Ports ports() {
@@ -210,6 +236,7 @@ public final class MemberStatusTable {
       pendingMembers.retryAdds(replicator);
     }
     etcdPorts.save();
+    heaps.save();
     byte[] request;
     synchronized (this) {
       if (rpcInFlight) {
@@ -226,7 +253,7 @@ public final class MemberStatusTable {
               ports,
               FormatLevel.NEWEST,
               localLocation(replicator.membership()));
-      request = withEtcdPorts(encode(List.of(localReport), 0, pendingMembers));
+      request = encodeMessage(List.of(localReport), 0);
       if (replicator.leadership().localLeader()) {
         // The leader skips the RPC: its own response would make stale reports look fresh.
         rpcInFlight = false;
@@ -253,23 +280,32 @@ public final class MemberStatusTable {
   /** RPC handler on the leader: records a member's report and returns all recent reports. */
   public synchronized byte[] handleRequest(byte[] request) {
     merge(request);
-    return withEtcdPorts(
-        encode(
-            received.keySet().stream().map(this::recentReport).flatMap(Optional::stream).toList(),
-            clock.wallMs(),
-            pendingMembers));
+    return encodeMessage(
+        received.keySet().stream().map(this::recentReport).flatMap(Optional::stream).toList(),
+        clock.wallMs());
   }
 
-  /** Appends the last known etcd ports. Readers of message format 5 and older ignore them. */
-  private byte[] withEtcdPorts(byte[] encoded) {
+  /** Appends the last known etcd ports and heaps to the reports. Older readers ignore them. */
+  synchronized byte[] encodeMessage(List<StatusReport> reports, long timeMs) {
     var bytes = new ByteArrayOutputStream();
     try (var out = new DataOutputStream(bytes)) {
-      out.write(encoded);
+      out.write(encode(reports, timeMs, pendingMembers));
+      // Format 5 ends here.
       etcdPorts.write(out);
+      // Format 6 ends here.
+      heaps.write(out);
+      for (StatusReport report : reports) {
+        out.writeInt(heaps.get(report.id));
+        out.writeBoolean(exhaustedHeaps.get(report.id));
+      }
     } catch (IOException e) {
       throw new UncheckedIOException("unexpected I/O error on an in-memory stream", e);
     }
     return bytes.toByteArray();
+  }
+
+  KnownHeaps knownHeaps() {
+    return heaps;
   }
 
   KnownEtcdPorts etcdPorts() {
@@ -335,6 +371,9 @@ public final class MemberStatusTable {
       if (in.available() > 0) {
         etcdPorts.read(in);
       }
+      if (in.available() > 0) {
+        mergeHeaps(reports, in);
+      }
       for (StatusReport report : reports) {
         received.put(report.id, new ReceivedReport(report, clock.monotonicMs()));
         etcdPorts.onReport(report.id, report.ports);
@@ -342,6 +381,18 @@ public final class MemberStatusTable {
       return timeMs;
     } catch (IOException e) {
       throw new UncheckedIOException("cannot decode a member status report", e);
+    }
+  }
+
+  private void mergeHeaps(StatusReport[] reports, DataInputStream in) throws IOException {
+    heaps.read(in);
+    for (StatusReport report : reports) {
+      int heap = in.readInt();
+      boolean exhausted = in.readBoolean();
+      if (report.id != localId && heap != KnownHeaps.NONE) {
+        heaps.put(report.id, heap);
+        exhaustedHeaps.set(report.id, exhausted);
+      }
     }
   }
 

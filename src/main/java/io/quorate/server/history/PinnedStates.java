@@ -66,6 +66,12 @@ public final class PinnedStates {
     return pin;
   }
 
+  /** Evicts all pins. */
+  public synchronized void evictAll() {
+    pins.forEach(pin -> pin.tree = null);
+    pins.clear();
+  }
+
   /** Returns the number of pins. */
   public synchronized int count() {
     return pins.size();
@@ -106,12 +112,22 @@ public final class PinnedStates {
             + (history.changeCount() == 0 ? 0 : history.weightBytes() / history.changeCount());
     long weight = 0;
     for (var entry : trees.entrySet()) {
-      Long next = trees.higherKey(entry.getKey());
-      long writes = (next == null ? state.zxid() : next) - entry.getKey();
+      var next = trees.higherEntry(entry.getKey());
+      long writes = (next == null ? state.zxid() : next.getKey()) - entry.getKey();
       ZnodeTree tree = entry.getValue();
-      weight += Math.min(writes * bytesPerWrite, tree.weightBytes() + tree.size() * ZNODE_BYTES);
+      // A single write can delete most of the tree.
+      long deletedBytes =
+          sizeBytes(tree) - sizeBytes(next == null ? state.tree() : next.getValue());
+      weight +=
+          Math.min(
+              Math.max(Math.min(writes, Integer.MAX_VALUE) * bytesPerWrite, deletedBytes),
+              sizeBytes(tree));
     }
     return weight;
+  }
+
+  private static long sizeBytes(ZnodeTree tree) {
+    return tree.weightBytes() + tree.size() * ZNODE_BYTES;
   }
 
   /** A handle to one pinned state. */

@@ -46,6 +46,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The {@link KvStore} that reads and writes through this member's {@link Coordinator}. Thread-safe.
@@ -53,7 +54,10 @@ import java.util.function.Supplier;
 public final class ReplicatedKvStore implements KvStore, AutoCloseable {
   private final Coordinator coordinator;
   private final Clock clock;
-  private volatile RevisionRetention retention = RevisionRetention.DEFAULT;
+
+  /** Null until it is configured, which can be after this member has become the leader. */
+  private volatile @Nullable RevisionRetention retention;
+
   private final KeyWatchNotifier watchNotifier;
   private final LeaseTracker leaseTracker;
   private final LeaseRpcBatcher leaseRpcBatcher;
@@ -134,15 +138,36 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
   public void tick(boolean leading, long expectedPeriodMs) {
     leaseTracker.tick(leading, expectedPeriodMs);
     KeySpace keys = latestKeys();
+    RevisionRetention wanted = wantedRetention(keys);
     if (leading
         && !retentionUpdateInFlight
         && !keys.isUnused()
-        && !keys.retention().equals(retention)
+        && !keys.retention().equals(wanted)
         && !MigrationGate.retainsKeyHistory(coordinator.state())) {
       retentionUpdateInFlight = true;
-      authorizeAndSubmit(new KeyCommand.SetRetention(retention))
+      authorizeAndSubmit(new KeyCommand.SetRetention(wanted))
           .whenComplete((done, failure) -> retentionUpdateInFlight = false);
     }
+  }
+
+  private RevisionRetention wantedRetention(KeySpace keys) {
+    RevisionRetention configured = retention;
+    if (configured == null) {
+      return keys.retention();
+    }
+    if (!configured.equals(RevisionRetention.BY_AGE)) {
+      return configured;
+    }
+    // A change takes a zxid, so it waits until the default limits are within reach.
+    RevisionRetention standard = RevisionRetention.DEFAULT;
+    long bytesIfAllDeleted =
+        keys.historyBytes()
+            + keys.currentBytes()
+            + keys.keys().size() * KeySpace.EVENT_OVERHEAD_BYTES;
+    boolean canWait = keys.retention().equals(standard) && bytesIfAllDeleted < standard.bytes() / 8;
+    return canWait || coordinator.state().level() < FormatLevel.RETENTION_BY_AGE
+        ? standard
+        : configured;
   }
 
   @Override

@@ -2,15 +2,12 @@ package io.quorate.server.limit;
 
 import io.quorate.state.Command;
 import io.quorate.state.State;
-import io.quorate.state.mvcc.KeyCommand;
-import io.quorate.state.mvcc.KeySpace;
-import io.quorate.state.mvcc.KeyValue;
-import io.quorate.state.mvcc.Txn;
-import io.quorate.state.tree.Acl;
-import io.quorate.state.tree.Bytes;
-import io.quorate.state.tree.ZPath;
-import io.quorate.state.tree.Znode;
-import java.util.OptionalLong;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,20 +19,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Large writes are rejected first, and small writes at a slightly higher threshold. Deletes and
  * updates that do not grow a value are always admitted by this limit, so clients can keep updating
  * values after another client has filled the heap.
+ *
+ * <p>Every member holds the same state, so the voter with the least free budget limits the cluster.
+ * Thread-safe.
  */
 public final class HeapBudget {
-  /**
-   * Working memory that requests need under attack. The state may use the rest of the heap, clamped
-   * to between {@link #MIN_STATE_PERCENT} and {@link #MAX_STATE_PERCENT}.
-   */
-  private static final long WORKING_MEMORY_BYTES = 320L << 20;
-
-  private static final int MIN_STATE_PERCENT = 50;
-  private static final int MAX_STATE_PERCENT = 70;
   private static final int SMALL_WRITE_EXTRA_PERCENT = 5;
 
   /** Additional percentage of the heap that replaced and deleted data may occupy. */
-  private static final int RETAINED_EXTRA_PERCENT = 12;
+  static final int RETAINED_EXTRA_PERCENT = 12;
 
   /**
    * Percentage of the heap that sessions may use even when the budget is exhausted, because a
@@ -45,57 +37,73 @@ public final class HeapBudget {
 
   private static final int SMALL_WRITE_BYTES = 1_024;
 
-  /**
-   * An update to a value of up to this size is always admitted. Such a value is smaller than its
-   * znode's overhead, so total growth stays bounded.
-   */
-  private static final int SMALL_DATA_BYTES = 64;
+  /** A learner or observer stops if it has less than this percentage of the heap that it needs. */
+  private static final int MIN_HEAP_PERCENT = 85;
 
-  /** An ACL with up to this many short entries is always admitted. */
-  private static final int SHORT_ACL_ENTRIES = 2;
-
-  /** Heap overhead per znode and per session, in addition to the tracked weights. */
-  private static final long ZNODE_BYTES = 250;
-
-  private static final long SESSION_BYTES = 500;
-
-  /**
-   * Heap overhead per key, revision and lease, in addition to the sizes that the key space tracks.
-   */
-  private static final long KEY_BYTES = 100;
-
-  private static final long LEASED_KEY_EXTRA_BYTES = 100;
-  private static final long REVISION_BYTES = 150;
-  private static final long LEASE_BYTES = 200;
-
-  /**
-   * Heap overhead per event in the key history, excluding the key and the value that it replaced.
-   */
-  private static final long EVENT_BYTES = 128;
-
-  private static final long INDEX_ENTRY_BYTES = 48;
-
-  /** Trimming the key history aims to bring usage this percentage of the heap below the limit. */
-  private static final int TRIM_HEADROOM_PERCENT = 5;
-
-  private final long maxHeapBytes;
-  private final long limitPercent;
+  private final MemberHeap local;
   private final LongSupplier retainedBytes;
+
+  /** The size of the large writes that this member has admitted and not yet applied. */
+  private final AtomicLong reservedBytes = new AtomicLong();
+
+  private volatile List<MemberHeap> members;
+
+  /** One voter for each distinct heap size; the local member while no voter is known. */
+  private volatile List<MemberHeap> voters;
+
+  private volatile @Nullable MemberHeap exhaustedVoter;
 
   /**
    * @param retainedBytes supplies the size of the replaced and deleted data that is still in memory
    */
-  public HeapBudget(long maxHeapBytes, LongSupplier retainedBytes) {
+  public HeapBudget(int localId, HeapSize localHeap, LongSupplier retainedBytes) {
     this.retainedBytes = retainedBytes;
-    this.maxHeapBytes = maxHeapBytes;
-    limitPercent = limitPercent(maxHeapBytes);
+    local = new MemberHeap(localId, localHeap, true, false);
+    members = List.of(local);
+    voters = members;
   }
 
-  private static long limitPercent(long maxHeapBytes) {
-    return Math.clamp(
-        100 * (maxHeapBytes - WORKING_MEMORY_BYTES) / maxHeapBytes,
-        MIN_STATE_PERCENT,
-        MAX_STATE_PERCENT);
+  /** Sets the members whose heap is known, including those that are down. */
+  public void setMembers(List<MemberHeap> known) {
+    var bySize = new LinkedHashMap<HeapSize, MemberHeap>();
+    known.stream()
+        .filter(MemberHeap::voter)
+        .forEach(voter -> bySize.putIfAbsent(voter.size(), voter));
+    members = known.isEmpty() ? List.of(local) : List.copyOf(known);
+    voters = bySize.isEmpty() ? List.of(local) : List.copyOf(bySize.values());
+    exhaustedVoter =
+        known.stream()
+            .filter(member -> member.voter() && member.exhausted())
+            .findFirst()
+            .orElse(null);
+  }
+
+  List<MemberHeap> members() {
+    return members;
+  }
+
+  /** Returns the budget that is left for large writes; at most 0 while they are rejected. */
+  long freeBytes(State state) {
+    long bytes = usage(state).freeBytes();
+    return exhaustedVoter == null ? bytes : Math.min(0, bytes);
+  }
+
+  public HeapUsage localUsage(State state) {
+    return HeapUsage.of(state, local.size());
+  }
+
+  /** Returns the usage on the voter that limits the cluster. */
+  HeapUsage usage(State state) {
+    return HeapUsage.of(state, limitingVoter(state).size());
+  }
+
+  private MemberHeap limitingVoter(State state) {
+    List<MemberHeap> candidates = voters;
+    return candidates.size() == 1
+        ? candidates.getFirst()
+        : Collections.min(
+            candidates,
+            Comparator.comparingLong(voter -> HeapUsage.of(state, voter.size()).freeBytes()));
   }
 
   /**
@@ -108,10 +116,10 @@ public final class HeapBudget {
    */
   public record KeyUsage(long usedBytes, long quotaBytes) {}
 
-  public static KeyUsage keyUsage(State state, long maxHeapBytes) {
-    long used = estimateBytes(state.keys());
-    long limit = Math.ceilDiv(limitPercent(maxHeapBytes) * maxHeapBytes, 100);
-    return new KeyUsage(Math.max(1, used), Math.max(1, limit - (estimateBytes(state) - used)));
+  public KeyUsage keyUsage(State state) {
+    HeapUsage usage = usage(state);
+    long used = HeapUsage.currentBytes(state.keys(), usage.heap()) + usage.keyHistoryBytes();
+    return new KeyUsage(Math.max(1, used), Math.max(1, used + usage.freeBytes()));
   }
 
   /**
@@ -121,13 +129,65 @@ public final class HeapBudget {
    * @param encodedBytes the size of the command in the log
    */
   public boolean hasCapacityFor(Command command, int encodedBytes, State state) {
-    long percent = 100 * estimateBytes(state) / maxHeapBytes;
-    return percent
-            < limitPercent + (encodedBytes <= SMALL_WRITE_BYTES ? SMALL_WRITE_EXTRA_PERCENT : 0)
-        || isInPlaceUpdate(command, state)
+    HeapUsage usage = usage(state);
+    HeapSize heap = usage.heap();
+    long impliedBytes = CommandGrowth.impliedBytes(command, state, heap);
+    long extraBytes =
+        encodedBytes + impliedBytes <= SMALL_WRITE_BYTES
+            ? heap.percent(SMALL_WRITE_EXTRA_PERCENT)
+            : -reservedBytes.get();
+    return exhaustedVoter == null && impliedBytes < usage.freeBytes() + extraBytes
+        || CommandGrowth.isInPlaceUpdate(command, state)
         || command instanceof Command.OpenSession
-            && 100 * SESSION_BYTES * state.sessions().size() / maxHeapBytes
-                < SESSION_RESERVE_PERCENT;
+            && HeapUsage.SESSION_BYTES * state.sessions().size()
+                < heap.percent(SESSION_RESERVE_PERCENT);
+  }
+
+  /** Counts an admitted command against the budget until {@code result} completes. */
+  public void reserveUntil(
+      CompletionStage<?> result, Command command, int encodedBytes, State state) {
+    long bytes =
+        HeapUsage.arrayBytes(encodedBytes, local.size())
+            + CommandGrowth.impliedBytes(command, state, local.size());
+    if (bytes > SMALL_WRITE_BYTES) {
+      reservedBytes.addAndGet(bytes);
+      result.whenComplete((applied, failure) -> reservedBytes.addAndGet(-bytes));
+    }
+  }
+
+  /**
+   * Explains a rejection by {@link #hasCapacityFor}: the limiting member, its consumers and the
+   * remedy.
+   */
+  public String rejectionDetail(State state) {
+    MemberHeap exhausted = exhaustedVoter;
+    MemberHeap member = exhausted == null ? limitingVoter(state) : exhausted;
+    HeapUsage usage = HeapUsage.of(state, member.size());
+    return (exhausted == null
+            ? "this write exceeds the heap budget for data of member "
+            : "the heap is almost full after a GC on member ")
+        + member.id()
+        + " (budget "
+        + (member.size().budgetBytes() >> 20)
+        + " MB: data "
+        + (usage.dataBytes() >> 20)
+        + " MB, history "
+        + (usage.historyBytes() >> 20)
+        + " MB, kept versions "
+        + (usage.keptBytes() >> 20)
+        + " MB); reads, deletes and updates that do not grow a value still work"
+        + (usage.keptBytes() > 0 ? ", except updates under keepVersions. " : ". ")
+        + remedy(usage)
+        + ", or raise -Xmx on all voters";
+  }
+
+  private static String remedy(HeapUsage usage) {
+    if (usage.historyBytes() > Math.max(usage.dataBytes(), usage.keptBytes())) {
+      return "Retry in a few seconds, when the history is trimmed";
+    }
+    return usage.keptBytes() > usage.dataBytes()
+        ? "Lower keepVersions, erase kept versions with \"quorate purge\""
+        : "Delete data";
   }
 
   /**
@@ -136,36 +196,30 @@ public final class HeapBudget {
    * written. Small writes are exempt.
    */
   public boolean hasCapacityWithRetainedData(int encodedBytes, State state) {
-    return encodedBytes <= SMALL_WRITE_BYTES
-        || 100 * (estimateBytes(state) + retainedBytes.getAsLong()) / maxHeapBytes
-            < limitPercent + RETAINED_EXTRA_PERCENT;
-  }
-
-  /** Returns whether large writes are rejected. */
-  boolean isFull(State state) {
-    return 100 * estimateBytes(state) / maxHeapBytes >= limitPercent;
+    return encodedBytes <= SMALL_WRITE_BYTES || fitsWithRetainedData(state, RETAINED_EXTRA_PERCENT);
   }
 
   /**
-   * Returns the revision through which the key history must be dropped for writes to be admitted
-   * again, or empty if dropping it would not help.
-   *
-   * @param maxRevision the newest revision that may be dropped
+   * Returns whether this member must free its retained data before it applies more entries.
+   * Admission alone cannot prevent that, because other members admit writes too.
    */
-  OptionalLong revisionToTrimThrough(State state, long maxRevision) {
-    long onePercent = maxHeapBytes / 100;
-    long excess = estimateBytes(state) - limitPercent * onePercent;
-    long freed = 0;
-    long through = 0;
-    KeySpace.RevisionCursor history = state.keys().eventsFrom(0);
-    while (freed < excess + TRIM_HEADROOM_PERCENT * onePercent
-        && history.next()
-        && history.revision() <= maxRevision) {
-      through = history.revision();
-      freed += REVISION_BYTES + history.replacedBytes() + history.events().size() * EVENT_BYTES;
-    }
-    boolean helps = through > 1 && (freed > excess || freed >= onePercent);
-    return helps ? OptionalLong.of(through) : OptionalLong.empty();
+  public boolean mustFreeRetainedData(State state) {
+    return retainedBytes.getAsLong() > local.size().percent(RETAINED_EXTRA_PERCENT)
+        && !fitsWithRetainedData(state, RETAINED_EXTRA_PERCENT + SMALL_WRITE_EXTRA_PERCENT);
+  }
+
+  private boolean fitsWithRetainedData(State state, int extraPercent) {
+    return retainedBytes.getAsLong()
+        < localUsage(state).freeBytes() + local.size().percent(extraPercent);
+  }
+
+  /**
+   * Returns whether {@code state} may stay in memory while a snapshot of any admitted size is
+   * loaded.
+   */
+  public boolean fitsBesideSnapshot(State state) {
+    return localUsage(state).usedBytes() + retainedBytes.getAsLong()
+        < local.size().percent(RETAINED_EXTRA_PERCENT);
   }
 
   /**
@@ -173,74 +227,28 @@ public final class HeapBudget {
    * state and the retained data.
    */
   public long availableForClients(State state) {
-    return maxHeapBytes / 4 * 3 - estimateBytes(state) - retainedBytes.getAsLong();
+    return local.size().maxBytes() / 4 * 3
+        - localUsage(state).usedBytes()
+        - retainedBytes.getAsLong();
   }
 
-  /** Returns a high estimate of the heap that the state occupies. */
-  static long estimateBytes(State state) {
-    State copy = state.pendingSnapshot();
-    return (copy == null ? 0 : estimateBytes(copy))
-        + state.tree().weightBytes()
-        + state.tree().size() * ZNODE_BYTES
-        + state.history().weightBytes()
-        + state.idempotencyCache().weightBytes()
-        + state.kept().weightBytes()
-        + 3L * state.rules().sizeBytes()
-        + state.sessions().size() * SESSION_BYTES
-        + estimateBytes(state.keys());
-  }
-
-  private static long estimateBytes(KeySpace keys) {
-    return keys.isUnused()
-        ? 0
-        : keys.currentBytes()
-            + keys.historyBytes()
-            + keys.eventCount() * (EVENT_BYTES - KeySpace.EVENT_OVERHEAD_BYTES)
-            + keys.indexSize() * INDEX_ENTRY_BYTES
-            + keys.keys().size() * KEY_BYTES
-            + keys.keysByLease().size() * LEASED_KEY_EXTRA_BYTES
-            + keys.history().size() * REVISION_BYTES
-            + keys.accounts().sizeBytes() * 3 // the objects plus their encoded form
-            + keys.leases().size() * LEASE_BYTES;
-  }
-
-  private static boolean isInPlaceUpdate(Command command, State state) {
-    return switch (command) {
-      case Command.SetData set -> doesNotGrow(set.path(), set.data(), state);
-      case Command.Put put -> doesNotGrow(put.path(), put.data(), state);
-      case Command.SetAcl set -> isShort(set.acl());
-      case Command.OfKeys(KeyCommand.Transact(Txn txn)) -> doesNotGrow(txn, state);
-      default -> false;
-    };
+  /** Returns the heap that a member needs for {@code state}; at most that of the smallest voter. */
+  public long requiredHeapBytes(State state) {
+    HeapUsage usage = localUsage(state);
+    long bytes = HeapSize.bytesToHold(usage.usedBytes() - usage.znodeHistoryBytes());
+    for (MemberHeap voter : voters) {
+      bytes = Math.min(bytes, voter.size().maxBytes());
+    }
+    return bytes;
   }
 
   /**
-   * Short ACLs are always admitted, so that a full heap cannot prevent a client from restricting
-   * access to a znode.
+   * @param requiredBytes the result of {@link #requiredHeapBytes} on any member
+   * @throws HeapTooSmallException if this member cannot hold that state
    */
-  private static boolean isShort(Acl acl) {
-    return acl.entries().size() <= SHORT_ACL_ENTRIES
-        && acl.entries().stream().allMatch(entry -> entry.id().length() <= 2 * SMALL_DATA_BYTES);
-  }
-
-  /** Returns whether the transaction is a single put that does not grow an existing value. */
-  private static boolean doesNotGrow(Txn txn, State state) {
-    if (txn.success().size() != 1 || !(txn.success().getFirst() instanceof Txn.Put put)) {
-      return false;
+  public void requireHeap(long requiredBytes) {
+    if (local.size().maxBytes() < requiredBytes / 100 * MIN_HEAP_PERCENT) {
+      throw new HeapTooSmallException(local.size().maxBytes(), requiredBytes);
     }
-    KeyValue key = state.keys().keys().get(put.key());
-    int size = put.value().map(Bytes::size).orElse(0);
-    return txn.failure().isEmpty()
-        && key != null
-        && state.rules().keepVersions(put.key()) == 0
-        && size <= Math.max(SMALL_DATA_BYTES, key.valueBytes());
-  }
-
-  private static boolean doesNotGrow(ZPath path, @Nullable Bytes data, State state) {
-    Znode node = state.find(path);
-    int size = data == null ? 0 : data.size();
-    return node != null
-        && state.rules().keepVersions(path) == 0
-        && size <= Math.max(SMALL_DATA_BYTES, node.dataLength());
   }
 }

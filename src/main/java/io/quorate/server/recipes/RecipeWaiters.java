@@ -121,11 +121,10 @@ final class RecipeWaiters {
     final Map<String, Waiter> byName = new HashMap<>();
     final WatchTable.Subscription subscription;
     final AtomicBoolean checkScheduled = new AtomicBoolean();
-    volatile State latestState;
 
-    LockWaiters(ZPath path, State firedState) {
+    LockWaiters(ZPath path) {
       this.path = path;
-      latestState = firedState;
+
       subscription = watches.subscribe(path, WatchTable.Scope.CHILDREN, this);
     }
 
@@ -137,23 +136,22 @@ final class RecipeWaiters {
         if (waiter != null) {
           wake(waiter, WakeReason.NODE_DELETED, after, () -> {});
         }
-        scheduleCheck(after);
+        scheduleCheck();
       } else if (!isChild && event.kind() == TreeEvent.Kind.CHANGED) {
-        scheduleCheck(after);
+        scheduleCheck();
       }
     }
 
     @Override
-    public void onStateReplaced(State before, State after) {
-      scheduleCheck(after);
+    public void onStateReplaced(State after) {
+      scheduleCheck();
     }
 
     /**
      * Schedules a check for newly granted waiters. It reads an immutable state and runs off the
      * apply thread.
      */
-    private void scheduleCheck(State after) {
-      latestState = after;
+    private void scheduleCheck() {
       if (checkScheduled.compareAndSet(false, true)) {
         executor.execute(this::wakeHolders);
       }
@@ -161,7 +159,7 @@ final class RecipeWaiters {
 
     private void wakeHolders() {
       checkScheduled.set(false);
-      State state = latestState;
+      State state = watches.dispatchedState();
       List<LockNode> holders = WaitQueue.of(state, path).holders();
       watches.atomically(
           firedState -> {
@@ -201,7 +199,7 @@ final class RecipeWaiters {
           }
           Waiter replacedWaiter =
               lockWaiters
-                  .computeIfAbsent(lockNode.lockPath(), path -> new LockWaiters(path, firedState))
+                  .computeIfAbsent(lockNode.lockPath(), LockWaiters::new)
                   .byName
                   .put(lockNode.name(), waiter);
           return replacedWaiter != null && replacedWaiter.woken.complete(WakeReason.TIMEOUT);
@@ -253,7 +251,7 @@ final class RecipeWaiters {
     }
 
     @Override
-    public void onStateReplaced(State before, State after) {
+    public void onStateReplaced(State after) {
       while (!queuedWaiters.isEmpty()) {
         wakeNext(after);
       }
@@ -361,7 +359,7 @@ final class RecipeWaiters {
     }
 
     @Override
-    public void onStateReplaced(State before, State after) {
+    public void onStateReplaced(State after) {
       event(after);
     }
 

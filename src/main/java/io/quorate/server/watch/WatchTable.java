@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -27,12 +28,12 @@ public final class WatchTable {
   private final Map<ZPath, List<Subscription>> byAncestorPath = new HashMap<>();
 
   /** Written under the lock. */
-  private volatile State dispatchedState;
+  private final StateHolder dispatchedState;
 
   private long count;
 
   public WatchTable(State state) {
-    this.dispatchedState = state;
+    this.dispatchedState = new StateHolder(state);
   }
 
   /** The event types and the depth that a subscription covers. */
@@ -78,10 +79,10 @@ public final class WatchTable {
     void onEvent(TreeEvent event, State after);
 
     /**
-     * Called when the whole state is replaced. The events since {@code before} are available only
-     * from the history.
+     * Called when the whole state is replaced. The events in between are available only from the
+     * history.
      */
-    void onStateReplaced(State before, State after);
+    void onStateReplaced(State after);
   }
 
   /** A subscriber's registration for one path and scope. */
@@ -126,7 +127,7 @@ public final class WatchTable {
    * dispatched concurrently. The step may subscribe and cancel, but must not block.
    */
   public synchronized <T> T atomically(Function<State, T> step) {
-    return step.apply(dispatchedState);
+    return step.apply(dispatchedState.get());
   }
 
   /**
@@ -134,12 +135,12 @@ public final class WatchTable {
    * one volatile read.
    */
   public State latestState() {
-    return dispatchedState;
+    return dispatchedState.get();
   }
 
   /** Returns the latest state whose events have been delivered to all subscribers. */
   public synchronized State dispatchedState() {
-    return dispatchedState;
+    return dispatchedState.get();
   }
 
   public synchronized Subscription subscribe(ZPath path, Scope scope, Subscriber subscriber) {
@@ -168,7 +169,7 @@ public final class WatchTable {
    * that includes the changes.
    */
   public synchronized void dispatch(State after, List<HistoryEntry> changes) {
-    dispatchedState = after;
+    dispatchedState.set(after);
     if (count == 0) {
       return;
     }
@@ -184,15 +185,25 @@ public final class WatchTable {
    * subscribers.
    */
   public synchronized void replaceState(State after) {
-    State before = dispatchedState;
-    dispatchedState = after;
+
+    dispatchedState.set(after);
     var subscribers = new java.util.LinkedHashSet<Subscriber>();
     byExactPath
         .values()
         .forEach(list -> list.forEach(subscription -> subscribers.add(subscription.subscriber)));
     for (Subscriber subscriber : subscribers) {
-      subscriber.onStateReplaced(before, after);
+      subscriber.onStateReplaced(after);
     }
+  }
+
+  /**
+   * Releases the dispatched state and runs {@code replace}, which must call {@link #replaceState}
+   * or fail {@code load}. The lock is held throughout, so that no other thread waits for the state
+   * while it holds the lock.
+   */
+  public synchronized void releaseDuring(CompletionStage<?> load, Runnable replace) {
+    dispatchedState.release(load);
+    replace.run();
   }
 
   private void deliver(TreeEvent event, State after) {

@@ -1,6 +1,9 @@
 package io.quorate.state.codec;
 
 import io.quorate.state.State;
+import io.quorate.state.bytes.ByteReader;
+import io.quorate.state.bytes.ByteWriter;
+import io.quorate.state.bytes.MalformedException;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -16,6 +19,7 @@ import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
@@ -36,6 +40,9 @@ public final class SnapshotCodec {
 
   private static final int CHUNK_BYTES = 32 << 10;
 
+  /** An optional header field, which earlier releases ignore. */
+  private static final String REQUIRED_HEAP = "requiredHeap";
+
   private SnapshotCodec() {}
 
   /**
@@ -43,10 +50,25 @@ public final class SnapshotCodec {
    * recycled.
    */
   public static void write(State state, OutputStream stream) throws IOException {
+    write(state, CheckpointCodec.header(state), stream);
+  }
+
+  /** Like {@link #write(State, OutputStream)}, and records the heap that a reader needs. */
+  public static void write(State state, long requiredHeapBytes, OutputStream stream)
+      throws IOException {
+    SortedMap<String, byte[]> header = CheckpointCodec.header(state);
+    header.put(
+        REQUIRED_HEAP,
+        new ByteWriter(16).writeVarint(requiredHeapBytes).finishWithChecksum(new byte[0]));
+    write(state, header, stream);
+  }
+
+  private static void write(State state, SortedMap<String, byte[]> header, OutputStream stream)
+      throws IOException {
     var crc = new CRC32C();
     var out = new DataOutputStream(new CheckedOutputStream(stream, crc));
     out.writeLong(MAGIC);
-    for (SortedMap.Entry<String, byte[]> entry : CheckpointCodec.header(state).entrySet()) {
+    for (SortedMap.Entry<String, byte[]> entry : header.entrySet()) {
       out.writeByte(ENTRY);
       out.writeUTF(entry.getKey());
       writeBlock(out, entry.getValue());
@@ -150,6 +172,16 @@ public final class SnapshotCodec {
    * @throws IOException if reading the stream fails
    */
   public static State read(InputStream stream) throws IOException {
+    return read(stream, requiredHeapBytes -> {});
+  }
+
+  /**
+   * Like {@link #read(InputStream)}.
+   *
+   * @param heapCheck receives the required heap in bytes, if it is recorded, before any data is
+   *     loaded
+   */
+  public static State read(InputStream stream, LongConsumer heapCheck) throws IOException {
     var crc = new CRC32C();
     var in = new DataInputStream(new CheckedInputStream(stream, crc));
     try {
@@ -160,13 +192,17 @@ public final class SnapshotCodec {
       while (hasEntry(in)) {
         header.put(in.readUTF(), readBlock(in));
       }
+      byte[] requiredHeap = header.get(REQUIRED_HEAP);
+      if (requiredHeap != null) {
+        heapCheck.accept(ByteReader.verifyChecksum(new byte[0], requiredHeap).readVarint());
+      }
       State state = CheckpointCodec.readChunked(header, new MapReader(in));
       int checksum = (int) crc.getValue();
       if (in.readInt() != checksum) {
         throw new CorruptSnapshotException("Snapshot: checksum mismatch");
       }
       return state;
-    } catch (CorruptCheckpointException e) {
+    } catch (CorruptCheckpointException | MalformedException e) {
       throw new CorruptSnapshotException("Snapshot: " + e.getMessage());
     } catch (UncheckedIOException e) {
       throw translateException(Objects.requireNonNull(e.getCause()));

@@ -46,7 +46,7 @@ public final class KeyMap {
     };
   }
 
-  int count(KeyRange range) {
+  public int count(KeyRange range) {
     return records.count(
         KeyRecord.searchKey(range.from()), range.end().map(KeyRecord::searchKey).orElse(null));
   }

@@ -429,21 +429,6 @@ public record KeySpace(
   }
 
   /**
-   * Returns the size of the keys and values that the revisions after {@code earlier} overwrote or
-   * deleted.
-   */
-  public long replacedBytesAfter(long earlier) {
-    long bytes = 0;
-    if (revision > earlier) {
-      ZooVector.Cursor<Long, Revision> cursor = history.after(earlier);
-      while (cursor.next()) {
-        bytes += cursor.value().replacedBytes();
-      }
-    }
-    return bytes;
-  }
-
-  /**
    * Returns a cursor over the history, oldest revision first.
    *
    * @param from at least {@link #compactRevision}

@@ -10,4 +10,11 @@ package io.quorate.state.mvcc;
  */
 public record RevisionRetention(long revisions, long bytes) {
   public static final RevisionRetention DEFAULT = new RevisionRetention(100_000, 64L << 20);
+
+  /**
+   * Apply compacts nothing. Instead the leader drops the revisions beyond {@link #DEFAULT} once
+   * they are 10 minutes old, or when their heap is needed.
+   */
+  public static final RevisionRetention BY_AGE =
+      new RevisionRetention(Long.MAX_VALUE - 1, Long.MAX_VALUE);
 }

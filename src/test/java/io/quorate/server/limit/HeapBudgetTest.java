@@ -44,12 +44,12 @@ class HeapBudgetTest {
       server.submit(create("large", LARGE));
       server.submit(create("small", SMALL));
       State state = server.coordinator().state();
-      long bytes = HeapBudget.estimateBytes(state);
-      var half = new HeapBudget(bytes * 100 / 51, () -> 0);
-      var full = new HeapBudget(bytes * 100 / 56, () -> 0);
+      long bytes = Heaps.usedBytes(state);
+      var half = Heaps.budget(bytes * 100 / 51, () -> 0);
+      var full = Heaps.budget(bytes * 100 / 56, () -> 0);
 
       assertThat(
-              new HeapBudget(bytes * 100 / 49, () -> 0)
+              Heaps.budget(bytes * 100 / 49, () -> 0)
                   .hasCapacityFor(create("a", LARGE), LARGE, state))
           .isTrue();
       assertThat(half.hasCapacityFor(create("a", LARGE), LARGE, state)).isFalse();
@@ -76,13 +76,12 @@ class HeapBudgetTest {
         server.submit(update);
       }
       State state = server.coordinator().state();
-      long bytes = HeapBudget.estimateBytes(state);
+      long bytes = Heaps.usedBytes(state);
 
-      assertThat(
-              bytes - HeapBudget.estimateBytes(state.withRules(state.rules(), KeptVersions.NONE)))
+      assertThat(bytes - Heaps.usedBytes(state.withRules(state.rules(), KeptVersions.NONE)))
           .as("4 old values; the current one is counted in the tree")
           .isBetween(4L * LARGE, 5L * LARGE);
-      assertThat(new HeapBudget(bytes, () -> 0).hasCapacityFor(update, LARGE, state)).isFalse();
+      assertThat(Heaps.budget(bytes, () -> 0).hasCapacityFor(update, LARGE, state)).isFalse();
     }
   }
 
@@ -91,7 +90,7 @@ class HeapBudgetTest {
     try (TestServer server = TestServer.start()) {
       server.submit(create("large", LARGE));
       State state = server.coordinator().state();
-      var full = new HeapBudget(HeapBudget.estimateBytes(state), () -> 0);
+      var full = Heaps.budget(Heaps.usedBytes(state), () -> 0);
       assertThat(full.hasCapacityFor(session(1), SMALL, state)).isTrue();
 
       for (int i = 1; i <= 100; i++) {
@@ -111,9 +110,9 @@ class HeapBudgetTest {
     try (TestServer server = TestServer.start()) {
       server.submit(create("large", LARGE));
       State state = server.coordinator().state();
-      long bytes = HeapBudget.estimateBytes(state);
+      long bytes = Heaps.usedBytes(state);
       var retainedBytes = new AtomicLong();
-      var budget = new HeapBudget(4 * bytes, retainedBytes::get);
+      var budget = Heaps.budget(4 * bytes, retainedBytes::get);
 
       assertThat(budget.hasCapacityWithRetainedData(LARGE, state)).isTrue();
       retainedBytes.set(2 * bytes);
@@ -125,13 +124,12 @@ class HeapBudgetTest {
   @Test
   void estimateCountsDataInTreeAndHistory() {
     try (TestServer server = TestServer.start()) {
-      long before = HeapBudget.estimateBytes(server.coordinator().state());
+      long before = Heaps.usedBytes(server.coordinator().state());
 
       server.submit(create("a", LARGE));
 
       // Counted once in the tree and once in the history.
-      assertThat(HeapBudget.estimateBytes(server.coordinator().state()) - before)
-          .isGreaterThan(2 * LARGE);
+      assertThat(Heaps.usedBytes(server.coordinator().state()) - before).isGreaterThan(2 * LARGE);
     }
   }
 

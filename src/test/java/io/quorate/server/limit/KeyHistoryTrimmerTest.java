@@ -46,36 +46,35 @@ class KeyHistoryTrimmerTest {
 
   @Test
   void historyIsTrimmedAfterDeleteSoWritesResume() {
-    var heap = new HeapBudget(HeapBudget.estimateBytes(state) * 100 / 60, () -> 0);
+    var heap = Heaps.budget(Heaps.usedBytes(state) * 100 / 60, () -> 0);
     var trimmer = new KeyHistoryTrimmer(heap);
     apply(transact(List.of(new Txn.DeleteRange(KeyRange.ALL, Txn.Previous.OMIT))));
     assertThat(heap.hasCapacityFor(PUT, 100, state)).isFalse();
 
     assertThat(trimmer.maybeTrim(state, 0)).isEmpty();
-    assertThat(trimmer.maybeTrim(state, KeyHistoryTrimmer.GRACE_MS - 1)).isEmpty();
-    apply(trimmer.maybeTrim(state, KeyHistoryTrimmer.GRACE_MS).orElseThrow());
+    assertThat(trimmer.maybeTrim(state, TrimPolicy.GRACE_MS - 1)).isEmpty();
+    apply(trimmer.maybeTrim(state, TrimPolicy.GRACE_MS).orElseThrow());
 
     assertThat(heap.hasCapacityFor(PUT, 100_000, state)).isTrue();
     assertThat(state.keys().revision()).isEqualTo(3);
-    assertThat(trimmer.maybeTrim(state, 10 * KeyHistoryTrimmer.GRACE_MS)).isEmpty();
+    assertThat(trimmer.maybeTrim(state, 10 * TrimPolicy.GRACE_MS)).isEmpty();
   }
 
   @Test
   void historyIsKeptWhileHeapHasCapacity() {
-    var trimmer =
-        new KeyHistoryTrimmer(new HeapBudget(HeapBudget.estimateBytes(state) * 3, () -> 0));
+    var trimmer = new KeyHistoryTrimmer(Heaps.budget(Heaps.usedBytes(state) * 3, () -> 0));
 
     assertThat(trimmer.maybeTrim(state, 0)).isEmpty();
-    assertThat(trimmer.maybeTrim(state, KeyHistoryTrimmer.GRACE_MS)).isEmpty();
+    assertThat(trimmer.maybeTrim(state, TrimPolicy.GRACE_MS)).isEmpty();
   }
 
   @Test
   void smallHistoryIsKeptWhenLiveKeysFillHeap() {
     apply(PUT);
     apply(new Command.OfKeys(new KeyCommand.Compact(3)));
-    var trimmer = new KeyHistoryTrimmer(new HeapBudget(HeapBudget.estimateBytes(state), () -> 0));
+    var trimmer = new KeyHistoryTrimmer(Heaps.budget(Heaps.usedBytes(state), () -> 0));
 
     assertThat(trimmer.maybeTrim(state, 0)).isEmpty();
-    assertThat(trimmer.maybeTrim(state, KeyHistoryTrimmer.GRACE_MS)).isEmpty();
+    assertThat(trimmer.maybeTrim(state, TrimPolicy.GRACE_MS)).isEmpty();
   }
 }

@@ -32,7 +32,7 @@ class WatchTableTest {
     }
 
     @Override
-    public void onStateReplaced(State before, State after) {}
+    public void onStateReplaced(State after) {}
   }
 
   @Test

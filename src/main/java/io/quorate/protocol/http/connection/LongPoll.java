@@ -111,7 +111,7 @@ public final class LongPoll implements SmartLifecycle {
     }
 
     @Override
-    public void onStateReplaced(State before, State after) {
+    public void onStateReplaced(State after) {
       zxid = after.zxid();
       onEvent.accept(this);
     }

@@ -85,7 +85,7 @@ final class EventQueue implements WatchTable.Subscriber {
   }
 
   @Override
-  public void onStateReplaced(State before, State after) {
+  public void onStateReplaced(State after) {
     lock.lock();
     try {
       cancelSubscription();

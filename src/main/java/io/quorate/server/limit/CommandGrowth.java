@@ -1,0 +1,136 @@
+package io.quorate.server.limit;
+
+import io.quorate.state.Command;
+import io.quorate.state.State;
+import io.quorate.state.kept.VersionStore;
+import io.quorate.state.mvcc.KeyCommand;
+import io.quorate.state.mvcc.KeyRange;
+import io.quorate.state.mvcc.KeyValue;
+import io.quorate.state.mvcc.Txn;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Predicts the effect of a command on the size of the state, before it is proposed. */
+final class CommandGrowth {
+  /**
+   * An update to a value of up to this size is always admitted. Such a value is smaller than its
+   * znode's overhead, so total growth stays bounded.
+   */
+  private static final int SMALL_DATA_BYTES = 64;
+
+  /** An ACL with up to this many short entries is always admitted. */
+  private static final int SHORT_ACL_ENTRIES = 2;
+
+  /** Heap overhead of starting to keep the versions of one znode or key. */
+  private static final long TIMELINE_BYTES = 650;
+
+  /** More values than the work budget lets one command visit. */
+  private static final int MAX_SCANNED_VALUES = 1 << 20;
+
+  /** More timelines than the work budget lets one command start. */
+  private static final int MAX_NEW_TIMELINES = 1 << 18;
+
+  private CommandGrowth() {}
+
+  /**
+   * Returns the growth that depends on the data set and not on the size of the command. It is 0 for
+   * most commands.
+   */
+  static long impliedBytes(Command command, State state, HeapSize heap) {
+    return switch (command) {
+      case Command.OfKeys(KeyCommand.Transact(Txn txn)) -> copiedBytes(txn, state, heap);
+      case Command.Joint joint -> copiedBytes(joint.keys(), state, heap);
+      case Command.Guarded guarded -> impliedBytes(guarded.command(), state, heap);
+      case Command.SetRules set -> TIMELINE_BYTES * newTimelines(set, state);
+      default -> 0;
+    };
+  }
+
+  /** A put with etcd's {@code ignore_value} copies the current value. */
+  private static long copiedBytes(Txn txn, State state, HeapSize heap) {
+    return Math.max(
+        copiedBytes(txn.success(), state, heap), copiedBytes(txn.failure(), state, heap));
+  }
+
+  private static long copiedBytes(List<Txn.Op> ops, State state, HeapSize heap) {
+    long bytes = 0;
+    for (Txn.Op op : ops) {
+      if (op instanceof Txn.Nested nested) {
+        bytes += copiedBytes(nested.txn(), state, heap);
+      } else if (op instanceof Txn.Put put && put.value().isEmpty()) {
+        KeyValue key = state.keys().keys().get(put.key());
+        bytes += key == null ? 0 : HeapUsage.arrayBytes(key.size(), heap);
+      }
+    }
+    return bytes;
+  }
+
+  /**
+   * Counts the values in the scope that have no timeline. Patterns are too costly to match here.
+   */
+  private static long newTimelines(Command.SetRules set, State state) {
+    if (set.rules().stream().allMatch(rule -> rule.keepVersions() == 0)) {
+      return 0;
+    }
+    int count =
+        switch (set.scope()) {
+          case RuleScope.Subtree(ZPath root) ->
+              state.tree().countBelow(root, MAX_SCANNED_VALUES)
+                  - timelinesIn(
+                      state.kept().znodes(), Bytes.utf8(root.isRoot() ? "/" : root + "/"));
+          case RuleScope.KeyPrefix(Bytes prefix) ->
+              state.keys().keys().count(KeyRange.ofPrefix(prefix))
+                  - timelinesIn(state.kept().keys(), prefix);
+        };
+    return Math.clamp(count, 0, MAX_NEW_TIMELINES);
+  }
+
+  private static int timelinesIn(VersionStore<?> store, Bytes prefix) {
+    return store.timelines().count(prefix, KeyRange.ofPrefix(prefix).end().orElse(null));
+  }
+
+  static boolean isInPlaceUpdate(Command command, State state) {
+    return switch (command) {
+      case Command.SetData set -> doesNotGrow(set.path(), set.data(), state);
+      case Command.Put put -> doesNotGrow(put.path(), put.data(), state);
+      case Command.SetAcl set -> isShort(set.acl());
+      case Command.OfKeys(KeyCommand.Transact(Txn txn)) -> doesNotGrow(txn, state);
+      default -> false;
+    };
+  }
+
+  /**
+   * Short ACLs are always admitted, so that a full heap cannot prevent a client from restricting
+   * access to a znode.
+   */
+  private static boolean isShort(Acl acl) {
+    return acl.entries().size() <= SHORT_ACL_ENTRIES
+        && acl.entries().stream().allMatch(entry -> entry.id().length() <= 2 * SMALL_DATA_BYTES);
+  }
+
+  /** Returns whether the transaction is a single put that does not grow an existing value. */
+  private static boolean doesNotGrow(Txn txn, State state) {
+    if (txn.success().size() != 1 || !(txn.success().getFirst() instanceof Txn.Put put)) {
+      return false;
+    }
+    KeyValue key = state.keys().keys().get(put.key());
+    int size = put.value().map(Bytes::size).orElse(0);
+    return txn.failure().isEmpty()
+        && key != null
+        && state.rules().keepVersions(put.key()) == 0
+        && size <= Math.max(SMALL_DATA_BYTES, key.valueBytes());
+  }
+
+  private static boolean doesNotGrow(ZPath path, @Nullable Bytes data, State state) {
+    Znode node = state.find(path);
+    int size = data == null ? 0 : data.size();
+    return node != null
+        && state.rules().keepVersions(path) == 0
+        && size <= Math.max(SMALL_DATA_BYTES, node.dataLength());
+  }
+}
