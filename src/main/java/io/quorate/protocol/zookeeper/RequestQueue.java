@@ -105,6 +105,9 @@ final class RequestQueue {
   void removeHead() {
     PendingRequest pending = requests.remove();
     sizeBytes -= pending.sizeBytes;
+    if (requests.isEmpty()) {
+      afterLastWrite = null; // already published, so later reads see it
+    }
     if (pending.blocksLaterWrites()) {
       deferring = false;
       while (!deferring && !deferred.isEmpty()) {
