@@ -124,6 +124,7 @@ final class DoctorCommand extends CliCommand {
             "check its disk and network");
       }
     }
+    DoctorHeapCheck.run(cluster.path("members"), this::report);
     if (!hasLeader) {
       report("the cluster has no leader", "start members until a majority is running");
     }

@@ -12,6 +12,7 @@ import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.cluster.ClusterAdmin.MemberView;
+import io.quorate.server.limit.HeapUsage;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -61,12 +62,23 @@ class ClusterController implements ClusterApi {
       document.put("health", member.health().name().toLowerCase(Locale.ROOT).replace('_', '-'));
       document.put("zone", member.zone());
       document.put("roundTripMs", roundTripMs(member));
+      cluster.heapUsage(member.id()).ifPresent(usage -> document.put("heap", heap(usage)));
       members.add(document);
     }
     var document = new LinkedHashMap<String, Object>();
     document.put("clusterId", view.clusterId());
     document.put("members", members);
     return Response.of(status).json(document);
+  }
+
+  private static Map<String, Object> heap(HeapUsage usage) {
+    var heap = new LinkedHashMap<String, Object>();
+    heap.put("used", usage.usedBytes());
+    heap.put("budget", usage.heap().budgetBytes());
+    heap.put("data", usage.dataBytes());
+    heap.put("history", usage.historyBytes());
+    heap.put("keptVersions", usage.keptBytes());
+    return heap;
   }
 
   private static Map<String, Object> roundTripMs(MemberView member) {

@@ -77,7 +77,19 @@ final class ClusterSchemas {
       @Schema(description = "The member's quorate.zone; empty if not set.", example = "eu-west")
           String zone,
       @Schema(description = "Round-trip time in ms from this member to the others, by member ID.")
-          Map<String, Double> roundTripMs) {}
+          Map<String, Double> roundTripMs,
+      Heap heap) {}
+
+  @Schema(
+      name = "Heap",
+      description = "In bytes. Absent if the member has never reported its heap.")
+  record Heap(
+      @Schema(description = "The estimated sum of data, history and keptVersions.") long used,
+      @Schema(description = "On a voter, the usage at which the cluster rejects new data.")
+          long budget,
+      long data,
+      long history,
+      long keptVersions) {}
 
   @Api.Sample(
       name = "one member",
@@ -86,7 +98,8 @@ final class ClusterSchemas {
               + "\"role\":\"leader\",\"term\":3,\"applied\":120,\"committed\":120,\"lag\":0,"
               + "\"addresses\":{\"http\":\"host1:8080\",\"zookeeper\":\"host1:2181\","
               + "\"replication\":\"host1:9641\"},\"health\":\"ok\",\"zone\":\"eu-west\","
-              + "\"roundTripMs\":{\"2\":0.4,\"3\":61.2}}]}")
+              + "\"roundTripMs\":{\"2\":0.4,\"3\":61.2},\"heap\":{\"used\":3000,"
+              + "\"budget\":268435456,\"data\":2000,\"history\":1000,\"keptVersions\":0}}]}")
   @Schema(name = "Cluster")
   record ClusterDocument(String clusterId, List<Member> members) {}
 
