@@ -37,7 +37,7 @@ final class LogScanner {
   private long nextSequence = 1;
   private long lastIndex;
   private int position;
-  private int announcedBytes;
+  private PayloadMarker marker = PayloadMarker.NONE;
 
   /** A live entry. Its payload is left on disk, since a checkpoint may already cover it. */
   record RecoveredEntry(long index, int term, long location) {}
@@ -102,12 +102,9 @@ final class LogScanner {
     return position;
   }
 
-  /**
-   * Returns the length of the record at {@link #position} if it was announced because its payload
-   * resembles record headers; otherwise 0.
-   */
-  int announcedBytes() {
-    return announcedBytes;
+  /** Returns the marker of the record at {@link #position}. */
+  PayloadMarker marker() {
+    return marker;
   }
 
   /** Returns the sequence number of the next record. */
@@ -181,10 +178,11 @@ final class LogScanner {
         length = format.validRecordLength(bytes, position)) {
       nextSequence++;
       int kind = bytes.getInt(position + 36);
-      announcedBytes =
-          kind == TRUNCATE && length > RECORD_HEADER_BYTES
-              ? bytes.getInt(position + RECORD_HEADER_BYTES)
-              : 0;
+      marker =
+          kind == TRUNCATE
+              ? PayloadMarker.decode(
+                  bytes.slice(position + RECORD_HEADER_BYTES, length - RECORD_HEADER_BYTES))
+              : PayloadMarker.NONE;
       segment.hasRecordLikeData |=
           RecordFormat.containsRecordLikeData(
               bytes, position + RECORD_HEADER_BYTES, position + length, nextSequence);
@@ -194,7 +192,9 @@ final class LogScanner {
         return true;
       }
     }
-    if (format.findRecord(bytes, position + announcedBytes, nextSequence + 1, nextSequence) >= 0) {
+    if (format.findRecord(
+            bytes, position + marker.recordLikeBytes(), nextSequence + 1, nextSequence)
+        >= 0) {
       throw corruptionError(
           disk,
           segment,

@@ -23,6 +23,9 @@ final class RecordFormat {
   static final int SEGMENT_HEADER_BYTES = 40;
   static final int RECORD_HEADER_BYTES = 40;
 
+  /** The unit that a disk writes atomically. */
+  static final int SECTOR_BYTES = 512;
+
   // Record types.
   static final int ENTRY = 1;
   static final int TRUNCATE = 2;
@@ -124,6 +127,16 @@ final class RecordFormat {
       }
     }
     return false;
+  }
+
+  /**
+   * Returns whether the bytes at {@code offset} resemble the header of a record before {@code
+   * sequence}.
+   */
+  static boolean looksLikeOlderRecord(ByteBuffer bytes, int offset, long sequence) {
+    return looksLikeRecord(bytes, offset, 1)
+        && bytes.getLong(offset + 8) < sequence
+        && Long.compareUnsigned(bytes.getLong(offset + 16), bytes.getLong(offset + 8)) < 0;
   }
 
   /** A cheap check that precedes the checksum, which could span an entire segment. */

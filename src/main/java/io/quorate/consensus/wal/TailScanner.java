@@ -2,6 +2,7 @@ package io.quorate.consensus.wal;
 
 import static io.quorate.consensus.wal.RecordFormat.ENTRY;
 import static io.quorate.consensus.wal.RecordFormat.RECORD_HEADER_BYTES;
+import static io.quorate.consensus.wal.RecordFormat.SECTOR_BYTES;
 import static io.quorate.consensus.wal.RecordFormat.padded;
 
 import java.nio.ByteBuffer;
@@ -12,12 +13,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Classifies the bytes after the last valid record of the log: a clean end, an incomplete write, or
  * a record that may have been corrupted on disk after it was written.
+ *
+ * <p>A write is incomplete if a sector of the record still has its previous content. This assumes
+ * that a disk never returns zeros or older data for a sector that it has synced.
  */
 final class TailScanner {
   private static final Logger LOG = LoggerFactory.getLogger(TailScanner.class);
-
-  /** The unit that a disk writes atomically. */
-  private static final int SECTOR_BYTES = 512;
 
   /**
    * Limit on the checksums computed while searching for a stale record, since a client's payload
@@ -47,12 +48,10 @@ final class TailScanner {
   /**
    * Logs and returns the torn tail that starts at {@code from}, or returns null if no record was
    * started there.
-   *
-   * @param announcedBytes see {@link LogScanner#announcedBytes}
    */
-  @Nullable TornTail findTornTail(String file, int from, int announcedBytes) {
+  @Nullable TornTail findTornTail(String file, int from, PayloadMarker marker) {
     int laterRecordOffset =
-        format.findRecord(bytes, from + announcedBytes, nextSequence, Long.MIN_VALUE);
+        format.findRecord(bytes, from + marker.recordLikeBytes(), nextSequence, Long.MIN_VALUE);
     if (laterRecordOffset < 0 && !startsNextRecord(from)) {
       return null;
     }
@@ -61,11 +60,19 @@ final class TailScanner {
         laterRecordOffset < 0
             ? (from / Disk.BLOCK_BYTES + 1) * Disk.BLOCK_BYTES
             : laterRecordOffset;
-    if (laterRecordOffset < 0 && length >= RECORD_HEADER_BYTES && length <= bytes.limit() - from) {
+    int maxLength = (laterRecordOffset < 0 ? bytes.limit() : laterRecordOffset) - from;
+    boolean hasLength =
+        startsNextRecord(from) && length >= RECORD_HEADER_BYTES && length <= maxLength;
+    if (laterRecordOffset < 0 && hasLength) {
       end = from + padded(length);
     }
     end = Math.min(end, bytes.limit());
-    boolean incompleteWrite = hasUnwrittenSector(from, end);
+    boolean incompleteWrite =
+        isZeroToSectorEnd(from)
+            || (hasLength && countZeroedSectors(from, from + length) > marker.blankSectors())
+            || ((hasLength || laterRecordOffset >= 0)
+                && marker.blankSectors() != PayloadMarker.ANY_SECTOR
+                && hasStaleRecord(from, hasLength ? from + length : end));
     long index = lastIndex + 1;
     int term = startsNextRecord(from) ? bytes.getInt(from + 32) : 0;
     for (int offset = laterRecordOffset;
@@ -113,23 +120,35 @@ final class TailScanner {
             || (bytes.getLong(offset + 24) == lastIndex + 1 && bytes.getInt(offset + 36) == ENTRY));
   }
 
-  /**
-   * Returns whether part of the record still holds the file's previous content: a zeroed sector or
-   * a stale record.
-   */
-  private boolean hasUnwrittenSector(int from, int end) {
-    int zeros = 0;
+  /** Counts the zeroed sectors that start within a record. The last one may extend beyond it. */
+  private int countZeroedSectors(int from, int end) {
+    int count = 0;
+    for (int offset = sectorEnd(from); offset < end; offset += SECTOR_BYTES) {
+      count += isZeroToSectorEnd(offset) ? 1 : 0;
+    }
+    return count;
+  }
+
+  private boolean isZeroToSectorEnd(int from) {
+    for (int offset = from; offset < Math.min(sectorEnd(from), bytes.limit()); offset++) {
+      if (bytes.get(offset) != 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static int sectorEnd(int offset) {
+    return (offset / SECTOR_BYTES + 1) * SECTOR_BYTES;
+  }
+
+  /** Returns whether a record from the file's previous use starts in this range. */
+  private boolean hasStaleRecord(int from, int end) {
     int checksumsLeft = MAX_CHECKSUMS;
-    for (int offset = from & -SECTOR_BYTES; offset < end; offset += Long.BYTES) {
-      zeros = offset % SECTOR_BYTES == 0 ? 0 : zeros;
-      zeros += offset >= from && bytes.getLong(offset) == 0 ? Long.BYTES : 0;
-      int length = bytes.getInt(offset);
-      boolean mayBeRecord =
-          offset > from && length >= RECORD_HEADER_BYTES && length <= end - offset;
-      if (zeros == SECTOR_BYTES
-          || (mayBeRecord
-              && checksumsLeft-- > 0
-              && format.validRecordLength(bytes, offset) == length)) {
+    for (int offset = from; offset + RECORD_HEADER_BYTES <= end; offset += Long.BYTES) {
+      if (RecordFormat.looksLikeOlderRecord(bytes, offset, nextSequence)
+          && checksumsLeft-- > 0
+          && format.validRecordLength(bytes, offset) >= 0) {
         return true;
       }
     }

@@ -192,10 +192,7 @@ public final class WriteAheadLog implements Closeable {
     }
     switchKey();
     byte[] payload = SegmentEncryption.encrypt(key, index, term, plaintext);
-    if (RecordFormat.containsRecordLikeData(
-        ByteBuffer.wrap(payload), 0, payload.length, nextSequence)) {
-      announceRecordLikePayload(padded(RECORD_HEADER_BYTES + payload.length));
-    }
+    writeMarkerIfNeeded(payload);
     long offset = write(ENTRY, index, term, payload);
     lastIndex = index;
     activeSegment().highestIndex = Math.max(activeSegment().highestIndex, index);
@@ -466,24 +463,23 @@ public final class WriteAheadLog implements Closeable {
     return position - padded(RECORD_HEADER_BYTES + payload.length);
   }
 
-  /**
-   * Durably announces that the next record, of {@code bytes} bytes, has a payload that resembles
-   * record headers. If that record is torn, recovery does not mistake its payload for later
-   * records, and its segment is never recycled. The announcement is a no-op {@code TRUNCATE}
-   * record, which earlier builds can also read.
-   */
-  private void announceRecordLikePayload(int bytes) throws IOException {
-    byte[] announcement = ByteBuffer.allocate(Integer.BYTES).putInt(bytes).array();
-    int totalBytes = padded(RECORD_HEADER_BYTES + announcement.length) + bytes;
-    runOrFail(
-        () -> {
-          if (position + totalBytes + RECORD_HEADER_BYTES > fileBytes) {
-            roll(totalBytes);
-          }
-        });
-    write(TRUNCATE, lastIndex + 1, 0, announcement);
-    activeSegment().hasRecordLikeData = true;
-    flush();
+  /** Writes the {@link PayloadMarker} of the next record, in the same segment. */
+  private void writeMarkerIfNeeded(byte[] payload) throws IOException {
+    int totalBytes = PayloadMarker.RECORD_BYTES + padded(RECORD_HEADER_BYTES + payload.length);
+    if (position + totalBytes + RECORD_HEADER_BYTES > fileBytes) {
+      runOrFail(() -> roll(totalBytes));
+    }
+    PayloadMarker unmarked = PayloadMarker.of(payload, position, nextSequence);
+    if (!unmarked.isNeeded()) {
+      return;
+    }
+    var marker = PayloadMarker.of(payload, position + PayloadMarker.RECORD_BYTES, nextSequence + 1);
+    write(TRUNCATE, lastIndex + 1, 0, marker.encode());
+    if (unmarked.recordLikeBytes() > 0) {
+      // The payload must not reach the disk without its marker, or stay in a recycled segment.
+      activeSegment().hasRecordLikeData = true;
+      flush();
+    }
   }
 
   private void put(int kind, long index, int term, byte[] payload, int length) throws IOException {
@@ -621,7 +617,7 @@ public final class WriteAheadLog implements Closeable {
         sealed
             ? null
             : new TailScanner(format, bytes, nextSequence, lastIndex)
-                .findTornTail(disk.describe(segment.fileName()), from, scanner.announcedBytes());
+                .findTornTail(disk.describe(segment.fileName()), from, scanner.marker());
     if (torn != null) {
       tailListener.beforeTruncate(torn);
     }
@@ -640,8 +636,8 @@ public final class WriteAheadLog implements Closeable {
     if (sealed) {
       file.close();
       openNextSegment(0);
-    } else if (scanner.announcedBytes() > 0) {
-      write(TRUNCATE, lastIndex + 1, 0, EMPTY_PAYLOAD); // cancels the announcement
+    } else if (scanner.marker().isNeeded()) {
+      write(TRUNCATE, lastIndex + 1, 0, EMPTY_PAYLOAD); // cancels the marker
       flush();
     }
   }
