@@ -1,15 +1,21 @@
 package io.quorate.consensus.microraft.node;
 
 import io.quorate.consensus.NoQuorumException;
+import io.quorate.consensus.Replicator.Leadership;
 import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * RPCs from a member's {@code LogConsumer} to the leader's, which bypass the log. Handles both the
  * calling and the serving side.
+ *
+ * <p>A deposed leader may not know it yet. A response therefore waits for a read index round, in
+ * which a quorum confirms that no later leader existed when the request was handled (Raft thesis
+ * §6.4). Concurrent RPCs and reads share a round.
  *
  * <p>Confined to the Raft thread.
  */
@@ -18,8 +24,13 @@ public final class LeaderRpcs {
 
   private final RaftContext context;
   private final PendingLeaderRequests<byte[]> pending;
+  private final Consumer<CompletableFuture<Long>> requestReadIndex;
 
-  public LeaderRpcs(RaftContext context, long firstRequestId) {
+  LeaderRpcs(
+      RaftContext context,
+      Consumer<CompletableFuture<Long>> requestReadIndex,
+      long firstRequestId) {
+    this.requestReadIndex = requestReadIndex;
     this.context = context;
     pending =
         new PendingLeaderRequests<>(
@@ -33,7 +44,7 @@ public final class LeaderRpcs {
   public void call(byte[] payload, CompletableFuture<byte[]> future) {
     if (context.isLeader()) {
       try {
-        future.complete(context.logConsumer().handleRpc(context.config().id(), payload));
+        handle(context.config().id(), payload, future);
       } catch (RuntimeException e) {
         future.completeExceptionally(e);
       }
@@ -51,14 +62,30 @@ public final class LeaderRpcs {
     if (!context.isLeader()) {
       return;
     }
-    byte[] response;
+    var future = new CompletableFuture<byte[]>();
+    future.thenAccept(
+        response -> context.send(from, new PeerFrame.RpcResponse(request.requestId(), response)));
     try {
-      response = context.logConsumer().handleRpc(from.id(), request.payload());
+      handle(from.id(), request.payload(), future);
     } catch (RuntimeException e) {
       LOG.warn("Failed to handle leader RPC: from={}", from.id(), e);
-      return;
     }
-    context.send(from, new PeerFrame.RpcResponse(request.requestId(), response));
+  }
+
+  private void handle(int fromId, byte[] payload, CompletableFuture<byte[]> future) {
+    Leadership leadership = context.leadership();
+    byte[] response = context.logConsumer().handleRpc(fromId, payload);
+    var readIndex = new CompletableFuture<Long>();
+    readIndex.whenComplete(
+        (index, failure) -> {
+          // After a leader change, the read index comes from the new leader.
+          if (failure == null && context.leadership().equals(leadership)) {
+            future.complete(response);
+          } else {
+            future.completeExceptionally(new NoQuorumException("no quorum confirmed the leader"));
+          }
+        });
+    requestReadIndex.accept(readIndex);
   }
 
   public void onResponse(PeerFrame.RpcResponse response) {

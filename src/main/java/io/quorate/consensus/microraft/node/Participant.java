@@ -40,7 +40,8 @@ public abstract class Participant implements RaftContext {
     this.lifecycle = new LifecycleState(config, thread);
     this.random = random;
     this.readIndexRequests = new ReadIndexRequests(this, assertions, randomFirstRequestId());
-    this.leaderRpcs = new LeaderRpcs(this, randomFirstRequestId());
+    this.leaderRpcs =
+        new LeaderRpcs(this, readIndexRequests::requestReadIndex, randomFirstRequestId());
     this.noLeaderMonitor = new NoLeaderMonitor(config.electionTimeout(), thread.nanoTime());
   }
 

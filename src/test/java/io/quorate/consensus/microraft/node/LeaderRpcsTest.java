@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class LeaderRpcsTest {
   private final TestContext context = new TestContext();
-  private final LeaderRpcs rpcs = new LeaderRpcs(context, 1);
+  private final LeaderRpcs rpcs = new LeaderRpcs(context, readIndex -> readIndex.complete(1L), 1);
 
   @Test
   void malformedRequestDoesNotStopLeader() {
