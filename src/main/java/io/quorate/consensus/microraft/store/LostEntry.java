@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * majority denies its vote to less up-to-date logs (Raft §5.4.1). A member that lost the entry
  * therefore keeps voting as if its log still ended with it, and cannot be elected itself. The loss
  * then affects no election, and the next leader replicates the entry again. If every other voter
- * has requested votes with a log that is behind the entry, no member has it: it was never
- * committed, and the restriction is lifted.
+ * has requested votes with a log that is behind the entry, and then has done so again, no member
+ * has it: it was never committed, and the restriction is lifted.
  *
  * <p>The entry's term and index are persisted in the file {@code lost} before the log is truncated.
  * Confined to the Raft thread once the store is open.
@@ -40,6 +40,13 @@ public final class LostEntry {
   private long index;
 
   private int term;
+
+  /**
+   * Whether every other voter has requested votes, so that the entry's leader no longer leads.
+   * Until then, a voter can still receive the entry and commit it with this member's
+   * acknowledgement.
+   */
+  private boolean leaderIsGone;
 
   LostEntry(Disk disk) throws IOException {
     this.disk = disk;
@@ -99,11 +106,14 @@ public final class LostEntry {
         state.votingMembers().stream()
             .allMatch(
                 voter -> voter.equals(state.localEndpoint()) || votersWithoutEntry.contains(voter));
-    if (missingOnAllVoters) {
+    if (missingOnAllVoters && leaderIsGone) {
       LOG.info("Log entry that was unreadable at startup was never committed: index={}", index);
       clear();
+    } else if (missingOnAllVoters) {
+      leaderIsGone = true;
+      votersWithoutEntry.clear();
     }
-    return !missingOnAllVoters;
+    return index > 0;
   }
 
   private void clear() {

@@ -1,0 +1,65 @@
+package io.quorate.consensus.microraft.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.microraft.RaftEndpoint;
+import io.microraft.impl.state.RaftState;
+import io.microraft.model.impl.DefaultRaftModelFactory;
+import io.microraft.model.impl.log.DefaultRaftGroupMembersViewOrBuilder;
+import io.quorate.consensus.microraft.frame.PeerEndpoint;
+import io.quorate.consensus.wal.FileDisk;
+import io.quorate.consensus.wal.TornTail;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Member 1 of 3 has lost entry 5 of term 1. */
+class LostEntryTest {
+  private static final RaftEndpoint FOLLOWER = new PeerEndpoint(2, 22, "");
+  private static final RaftEndpoint LEADER = new PeerEndpoint(3, 33, "");
+  private static final List<RaftEndpoint> VOTERS =
+      List.of(new PeerEndpoint(1, 11, ""), FOLLOWER, LEADER);
+
+  private final RaftState state =
+      RaftState.create(
+          "",
+          VOTERS.getFirst(),
+          new DefaultRaftGroupMembersViewOrBuilder()
+              .setLogIndex(0)
+              .setMembers(VOTERS)
+              .setVotingMembers(VOTERS)
+              .build(),
+          100,
+          new DefaultRaftModelFactory());
+  private LostEntry lost;
+
+  @BeforeEach
+  void loseEntry(@TempDir Path directory) throws IOException {
+    lost = new LostEntry(new FileDisk(directory));
+    lost.beforeTruncate(new TornTail("log", 0, 100, 5, 1, false), 1);
+  }
+
+  /**
+   * The follower then receives the entry. The leader commits it, and crashes before its own fsync.
+   */
+  @Test
+  void voteRequestFromBeforeTheLeadersCrashProvesNothing() {
+    lost.mustDenyVote(state, FOLLOWER, 1, 4);
+
+    assertThat(lost.mustDenyVote(state, LEADER, 1, 4)).isTrue();
+    assertThat(lost.mustDenyVote(state, LEADER, 1, 4)).isTrue();
+    assertThat(lost.mustDenyVote(state, FOLLOWER, 1, 5)).isFalse();
+  }
+
+  @Test
+  void entryThatNoVoterHasIsForgotten() {
+    for (RaftEndpoint candidate : List.of(FOLLOWER, LEADER, FOLLOWER, LEADER)) {
+      lost.mustDenyVote(state, candidate, 1, 4);
+    }
+
+    assertThat(lost.isMissing(state)).isFalse();
+  }
+}
