@@ -78,10 +78,12 @@ final class ElectionGuard {
 
   /**
    * Records a granted pre-vote. If two members request pre-votes from each other, the one with the
-   * higher ID proceeds.
+   * higher ID proceeds. A candidate that is being removed gets no precedence.
    */
   void onPreVoteGranted(PeerEndpoint candidate) {
-    if (!preVoteInProgress || candidate.id() > context.config().id()) {
+    RaftNodeImpl raft = context.node();
+    boolean isVoter = raft != null && raft.state().isVotingMember(candidate);
+    if (isVoter && (!preVoteInProgress || candidate.id() > context.config().id())) {
       backOff();
     }
   }

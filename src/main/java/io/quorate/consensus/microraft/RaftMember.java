@@ -355,6 +355,9 @@ final class RaftMember extends Participant {
   private void tick() {
     long now = thread.nanoTime();
     scaledTime.advanceClock();
+    if (node != null && !node.state().isVotingMember(identity.self())) {
+      runRaftTask(new OwnRemovalTask(node));
+    }
     proposals.expire(now);
     proposals.admitDeferred();
     readIndexRequests.expire(now);

@@ -4,7 +4,6 @@ import io.microraft.RaftEndpoint;
 import io.microraft.RaftRole;
 import io.microraft.impl.RaftNodeImpl;
 import io.microraft.impl.log.RaftLog;
-import io.microraft.impl.state.CandidateState;
 import io.microraft.impl.state.FollowerState;
 import io.microraft.impl.state.RaftState;
 import io.microraft.model.log.LogEntry;
@@ -39,9 +38,7 @@ import org.slf4j.LoggerFactory;
  *       stopped while one is handled (workaround 6).
  *   <li>An AppendEntries rejection carries a hint, the highest index at which the logs may match,
  *       so that the leader need not decrement the next index once per round trip (workaround 10).
- *   <li>A member whose log holds its own removal may have to lead until that entry commits, but its
- *       own vote does not count (Raft thesis §4.2.2). MicroRaft counts it, so the first vote from
- *       another member is withheld (workaround 17).
+ *   <li>Votes are counted by {@link VoteTally} (workaround 17).
  *   <li>Entries are appended without waiting for the disk, and acknowledged by {@link
  *       AppendResponses}.
  *   <li>A member that may have lost the last entry it acknowledged votes as if it still had it; see
@@ -63,12 +60,11 @@ final class RaftMessageFilter implements Transport {
   private final LostEntry lostEntry;
   private final AppendResponses responses;
   private final ReplicationPipeline pipeline;
+  private final VoteTally votes = new VoteTally();
 
   private @Nullable AppendEntriesRequest currentAppendRequest;
   private @Nullable PeerEndpoint leader;
   private int leaderTerm;
-  private @Nullable CandidateState withheldVoteElection;
-  private @Nullable PeerEndpoint withheldVoteSender;
 
   RaftMessageFilter(
       RaftContext context,
@@ -232,12 +228,13 @@ final class RaftMessageFilter implements Transport {
       case PreVoteResponse vote -> {
         if (isRejectedByNewerTerm(state, vote)) {
           scaledTime.runInline(() -> raft.toFollower(vote.getTerm()));
-        } else if (!vote.isGranted() || shouldCountVote(raft, state.preCandidateState(), from)) {
+        } else if (vote.isGranted() && votes.countPreVote(state, from, vote.getTerm())) {
           scaledTime.runInline(() -> raft.handle(vote));
         }
       }
       case VoteResponse vote -> {
-        if (!vote.isGranted() || shouldCountVote(raft, state.candidateState(), from)) {
+        if (vote.getTerm() > state.term()
+            || (vote.isGranted() && votes.countVote(state, from, vote.getTerm()))) {
           scaledTime.runInline(() -> raft.handle(vote));
         }
       }
@@ -259,22 +256,6 @@ final class RaftMessageFilter implements Transport {
         && vote.getTerm() > state.term() + 1
         && state.role() == RaftRole.FOLLOWER
         && state.leader() == null;
-  }
-
-  /**
-   * Returns whether a granted vote may be passed to MicroRaft. A member that is not a voter
-   * withholds the first one, to offset its own vote (workaround 17).
-   */
-  private boolean shouldCountVote(
-      RaftNodeImpl raft, @Nullable CandidateState election, PeerEndpoint from) {
-    if (election == null || raft.state().isVotingMember(raft.getLocalEndpoint())) {
-      return true;
-    }
-    if (election != withheldVoteElection) {
-      withheldVoteElection = election;
-      withheldVoteSender = from;
-    }
-    return !from.equals(withheldVoteSender);
   }
 
   private void recordLeader(PeerEndpoint from, RaftState state, RaftMessage request) {

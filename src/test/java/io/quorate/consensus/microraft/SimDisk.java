@@ -34,6 +34,9 @@ final class SimDisk implements Disk {
   /** Fixed time that each write of the WAL thread waits before it reaches the disk. */
   int queueMs;
 
+  /** The free space that the disk reports. */
+  long usableBytes = 1L << 40;
+
   /** Whether 1 in 200 fsyncs stalls for up to 300 ms. */
   boolean stalls = true;
 
@@ -217,7 +220,7 @@ final class SimDisk implements Disk {
 
   @Override
   public long usableBytes() {
-    return 1L << 40;
+    return usableBytes;
   }
 
   @Override

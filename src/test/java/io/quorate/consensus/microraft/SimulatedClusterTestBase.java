@@ -55,6 +55,10 @@ abstract class SimulatedClusterTestBase {
     return simulation.members.stream().filter(m -> m != member).map(m -> m.id).toList();
   }
 
+  List<SimMember> others(SimMember member) {
+    return simulation.members.stream().filter(m -> m != member).toList();
+  }
+
   void proposeAt(SimMember member, int count) {
     for (int i = 0; i < count; i++) {
       simulation.propose(member);

@@ -53,6 +53,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
@@ -72,7 +73,8 @@ import org.slf4j.LoggerFactory;
  * <p>These invariants are checked throughout a run:
  *
  * <ul>
- *   <li>Each term has at most one leader.
+ *   <li>Each term has at most one leader, which is a voter or is removing itself.
+ *   <li>A leader that already has a successor responds to no RPC.
  *   <li>The committed entry and the tree digest at an index are the same on every member and never
  *       change.
  *   <li>Log entries with the same index and term are identical.
@@ -99,7 +101,7 @@ public final class Simulation {
   private final Map<Long, List<Object>> keyDigests = new HashMap<>();
   private final RandomCommands commands;
   final KeyWorkload keyWorkload;
-  private final Map<Long, String> leadersByTerm = new TreeMap<>();
+  private final TreeMap<Long, String> leadersByTerm = new TreeMap<>();
   private final Map<String, Long> acknowledged = new TreeMap<>();
   private final Set<String> rejected = new HashSet<>();
   private final Set<String> committedValues = new HashSet<>();
@@ -137,6 +139,9 @@ public final class Simulation {
    * Whether a random run also writes keys, leases and permissions. Off for seeds that predate them.
    */
   boolean usesKeys = true;
+
+  /** Bytes appended to each snapshot for a peer, to simulate a large data set. */
+  int snapshotPaddingBytes;
 
   /** Runs before each step of a random run, to inject further events. */
   Runnable beforeStep = () -> {};
@@ -343,6 +348,13 @@ public final class Simulation {
             : latencyMs.getOrDefault(from.member().id, 0L) + latencyMs.getOrDefault(to, 0L);
     long delay = 100_000 + extraLatencyMs * MS + (long) (random.nextDouble() * maxJitterMs * MS);
     long arrivalNanos = from.thread.nanoTime() + delay;
+    target.bytesReceived += frame.length;
+    if (target.inboundBytesPerSecond > 0) {
+      arrivalNanos =
+          Math.max(arrivalNanos, target.linkBusyUntilNanos)
+              + frame.length * 1_000 * MS / target.inboundBytesPerSecond;
+      target.linkBusyUntilNanos = arrivalNanos;
+    }
     if (!reorders) {
       arrivalNanos = Math.max(arrivalNanos, from.lastArrival.getOrDefault(to, 0L) + 1);
       from.lastArrival.put(to, arrivalNanos);
@@ -370,6 +382,13 @@ public final class Simulation {
     SimCheckpoint checkpoint = new SimCheckpoint();
     long clockOffsetMs = random.nextInt(5000);
     long snapshotTriggerBytes = 20_000;
+    Duration proposalTimeout = Duration.ofSeconds(10);
+    long bytesReceived;
+
+    /** The bandwidth that all frames to this member share; 0 for no limit. */
+    long inboundBytesPerSecond;
+
+    private long linkBusyUntilNanos;
 
     /** The keys for encryption at rest, from the next start on. */
     Encryption encryption = Encryption.NONE;
@@ -474,6 +493,7 @@ public final class Simulation {
                 .observers(observers)
                 .zone(zone)
                 .electionTimeout(Duration.ofSeconds(1))
+                .proposalTimeout(proposalTimeout)
                 .segmentBytes(4096 << random.nextInt(3))
                 .snapshotTriggerBytes(snapshotTriggerBytes)
                 .diskReserveBytes(0)
@@ -518,6 +538,11 @@ public final class Simulation {
 
       private void onLeadershipChange(Leadership leadership) {
         if (leadership.localLeader()) {
+          RaftNodeImpl node = Objects.requireNonNull(replicator.member().node());
+          if (!node.getEffectiveMembers().isVotingMember(node.getLocalEndpoint())
+              && !node.getCommittedMembers().isVotingMember(node.getLocalEndpoint())) {
+            reportViolation("member " + id + " leads without being a voter");
+          }
           String leader = id + "/" + replicator.member().identity().self();
           String before = leadersByTerm.putIfAbsent(leadership.term(), leader);
           if (before != null && !before.equals(leader)) {
@@ -747,7 +772,10 @@ public final class Simulation {
 
     @Override
     public byte[] handleRpc(int fromMember, byte[] request) {
-      return request;
+      // An empty request asks for the term; see callLeader.
+      return request.length > 0
+          ? request
+          : ByteBuffer.allocate(Long.BYTES).putLong(process.replicator.leadership().term()).array();
     }
 
     @Override
@@ -761,6 +789,7 @@ public final class Simulation {
             @Override
             public void writeTo(OutputStream out) throws IOException {
               contents.writeTo(out);
+              out.write(new byte[snapshotPaddingBytes]);
             }
 
             @Override
@@ -776,7 +805,11 @@ public final class Simulation {
         reportViolation(
             "a snapshot at " + index + " was installed over applied index " + lastIndex);
       }
-      restore(Contents.readFrom(snapshot), index);
+      byte[] padded = snapshot.readAllBytes();
+      restore(
+          Contents.readFrom(
+              new ByteArrayInputStream(padded, 0, padded.length - snapshotPaddingBytes)),
+          index);
       List<String> expected =
           committed.entrySet().stream()
               .filter(e -> e.getKey() <= index)
@@ -917,6 +950,28 @@ public final class Simulation {
               }
               if (failure != null && !(failure instanceof NoQuorumException)) {
                 reportViolation("read index failed with " + failure);
+              }
+            });
+  }
+
+  void callLeader(SimMember member) {
+    if (member.process == null || leadersByTerm.isEmpty()) {
+      return;
+    }
+    long latestTerm = leadersByTerm.lastKey();
+    member
+        .process
+        .replicator
+        .callLeader(new byte[0])
+        .thenAccept(
+            response -> {
+              long term = ByteBuffer.wrap(response).getLong();
+              if (term < latestTerm) {
+                reportViolation(
+                    "the leader of term "
+                        + term
+                        + " responded to an RPC sent in term "
+                        + latestTerm);
               }
             });
   }
@@ -1081,6 +1136,7 @@ public final class Simulation {
     for (int step = 0; step < steps; step++) {
       beforeStep.run();
       injectFault();
+      callLeader(members.get(step % members.size()));
       int load = random.nextInt(20);
       for (int i = 0; i < load; i++) {
         propose(random.nextBoolean() && leader() != null ? leader() : randomMember());
@@ -1108,6 +1164,14 @@ public final class Simulation {
     members.add(member);
     unlistedMember = member;
     return member;
+  }
+
+  /**
+   * Exempts a member of the initial cluster from the checks once it is removed, like the unlisted
+   * member.
+   */
+  void expectRemovalOf(SimMember member) {
+    unlistedMember = member;
   }
 
   /** Requests the addition of the unlisted member or, once it has joined, its removal. */
@@ -1272,7 +1336,8 @@ public final class Simulation {
                           && (m.process.logConsumer.lastIndex >= last || !isClusterMember(m)));
         });
     checkLogs();
-    List<String> first = members.getFirst().running().logConsumer.state();
+    List<String> first =
+        members.get(members.getFirst() == unlistedMember ? 1 : 0).running().logConsumer.state();
     for (SimMember member : members) {
       if (isClusterMember(member) && !member.running().logConsumer.state().equals(first)) {
         reportViolation("member " + member.id + " has diverged state");

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * directory.
  *
  * @param clusterId empty until the member has joined a cluster
- * @param voting whether the member is a voter, as last reported by MicroRaft
+ * @param voting whether the member is a voter, as last reported by MicroRaft. Stored only for
+ *     earlier releases; see {@code RestoredLog}
  * @param initialMembers members of the initial cluster; null until the member has joined one
  */
 public record MemberIdentity(

@@ -62,6 +62,9 @@ public final class MembershipReconciler {
    */
   private final Set<PeerEndpoint> removed = new HashSet<>();
 
+  /** Learners that this member, as leader, has set out to promote. */
+  private final Set<PeerEndpoint> awaitingPromotion = new HashSet<>();
+
   private boolean changeInProgress;
 
   private record PendingAddition(Member member, CompletableFuture<Void> done, long deadlineNanos) {}
@@ -136,6 +139,9 @@ public final class MembershipReconciler {
 
   /** Records a committed membership change. */
   public void onChangeResult(UpdateRaftGroupMembersOp change) {
+    if (change.getMode() != MembershipChangeMode.ADD_LEARNER) {
+      awaitingPromotion.remove((PeerEndpoint) change.getEndpoint());
+    }
     if (change.getMode() == MembershipChangeMode.REMOVE_MEMBER) {
       removed.add((PeerEndpoint) change.getEndpoint());
     }
@@ -178,6 +184,7 @@ public final class MembershipReconciler {
           new IllegalStateException("Nothing was changed: " + obstacle.get() + "."));
       return;
     }
+    awaitingPromotion.removeIf(learner -> learner.id() == member.id()); // the role may differ
     PendingAddition superseded =
         pendingAdditions.put(
             member.id(),
@@ -340,7 +347,7 @@ public final class MembershipReconciler {
       if (hello != null && hasNoData && !removed.contains(hello.self())) {
         PeerEndpoint endpoint =
             new PeerEndpoint(member.id(), hello.self().incarnation(), member.address());
-        startChange(raft, additionMode(members, member), endpoint, null);
+        startAddition(raft, endpoint, member.role());
       } else if (hello != null) {
         rejectAddition(
             member, "has the data directory of a removed member; start it with an empty one");
@@ -356,9 +363,10 @@ public final class MembershipReconciler {
       return false;
     }
     boolean isVoter = members.getVotingMembers().contains(existing);
-    if (isVoter || member.role() == Role.OBSERVER) {
+    if (isVoter || (member.role() == Role.OBSERVER && !awaitingPromotion.contains(existing))) {
       return true;
     }
+    awaitingPromotion.add(existing);
     if (isCaughtUp(raft, existing)) {
       resetLastResponseTime(raft, existing);
       startChange(raft, MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER, existing, null);
@@ -394,13 +402,23 @@ public final class MembershipReconciler {
     return existing == null && !hello.clusterId().isEmpty();
   }
 
-  /** MicroRaft allows at most 2 learners, so a third new member is added directly as a voter. */
-  private static MembershipChangeMode additionMode(RaftGroupMembersState members, Member member) {
-    int learners = members.getMembers().size() - members.getVotingMembers().size();
-    boolean learnerLimitReached = learners >= RaftGroupMembers.MAX_LEARNER_COUNT;
-    return learnerLimitReached && member.role() == Role.VOTER
-        ? MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER
-        : MembershipChangeMode.ADD_LEARNER;
+  /**
+   * A new voter catches up as a learner, so that no commit waits for it (Raft thesis §4.2.1).
+   * MicroRaft allows at most 2 learners (workaround 7). A third waits for a promotion, and becomes
+   * a voter directly only if none is to be expected.
+   */
+  private void startAddition(RaftNodeImpl raft, PeerEndpoint peer, Role role) {
+    RaftGroupMembersState members = raft.getEffectiveMembers();
+    int learnerCount = members.memberCount() - members.votingMemberCount();
+    if (role == Role.OBSERVER) {
+      startChange(raft, MembershipChangeMode.ADD_LEARNER, peer, null);
+    } else if (learnerCount < RaftGroupMembers.MAX_LEARNER_COUNT) {
+      awaitingPromotion.add(peer);
+      startChange(raft, MembershipChangeMode.ADD_LEARNER, peer, null);
+    } else if (awaitingPromotion.stream()
+        .noneMatch(learner -> members.isKnownMember(learner) && peers.isReachable(learner))) {
+      startChange(raft, MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER, peer, null);
+    }
   }
 
   private void rejectAddition(Member member, String reason) {
@@ -455,6 +473,7 @@ public final class MembershipReconciler {
    * leader.
    */
   public void onLeadershipLost() {
+    awaitingPromotion.clear();
     List<PendingAddition> interrupted = List.copyOf(pendingAdditions.values());
     pendingAdditions.clear();
     for (PendingAddition addition : interrupted) {

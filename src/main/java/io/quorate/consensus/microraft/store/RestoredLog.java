@@ -163,12 +163,11 @@ public record RestoredLog(
     if (initial == null) {
       throw new IllegalStateException("the cluster has not been bootstrapped");
     }
-    // The member may have crashed after storing a snapshot that promotes it to voter but before
-    // persisting the promotion (workaround 27).
-    boolean voting =
-        identity.voting()
-            || (snapshot != null
-                && snapshot.getGroupMembersView().getVotingMembers().contains(identity.self()));
+    // The role follows from the configuration, to which MicroRaft applies the log's changes. After
+    // a
+    // crash, the stored role can be ahead of the log or behind the snapshot (workaround 27).
+    RaftGroupMembersView members = snapshot == null ? initial : snapshot.getGroupMembersView();
+    boolean voting = members.getVotingMembers().contains(identity.self());
     return new RestoredRaftState(
         new DefaultRaftEndpointPersistentStateOrBuilder()
             .setLocalEndpoint(identity.self())
