@@ -9,6 +9,7 @@ import io.quorate.state.tree.ZooVector;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ExpiryTracker<V> {
   private static final long NOT_TRACKING = -1;
+
+  /** A term before all others, whose expiry commands have no effect. */
+  private static final long PAST_TERM = 0;
 
   /** The differences between sessions and leases. */
   public interface Policy<V> {
@@ -52,6 +56,9 @@ public final class ExpiryTracker<V> {
   private final int maxInFlight;
   private final ZooVector<Long, V> none = ZooVector.empty(Comparator.<Long>naturalOrder());
   private final Map<Long, Command> expiring = new HashMap<>();
+
+  /** Submissions for the next tick; see {@link #settle}. */
+  private final List<Runnable> unsettled = new ArrayList<>();
 
   private ZooVector<Long, V> tracked = none;
   private long term = NOT_TRACKING;
@@ -82,7 +89,7 @@ public final class ExpiryTracker<V> {
     return term == NOT_TRACKING ? OptionalLong.empty() : OptionalLong.of(term);
   }
 
-  /** Returns whether the command that expires an entry is in flight. */
+  /** Returns whether the command that expires an entry may still be applied. */
   public boolean isExpiring(long id) {
     return expiring.containsKey(id);
   }
@@ -108,14 +115,15 @@ public final class ExpiryTracker<V> {
       queue.extendDeadlines(lateMs);
     }
     sync(state);
-    var submissions = new ArrayList<Runnable>();
+    var submissions = new ArrayList<>(unsettled);
+    unsettled.clear();
     if (expiring.size() < maxInFlight) {
       for (long id : queue.pollExpired(now, maxInFlight - expiring.size())) {
         V entry = tracked.get(id);
         if (entry != null && !isExpiring(id) && policy.canExpire(id)) {
           Command command = policy.expireCommand(id, entry, term);
           expiring.put(id, command);
-          submissions.add(() -> submit(id, command));
+          submissions.add(() -> submit(id, entry, command));
         }
       }
     }
@@ -144,20 +152,36 @@ public final class ExpiryTracker<V> {
     if (term != newTerm) {
       queue.clear();
       expiring.clear();
+      unsettled.clear();
       tracked = none;
       term = newTerm;
     }
   }
 
   /** If the command is not applied, the queue returns the entry again. */
-  private void submit(long id, Command command) {
+  private void submit(long id, V entry, Command command) {
     coordinator
         .submit(Submission.of(Author.CLUSTER, command))
-        .whenComplete(
-            (result, failure) -> {
-              synchronized (lock) {
-                expiring.remove(id, command); // a later term may have its own command
-              }
-            });
+        .whenComplete((result, failure) -> onCompleted(id, entry, command, failure));
+  }
+
+  private void onCompleted(long id, V entry, Command command, @Nullable Throwable failure) {
+    synchronized (lock) {
+      if (failure == null) {
+        expiring.remove(id, command); // a later term may have its own command
+      } else if (command.equals(expiring.get(id))) {
+        unsettled.add(() -> settle(id, entry, command));
+      }
+    }
+  }
+
+  /**
+   * A command that has timed out may still be in the log. This member's commands are applied in
+   * order, so its outcome is final once a later one has been applied.
+   */
+  private void settle(long id, V entry, Command command) {
+    coordinator
+        .submit(Submission.of(Author.CLUSTER, policy.expireCommand(id, entry, PAST_TERM)))
+        .whenComplete((result, failure) -> onCompleted(id, entry, command, failure));
   }
 }

@@ -432,7 +432,8 @@ final class RequestProcessor {
    * Whether this member can confirm that the session is alive, which every reply implies. A client
    * that reads continuously sends no pings, so it would mistake a partitioned member's replies for
    * heartbeat acknowledgements. A read waits for up to 1/3 of the session timeout, since a new
-   * leader may be imminent; then the client is disconnected so that it fails over.
+   * leader may be imminent; then the client is disconnected so that it fails over. A ping waits
+   * only if it is so late that the leader must decide it.
    */
   private boolean canConfirmSession(PendingRequest head) {
     State state = server.coordinator().state();
@@ -440,7 +441,9 @@ final class RequestProcessor {
       return true;
     }
     long waitedMs = (System.nanoTime() - head.arrivedNs) / 1_000_000;
-    if (head.request instanceof Request.Ping || waitedMs >= session.timeoutMs() / 3) {
+    boolean isRenewing = heartbeat.tryRenew(state);
+    if ((head.request instanceof Request.Ping && !isRenewing)
+        || waitedMs >= session.timeoutMs() / 3) {
       connection.disconnect();
     } else {
       connection.scheduleRetry();

@@ -7,6 +7,7 @@ import io.quorate.state.ErrorCode;
 import io.quorate.state.Session;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZooVector;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,7 @@ final class SessionHeartbeat {
   private final Clock clock;
   private final SessionHandle session;
   private long lastTouchMs;
+  private CompletableFuture<Void> renewal = CompletableFuture.completedFuture(null);
 
   /** The session table from which {@link #cachedSession} was read. */
   private @Nullable ZooVector<Long, Session> cachedSessions;
@@ -55,7 +57,24 @@ final class SessionHeartbeat {
   /** Whether this member can confirm that the session is alive, which every reply implies. */
   boolean canConfirmAlive(State state) {
     Session current = lookUp(state);
-    return current != null && sessions.canConfirmAlive(current);
+    return current != null
+        && sessions.canConfirmAlive(current)
+        && sessions.isRecentlyRenewed(current);
+  }
+
+  /**
+   * Sends a late heartbeat to the leader at once. Returns false if this member has lost contact
+   * with the leader.
+   */
+  boolean tryRenew(State state) {
+    Session current = lookUp(state);
+    if (current == null || !sessions.canConfirmAlive(current)) {
+      return false;
+    }
+    if (renewal.isDone()) {
+      renewal = sessions.keepAlive(session.id());
+    }
+    return true;
   }
 
   private @Nullable Session lookUp(State state) {

@@ -78,8 +78,8 @@ public final class SessionService {
         coordinator.migrationGate().upstreamOwnsSessions()
             ? SessionSecret.ofZooKeeper(id)
             : SessionSecret.random(random);
-    return coordinator
-        .submit(openSubmission(id, secret, timeoutMs, maxTimeoutMs))
+    return submitRenewing(
+            openSubmission(id, secret, timeoutMs, maxTimeoutMs), SubmitOptions.DEFAULT)
         .thenCompose(result -> handleOrRetry(result, secret, timeoutMs, maxTimeoutMs));
   }
 
@@ -102,8 +102,8 @@ public final class SessionService {
     }
     var secret = SessionSecret.of(Arrays.copyOf(seed, SessionSecret.SIZE));
     long id = SessionIds.fromSeed(ByteBuffer.wrap(seed).getLong(SessionSecret.SIZE));
-    return coordinator
-        .submit(openSubmission(id, secret, timeoutMs, maxTimeoutMs))
+    return submitRenewing(
+            openSubmission(id, secret, timeoutMs, maxTimeoutMs), SubmitOptions.DEFAULT)
         .thenCompose(
             result -> {
               if (result.outcome() instanceof Outcome.SessionAttached inSession) {
@@ -148,8 +148,8 @@ public final class SessionService {
     return Optional.of(
         new PendingOpen(
             expected,
-            coordinator
-                .submit(openSubmission(id, secret, timeoutMs, maxTimeoutMs), SubmitOptions.DEFERRED)
+            submitRenewing(
+                    openSubmission(id, secret, timeoutMs, maxTimeoutMs), SubmitOptions.DEFERRED)
                 .thenCompose(result -> handleOrRetry(result, secret, timeoutMs, maxTimeoutMs))));
   }
 
@@ -162,6 +162,21 @@ public final class SessionService {
     return Submission.of(
         Author.ANYONE,
         new Command.OpenSession(id, secret.hash(), timeoutMs, member, extendedMaxMs));
+  }
+
+  /** Submits a command that opens or attaches a session, and so starts its timeout. */
+  private CompletableFuture<WriteResult> submitRenewing(
+      Submission submission, SubmitOptions options) {
+    long submittedMs = clock.monotonicMs();
+    return coordinator
+        .submit(submission, options)
+        .thenApply(
+            result -> {
+              if (result.outcome() instanceof Outcome.SessionAttached attached) {
+                tracker.onRenewed(attached.id(), submittedMs);
+              }
+              return result;
+            });
   }
 
   private SessionHandle toHandle(
@@ -209,10 +224,10 @@ public final class SessionService {
                       new SessionHandle(
                           id, secret, session.timeoutMs(), session.generation(), state.zxid())));
     }
-    return coordinator
-        .submit(
+    return submitRenewing(
             Submission.of(
-                Author.ANYONE, new Command.AttachSession(id, secret.hash(), timeoutMs, member)))
+                Author.ANYONE, new Command.AttachSession(id, secret.hash(), timeoutMs, member)),
+            SubmitOptions.DEFAULT)
         .thenApply(
             result ->
                 result.outcome() instanceof Outcome.SessionAttached inSession
@@ -263,6 +278,11 @@ public final class SessionService {
   /** See {@link SessionTracker#canConfirmAlive}. */
   public boolean canConfirmAlive(Session session) {
     return tracker.canConfirmAlive(session);
+  }
+
+  /** See {@link SessionTracker#isRecentlyRenewed}. */
+  public boolean isRecentlyRenewed(Session session) {
+    return tracker.isRecentlyRenewed(session);
   }
 
   /** See {@link SessionTracker#deferExpiryUntilHttpOpens}. */

@@ -4,28 +4,31 @@ import io.quorate.consensus.Replicator;
 import io.quorate.server.Clock;
 import io.quorate.server.Coordinator;
 import io.quorate.server.ExpiryTracker;
-import io.quorate.server.LeaderRpc;
 import io.quorate.server.NotAppliedException;
 import io.quorate.server.expiry.ExpiryQueue;
 import io.quorate.state.Command;
 import io.quorate.state.Session;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZooVector;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks session heartbeats and expires the sessions that miss their timeout.
  *
  * <p>Heartbeats are not replicated. Each member collects them and reports them to the leader, whose
- * {@link ExpiryTracker} finds the expired sessions. Thread-safe.
+ * {@link ExpiryTracker} finds the expired sessions. The leader rejects the heartbeat of a session
+ * whose expiry it has proposed. Thread-safe.
  */
 public final class SessionTracker {
   /**
@@ -39,8 +42,7 @@ public final class SessionTracker {
 
   private static final int MAX_SESSIONS_PER_REPORT = 100_000;
 
-  /** The leader's response to heartbeats that it cannot forward to the source ensemble. */
-  private static final byte[] NOT_FORWARDED = {1};
+  private static final long PRUNE_INTERVAL_MS = 5_000;
 
   private final Coordinator coordinator;
   private final Clock clock;
@@ -51,9 +53,18 @@ public final class SessionTracker {
   private final ExpiryQueue expiryQueue = new ExpiryQueue();
   private final ExpiryTracker<Session> expiry;
 
-  /** Sessions with a heartbeat since the last report to the leader. Guarded by {@code lock}. */
-  private final Set<Long> unreported = new HashSet<>();
+  /**
+   * The time of each session's latest heartbeat that is not yet reported. Guarded by {@code lock}.
+   */
+  private final Map<Long, Long> unreported = new HashMap<>();
 
+  /** The time of each session's latest heartbeat through this member that the leader accepted. */
+  private final Map<Long, Long> renewedMs = new ConcurrentHashMap<>();
+
+  /** See {@link #drainHeartbeats}. Guarded by {@code lock}. */
+  private final Set<Long> unforwarded = new HashSet<>();
+
+  private volatile long lastPruneMs;
   private long lastReportMs;
   private boolean reportInFlight;
 
@@ -62,6 +73,18 @@ public final class SessionTracker {
 
   /** Keep-alive requests that await the leader's acknowledgement. Guarded by {@code lock}. */
   private List<PendingKeepAlive> pendingKeepAlives = new ArrayList<>();
+
+  /**
+   * Keep-alive requests to repeat at the next tick, until the session's expiry is decided. Guarded
+   * by {@code lock}.
+   */
+  private final List<PendingKeepAlive> rejectedKeepAlives = new ArrayList<>();
+
+  /**
+   * @param heartbeatsMs the time of the latest heartbeat, by session ID
+   */
+  private record InFlightReport(
+      long sentMs, Map<Long, Long> heartbeatsMs, List<PendingKeepAlive> keepAlives) {}
 
   private record PendingKeepAlive(long id, long deadlineMs, CompletableFuture<Void> acknowledged) {}
 
@@ -74,22 +97,38 @@ public final class SessionTracker {
             coordinator, clock, lock, new SessionPolicy(), expiryQueue, MAX_EXPIRIES_IN_FLIGHT);
     // Safe initially: no client is attached yet, and attaching goes through the leader.
     this.lastAcknowledgedMs = clock.monotonicMs();
+    this.lastPruneMs = lastAcknowledgedMs;
   }
 
   /** Records a heartbeat. */
   void touch(long id) {
     diagnostics.recordHeartbeat(id);
     synchronized (lock) {
-      if (!expiryQueue.renew(id, clock.monotonicMs())) {
-        unreported.add(id);
-      }
+      long now = clock.monotonicMs();
+      renew(id, now);
+      unreported.put(id, now);
     }
+  }
+
+  private void renew(long id, long nowMs) {
+    if (!expiryQueue.renew(id, nowMs)
+        && coordinator.migrationGate().upstreamOwnsSessions()
+        && coordinator.replicator().leadership().localLeader()) {
+      unforwarded.add(id);
+    }
+  }
+
+  /** Records that the leader has restarted a session's timeout at or after {@code timeMs}. */
+  void onRenewed(long id, long timeMs) {
+    renewedMs.merge(id, timeMs, Math::max);
   }
 
   /**
    * Records a heartbeat and completes once the leader has acknowledged it. The session then lives
    * for its full timeout even if this member crashes immediately. Concurrent calls share the next
    * report.
+   *
+   * <p>Also completes once the session is gone, so the caller must check that it exists.
    *
    * @return fails with {@link NotAppliedException} if no leader acknowledges it in time
    */
@@ -120,6 +159,18 @@ public final class SessionTracker {
   }
 
   /**
+   * Whether the session is certain to last another 1/3 of its timeout, which suffices to report a
+   * heartbeat that arrives now. Otherwise its expiry may already be proposed, and only {@link
+   * #keepAlive} can acknowledge the heartbeat.
+   */
+  boolean isRecentlyRenewed(Session session) {
+    Long timeMs = renewedMs.get(session.id());
+    return timeMs != null
+        && timeMs + session.timeoutMs() - clock.monotonicMs()
+            > session.timeoutMs() / CONFIRM_TIMEOUT_DIVISOR;
+  }
+
+  /**
    * Declares that this member's HTTP port opens later than its ZooKeeper port. Until {@link
    * #onHttpOpened}, a session does not expire unless it has sent a heartbeat since this member
    * became leader.
@@ -141,24 +192,41 @@ public final class SessionTracker {
    * times per tick.
    */
   public void tick(boolean leading, long expectedPeriodMs) {
-    failOverdueKeepAlives();
+    retryOrFailKeepAlives();
     Runnable send;
     Runnable expire;
     synchronized (lock) {
-      if (leading && !coordinator.migrationGate().upstreamOwnsSessions()) {
-        unreported.clear();
+      if (!leading || !coordinator.migrationGate().upstreamOwnsSessions()) {
+        // These heartbeats now belong to the next leader, or to this cluster's own timeouts.
+        unforwarded.forEach(id -> unreported.putIfAbsent(id, clock.monotonicMs()));
+        unforwarded.clear();
       }
       expire = expiry.tick(leading, expectedPeriodMs);
       send = prepareNextReport(leading);
     }
     send.run();
     expire.run();
+    pruneRenewals();
   }
 
-  private void failOverdueKeepAlives() {
+  private void pruneRenewals() {
+    long now = clock.monotonicMs();
+    if (now - lastPruneMs >= PRUNE_INTERVAL_MS) {
+      lastPruneMs = now;
+      renewedMs.keySet().removeIf(id -> !exists(id));
+    }
+  }
+
+  private boolean exists(long id) {
+    return coordinator.state().session(id).isPresent();
+  }
+
+  private void retryOrFailKeepAlives() {
     List<PendingKeepAlive> overdue;
     synchronized (lock) {
       long now = clock.monotonicMs();
+      pendingKeepAlives.addAll(rejectedKeepAlives);
+      rejectedKeepAlives.clear();
       overdue = pendingKeepAlives.stream().filter(pending -> pending.deadlineMs() <= now).toList();
       pendingKeepAlives.removeAll(overdue);
     }
@@ -185,94 +253,128 @@ public final class SessionTracker {
     lastReportMs = now;
     List<PendingKeepAlive> batch = pendingKeepAlives;
     pendingKeepAlives = new ArrayList<>();
-    return leading ? prepareLeadershipCheck(now, batch) : prepareReport(now, batch);
-  }
-
-  /**
-   * Prepares a read index request, which confirms with a quorum that this member is still leader.
-   */
-  private Runnable prepareLeadershipCheck(long now, List<PendingKeepAlive> batch) {
-    for (PendingKeepAlive pending : batch) {
-      expiryQueue.renew(pending.id(), now);
-    }
-    Replicator replicator = coordinator.replicator();
-    Replicator.Leadership before = replicator.leadership();
-    return () ->
-        replicator
-            .readIndex()
-            .whenComplete(
-                (index, failure) ->
-                    onReportComplete(
-                        Set.of(),
-                        batch,
-                        now,
-                        failure == null
-                            && replicator.leadership().equals(before)
-                            && coordinator.migrationGate().canKeepSessionsAlive()));
+    var report = new InFlightReport(now, takeHeartbeats(now, batch), batch);
+    return leading ? prepareLeadershipCheck(report) : () -> sendToLeader(report);
   }
 
   private int halfTickMs() {
     return coordinator.state().settings().minSessionTimeoutMs() / 4;
   }
 
-  /** Prepares a report to the leader of the sessions that have sent heartbeats. */
-  private Runnable prepareReport(long now, List<PendingKeepAlive> batch) {
+  private Map<Long, Long> takeHeartbeats(long nowMs, List<PendingKeepAlive> keepAlives) {
     // Pending keep-alives go first. They always fit, as there are fewer than
     // MAX_SESSIONS_PER_REPORT.
-    Set<Long> sessionIds = new LinkedHashSet<>();
-    batch.forEach(pending -> sessionIds.add(pending.id()));
-    for (Iterator<Long> i = unreported.iterator();
-        i.hasNext() && sessionIds.size() < MAX_SESSIONS_PER_REPORT; ) {
-      sessionIds.add(i.next());
+    var heartbeats = new HashMap<Long, Long>();
+    keepAlives.forEach(pending -> heartbeats.put(pending.id(), nowMs));
+    for (Iterator<Map.Entry<Long, Long>> i = unreported.entrySet().iterator();
+        i.hasNext() && heartbeats.size() < MAX_SESSIONS_PER_REPORT; ) {
+      Map.Entry<Long, Long> heartbeat = i.next();
+      heartbeats.putIfAbsent(heartbeat.getKey(), heartbeat.getValue());
       i.remove();
     }
-    ByteBuffer report = ByteBuffer.allocate(1 + 8 * sessionIds.size());
-    report.put(LeaderRpc.SESSION_HEARTBEATS.id());
-    sessionIds.forEach(report::putLong);
-    return () ->
-        coordinator
-            .replicator()
-            .callLeader(report.array())
-            .whenComplete(
-                (response, failure) ->
-                    onReportComplete(
-                        sessionIds, batch, now, failure == null && response.length == 0));
+    return heartbeats;
   }
 
-  private void onReportComplete(
-      Set<Long> sessionIds, List<PendingKeepAlive> batch, long sentMs, boolean acknowledged) {
+  /**
+   * Prepares a read index request, which confirms with a quorum that this member is still leader.
+   */
+  private Runnable prepareLeadershipCheck(InFlightReport report) {
+    Replicator replicator = coordinator.replicator();
+    Replicator.Leadership before = replicator.leadership();
+    report.heartbeatsMs().forEach(this::renew);
+    Set<Long> rejectedIds = findUnrenewable(report.heartbeatsMs().keySet());
+    return () ->
+        replicator
+            .readIndex()
+            .whenComplete(
+                (index, failure) -> {
+                  if (failure == null
+                      && before.localLeader()
+                      && replicator.leadership().equals(before)
+                      && coordinator.migrationGate().canKeepSessionsAlive()) {
+                    onAcknowledged(report, rejectedIds);
+                  } else {
+                    onFailed(report);
+                  }
+                });
+  }
+
+  private void sendToLeader(InFlightReport report) {
+    coordinator
+        .replicator()
+        .callLeader(HeartbeatReport.encode(report.heartbeatsMs().keySet()))
+        .whenComplete(
+            (response, failure) ->
+                Optional.ofNullable(response)
+                    .flatMap(HeartbeatReport::decodeResponse)
+                    .ifPresentOrElse(
+                        rejectedIds -> onAcknowledged(report, rejectedIds),
+                        () -> onFailed(report)));
+  }
+
+  private void onAcknowledged(InFlightReport report, Set<Long> rejectedIds) {
+    var retriedIds = rejectedIds.stream().filter(this::exists).collect(Collectors.toSet());
+    report
+        .heartbeatsMs()
+        .forEach(
+            (id, timeMs) -> {
+              if (!rejectedIds.contains(id)) {
+                onRenewed(id, timeMs);
+              }
+            });
+    var completed = new ArrayList<PendingKeepAlive>();
     Runnable send = () -> {};
     synchronized (lock) {
       reportInFlight = false;
-      if (acknowledged) {
-        lastAcknowledgedMs = sentMs;
-        if (!pendingKeepAlives.isEmpty()) {
-          send = prepareNextReport(coordinator.replicator().leadership().localLeader());
-        }
-      } else {
-        unreported.addAll(sessionIds);
-        pendingKeepAlives.addAll(batch);
+      lastAcknowledgedMs = report.sentMs();
+      for (PendingKeepAlive pending : report.keepAlives()) {
+        (retriedIds.contains(pending.id()) ? rejectedKeepAlives : completed).add(pending);
+      }
+      if (!pendingKeepAlives.isEmpty()) {
+        send = prepareNextReport(coordinator.replicator().leadership().localLeader());
       }
     }
-    if (acknowledged) {
-      batch.forEach(pending -> pending.acknowledged().complete(null));
-    }
+    completed.forEach(pending -> pending.acknowledged().complete(null));
     send.run();
   }
 
-  /** RPC handler on the leader for a member's heartbeat report. */
-  public byte[] handleReport(byte[] report) {
-    ByteBuffer ids = ByteBuffer.wrap(report, 1, report.length - 1);
+  private void onFailed(InFlightReport report) {
+    synchronized (lock) {
+      reportInFlight = false;
+      report.heartbeatsMs().forEach(unreported::putIfAbsent);
+      pendingKeepAlives.addAll(report.keepAlives());
+    }
+  }
+
+  /** RPC handler on the leader for a member's {@link HeartbeatReport}. */
+  public byte[] handleReport(byte[] request) {
+    HeartbeatReport report = HeartbeatReport.decode(request);
+    Set<Long> rejectedIds;
     synchronized (lock) {
       long now = clock.monotonicMs();
-      while (ids.remaining() >= 8) {
-        long id = ids.getLong();
-        if (!expiryQueue.renew(id, now) && coordinator.migrationGate().upstreamOwnsSessions()) {
-          unreported.add(id);
-        }
-      }
+      report.sessionIds().forEach(id -> renew(id, now));
+      rejectedIds = findUnrenewable(report.sessionIds());
     }
-    return coordinator.migrationGate().canKeepSessionsAlive() ? new byte[0] : NOT_FORWARDED;
+    if (!report.acceptsPartial()) {
+      // An earlier release repeats the whole report until the response is empty.
+      rejectedIds.removeIf(id -> !exists(id));
+    }
+    return coordinator.migrationGate().canKeepSessionsAlive()
+        ? HeartbeatReport.acknowledgement(rejectedIds)
+        : HeartbeatReport.rejection();
+  }
+
+  /**
+   * On the leader: returns the sessions that are gone, or that may expire despite a renewal. Call
+   * this while holding {@code lock}.
+   */
+  private Set<Long> findUnrenewable(Set<Long> sessionIds) {
+    var ids = new HashSet<>(sessionIds);
+    // Until this term's first entry is applied, an earlier leader's expiry may be in the log.
+    if (coordinator.state().term() >= coordinator.replicator().leadership().term()) {
+      ids.removeIf(id -> !expiry.isExpiring(id) && exists(id));
+    }
+    return ids;
   }
 
   /**
@@ -281,8 +383,8 @@ public final class SessionTracker {
    */
   Set<Long> drainHeartbeats() {
     synchronized (lock) {
-      Set<Long> sessionIds = Set.copyOf(unreported);
-      unreported.clear();
+      Set<Long> sessionIds = Set.copyOf(unforwarded);
+      unforwarded.clear();
       return sessionIds;
     }
   }

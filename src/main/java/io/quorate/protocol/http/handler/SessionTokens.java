@@ -9,8 +9,10 @@ import io.quorate.security.auth.SessionSecret;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.session.SessionService;
+import io.quorate.state.Session;
 import io.quorate.state.State;
 import jakarta.servlet.http.HttpServletRequest;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.springframework.stereotype.Component;
 
@@ -69,8 +71,7 @@ public final class SessionTokens {
         .thenApplyAsync(
             state -> {
               if (state.session(id).isEmpty()) {
-                throw new Problem(410, "SESSIONEXPIRED", "the session has expired or was closed")
-                    .atZxid(state.zxid());
+                throw sessionExpired().atZxid(state.zxid());
               }
               if (!isValid(token)) {
                 throw Problems.invalidSessionToken("the token does not belong to this session");
@@ -94,6 +95,32 @@ public final class SessionTokens {
     return canConfirmAlive(session)
         ? CompletableFuture.completedFuture(coordinator.state())
         : coordinator.read(Consistency.LINEARIZABLE);
+  }
+
+  /**
+   * Completes once a heartbeat that has just arrived may be acknowledged.
+   *
+   * @return the session; fails with 410 if it has expired or was closed
+   */
+  public CompletableFuture<Session> acknowledgeHeartbeat(long id) {
+    Optional<Session> confirmed =
+        coordinator
+            .state()
+            .session(id)
+            .filter(sessions::canConfirmAlive)
+            .filter(sessions::isRecentlyRenewed);
+    if (confirmed.isPresent()) {
+      return CompletableFuture.completedFuture(confirmed.get());
+    }
+    // The read comes first, because it fails sooner without a quorum.
+    return confirmedState(id)
+        .thenCompose(state -> sessions.keepAlive(id))
+        .thenApply(
+            done -> coordinator.state().session(id).orElseThrow(SessionTokens::sessionExpired));
+  }
+
+  private static Problem sessionExpired() {
+    return new Problem(410, "SESSIONEXPIRED", "the session has expired or was closed");
   }
 
   /** Whether this member can confirm that the session is alive without a linearizable read. */

@@ -11,9 +11,7 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.handler.SessionTokens;
 import io.quorate.protocol.http.handler.SocketResource;
 import io.quorate.security.auth.ClientName;
-import io.quorate.security.auth.SessionSecret;
 import io.quorate.server.limit.ClientMemoryBudget;
-import io.quorate.state.Session;
 import io.quorate.state.tree.IllegalPathException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -295,10 +293,20 @@ final class WatchSocket implements SocketResource.Socket {
 
   private void ping(@Nullable String id) {
     long zxid = streams.firedZxid();
+    String sessionToken = token;
+    CompletableFuture<?> heartbeat =
+        sessionToken == null
+            ? CompletableFuture.completedFuture(null)
+            : sessionTokens.verify(sessionToken).thenCompose(sessionTokens::acknowledgeHeartbeat);
     subscriptions
         .sync()
-        .thenRunAsync(
-            () -> {
+        .thenCompose(synced -> heartbeat)
+        .whenCompleteAsync(
+            (acknowledged, failure) -> {
+              if (failure != null) {
+                sendError(id, failure);
+                return;
+              }
               var pong = SocketMessages.of(id, "pong");
               pong.put("zxid", Json.hex(zxid));
               writer.respond(pong);
@@ -325,27 +333,19 @@ final class WatchSocket implements SocketResource.Socket {
     CompletableFuture<Long> verified = sessionTokens.verify(sessionToken);
     attachedSession = verified;
     verified
-        .thenCompose(sessionTokens::confirmedState)
+        .thenCompose(sessionTokens::acknowledgeHeartbeat)
         .whenCompleteAsync(
-            (state, failure) -> {
+            (session, failure) -> {
               if (failure != null) {
                 sendError(id, failure);
                 return;
               }
-              long session = SessionSecret.Token.parse(sessionToken).orElseThrow().sessionId();
-              int timeoutMs = state.session(session).map(Session::timeoutMs).orElse(0);
-              if (timeoutMs == 0) {
-                sendError(
-                    id,
-                    new Problem(410, "SESSIONEXPIRED", "the session has expired or was closed"));
-              } else {
-                token = sessionToken;
-                var attached = SocketMessages.of(id, "attached");
-                attached.put("session", Json.hex(session));
-                attached.put("timeoutMs", timeoutMs);
-                writer.respond(attached);
-                keepAlive(session, timeoutMs);
-              }
+              token = sessionToken;
+              var attached = SocketMessages.of(id, "attached");
+              attached.put("session", Json.hex(session.id()));
+              attached.put("timeoutMs", session.timeoutMs());
+              writer.respond(attached);
+              keepAlive(session.id(), session.timeoutMs());
             },
             executor);
   }
