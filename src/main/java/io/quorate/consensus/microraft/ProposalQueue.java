@@ -69,7 +69,9 @@ final class ProposalQueue {
     if (context.isLeader() || !context.leadership().hasLeader() || context.isStopping()) {
       admit(newPendingProposal(entry, future));
     } else if (!forwarded.send(
-        requestId -> new PeerFrame.ProposeRequest(requestId, entry), future)) {
+        requestId -> new PeerFrame.ProposeRequest(requestId, entry),
+        future,
+        context.config().proposalTimeoutNanos(entry.length))) {
       future.complete(new ProposalResult.Rejected("the leader cannot be reached"));
     }
   }
@@ -132,7 +134,10 @@ final class ProposalQueue {
   }
 
   private void replicate(RaftNodeImpl raft, PendingProposal proposal) {
-    uncommitted.add(proposal);
+    long timeoutNanos = context.config().proposalTimeoutNanos(proposal.entry().length);
+    uncommitted.add(
+        new PendingProposal(
+            proposal.entry(), proposal.future(), context.nanoTime() + timeoutNanos));
     long delayNanos = snapshots.throttleDelayNanos(proposal.entry().length);
     if (delayNanos > 0) {
       notBeforeNanos = context.nanoTime() + delayNanos;

@@ -130,7 +130,7 @@ final class RaftMember extends Participant {
             this,
             snapshotFiles,
             assertions,
-            () -> peers.isAnyFollowerCatchingUp() || feeds.isAnyObserverCatchingUp(),
+            this::isAnyPeerCatchingUp,
             () -> admitDeferredProposals());
     proposals = new ProposalQueue(this, scaledTime, assertions, snapshots, randomFirstRequestId());
     leadershipTransfer = new LeadershipTransfer(this, peers, proposals::setPaused);
@@ -502,6 +502,10 @@ final class RaftMember extends Participant {
     return membershipReconciler.pendingMembers();
   }
 
+  private boolean isAnyPeerCatchingUp() {
+    return pipeline.isAnyFollowerCatchingUp() || feeds.isAnyObserverCatchingUp();
+  }
+
   private void admitDeferredProposals() {
     proposals.admitDeferred();
   }
@@ -522,7 +526,7 @@ final class RaftMember extends Participant {
       new LogRingBuffer(node.state().log())
           .trim(
               report.getLog().getLastSnapshotIndex(),
-              peers.isAnyFollowerCatchingUp()
+              isAnyPeerCatchingUp()
                   ? snapshots.maxRetainedBytesForCatchUp()
                   : RETAINED_FOR_FOLLOWERS_BYTES);
     }

@@ -6,8 +6,6 @@ import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.AppendEntriesSuccessResponse;
-import io.microraft.model.message.InstallSnapshotRequest;
-import java.util.List;
 
 /**
  * Builds modified copies of MicroRaft messages for the workarounds in {@link RaftMessageFilter} and
@@ -28,17 +26,20 @@ final class RaftMessageCopies {
         response.getFlowControlSequenceNumber());
   }
 
-  /** Responds to a snapshot below the commit index, up to which the log matches every leader's. */
+  /**
+   * Declines a snapshot by acknowledging the commit index, up to which the log matches every
+   * leader's.
+   */
   static AppendEntriesSuccessResponse alreadyCommitted(
-      RaftNodeImpl raft, InstallSnapshotRequest request) {
+      RaftNodeImpl raft, long querySequence, long flowSequence) {
     return MODEL
         .createAppendEntriesSuccessResponseBuilder()
         .setGroupId(raft.getGroupId())
         .setSender(raft.getLocalEndpoint())
         .setTerm(raft.state().term())
         .setLastLogIndex(raft.state().commitIndex())
-        .setQuerySequenceNumber(request.getQuerySequenceNumber())
-        .setFlowControlSequenceNumber(request.getFlowControlSequenceNumber())
+        .setQuerySequenceNumber(querySequence)
+        .setFlowControlSequenceNumber(flowSequence)
         .build();
   }
 
@@ -85,11 +86,13 @@ final class RaftMessageCopies {
   }
 
   /**
-   * Strips the entries from an AppendEntries request, for a member whose disk is full. The member
-   * still receives the heartbeat and the commit index, and acknowledges no new entries.
+   * Returns the request with only its first {@code count} entries, and its commit index capped at
+   * the last of them. The follower may already have committed later entries; MicroRaft would move
+   * its commit index back and fail.
    */
-  static AppendEntriesRequest withoutEntries(AppendEntriesRequest request) {
-    if (request.getLogEntries().isEmpty()) {
+  static AppendEntriesRequest withFirstEntries(AppendEntriesRequest request, int count) {
+    long lastIndex = request.getPreviousLogIndex() + count;
+    if (count == request.getLogEntries().size() && request.getCommitIndex() <= lastIndex) {
       return request;
     }
     return MODEL
@@ -99,8 +102,8 @@ final class RaftMessageCopies {
         .setTerm(request.getTerm())
         .setPreviousLogTerm(request.getPreviousLogTerm())
         .setPreviousLogIndex(request.getPreviousLogIndex())
-        .setCommitIndex(Math.min(request.getCommitIndex(), request.getPreviousLogIndex()))
-        .setLogEntries(List.of())
+        .setCommitIndex(Math.min(request.getCommitIndex(), lastIndex))
+        .setLogEntries(request.getLogEntries().subList(0, count))
         .setQuerySequenceNumber(request.getQuerySequenceNumber())
         .setFlowControlSequenceNumber(request.getFlowControlSequenceNumber())
         .build();

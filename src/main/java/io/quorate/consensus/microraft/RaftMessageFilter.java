@@ -123,6 +123,14 @@ final class RaftMessageFilter implements Transport {
       context.send(peer, new PeerFrame.Raft(message, rejectionHint()));
     } else if (message instanceof AppendEntriesSuccessResponse success) {
       responses.respond(peer, success);
+    } else if (message instanceof InstallSnapshotResponse response
+        && !snapshots.hasLogSpace()
+        && context.node() instanceof RaftNodeImpl raft) {
+      // The leader would create one snapshot after another, which this member cannot store.
+      responses.respond(
+          peer,
+          RaftMessageCopies.alreadyCommitted(
+              raft, response.getQuerySequenceNumber(), response.getFlowControlSequenceNumber()));
     } else {
       context.send(peer, new PeerFrame.Raft(message, 0));
     }
@@ -179,7 +187,7 @@ final class RaftMessageFilter implements Transport {
       }
       case AppendEntriesFailureResponse failure -> {
         if (failure.getTerm() >= state.term()) {
-          pipeline.onAppendRejected(from);
+          pipeline.onAppendRejected(from, failure.getExpectedNextIndex() - 1);
           handleResponse(raft, from, applyRejectionHint(state, from, failure, frame.rejectHint()));
         }
       }
@@ -191,14 +199,18 @@ final class RaftMessageFilter implements Transport {
       case AppendEntriesRequest request -> {
         recordLeader(from, state, request);
         handleAppendEntries(
-            raft, snapshots.hasLogSpace() ? request : RaftMessageCopies.withoutEntries(request));
+            raft,
+            snapshots.hasLogSpace() ? request : RaftMessageCopies.withFirstEntries(request, 0));
       }
       case InstallSnapshotRequest request -> {
         recordLeader(from, state, request);
         if (request.getTerm() == state.term() && request.getSnapshotIndex() < state.commitIndex()) {
           // This member has committed more than it has acknowledged. MicroRaft would not respond.
           snapshotFiles.incoming().abort();
-          responses.respond(from, RaftMessageCopies.alreadyCommitted(raft, request));
+          responses.respond(
+              from,
+              RaftMessageCopies.alreadyCommitted(
+                  raft, request.getQuerySequenceNumber(), request.getFlowControlSequenceNumber()));
         } else if (request.getSnapshotChunk() == null
             || snapshotFiles.incoming().isComplete(request.getSnapshotIndex())) {
           if (request.getTerm() >= state.term()

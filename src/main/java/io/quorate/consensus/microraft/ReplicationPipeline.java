@@ -15,6 +15,7 @@ import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.frame.PeerFrameCodec;
 import io.quorate.consensus.microraft.node.RaftContext;
+import io.quorate.consensus.microraft.store.OutgoingSnapshots;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
@@ -40,6 +41,9 @@ import org.jspecify.annotations.Nullable;
  * follower lacks that entry and rejects the request, which is the next heartbeat at the latest.
  * MicroRaft then probes for the follower's match index, with one request of entries in flight.
  *
+ * <p>A follower with a full disk drops all entries. Until its match index advances, it is probed
+ * with 1 entry at a time, with exponential backoff.
+ *
  * <p>Active only on the leader. Confined to the Raft thread.
  */
 final class ReplicationPipeline {
@@ -47,6 +51,12 @@ final class ReplicationPipeline {
   private static final int MAX_ENTRIES_PER_REQUEST = 16;
   private static final long MAX_IN_FLIGHT_BYTES = 4L << 20;
   private static final int MAX_IN_FLIGHT_REQUESTS = 128;
+
+  /** Keeps a request on a slow link from delaying heartbeats. A larger entry is sent alone. */
+  private static final int MAX_BYTES_PER_REQUEST = 512 << 10;
+
+  private static final long MIN_PROBE_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MAX_PROBE_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** A request that carries nothing new is dropped this soon after the previous one. */
   private static final long REDUNDANT_WITHIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -83,8 +93,32 @@ final class ReplicationPipeline {
      */
     boolean replicating;
 
+    /** The index in the follower's latest acknowledgement. */
+    long acceptedIndex;
+
+    long lastProgressNanos;
+
+    /** Positive if entries were lost and the follower has accepted none since. */
+    long probeBackoffNanos;
+
+    long nextProbeNanos;
+
     SendWindow(int term) {
       this.term = term;
+    }
+
+    /** The first retry is immediate. */
+    void onEntriesLost(long nowNanos) {
+      nextProbeNanos = nowNanos + probeBackoffNanos;
+      probeBackoffNanos =
+          Math.clamp(2 * probeBackoffNanos, MIN_PROBE_BACKOFF_NANOS, MAX_PROBE_BACKOFF_NANOS);
+    }
+
+    int maxEntries(long nowNanos) {
+      if (probeBackoffNanos == 0) {
+        return MAX_ENTRIES_PER_REQUEST;
+      }
+      return nowNanos - nextProbeNanos >= 0 ? 1 : 0;
     }
 
     void add(long lastIndex, List<LogEntry> entries, long nowNanos) {
@@ -159,17 +193,23 @@ final class ReplicationPipeline {
     windows.forEach(
         (peer, window) -> {
           if (peer.id() == id) {
+            window.probeBackoffNanos = 0;
             window.reset();
           }
         });
   }
 
   /** Stops pipelining to a follower that rejected a request because it lacks the previous entry. */
-  void onAppendRejected(PeerEndpoint from) {
+  void onAppendRejected(PeerEndpoint from, long previousIndex) {
     SendWindow window = windows.get(from);
-    if (window != null) {
-      window.reset();
+    // One loss makes the follower reject every later request, also after the retry has been sent.
+    if (window == null || previousIndex > window.lastSentIndex) {
+      return;
     }
+    if (!window.inFlight.isEmpty()) {
+      window.onEntriesLost(context.nanoTime());
+    }
+    window.reset();
   }
 
   /**
@@ -178,9 +218,37 @@ final class ReplicationPipeline {
    */
   void onAppendAccepted(PeerEndpoint from, long matchIndex) {
     SendWindow window = windows.get(from);
-    if (window != null && matchIndex >= window.lastSentIndex) {
+    if (window == null) {
+      return;
+    }
+    if (matchIndex != window.acceptedIndex) {
+      window.acceptedIndex = matchIndex;
+      window.lastProgressNanos = context.nanoTime();
+      window.probeBackoffNanos = 0;
+    }
+    if (matchIndex >= window.lastSentIndex && window.probeBackoffNanos == 0) {
       window.replicating = true;
     }
+  }
+
+  /**
+   * Returns whether a follower that makes progress still has to be sent committed entries from the
+   * log.
+   */
+  boolean isAnyFollowerCatchingUp() {
+    RaftNodeImpl raft = context.node();
+    return raft != null
+        && windows.entrySet().stream()
+            .anyMatch(
+                entry -> {
+                  SendWindow window = entry.getValue();
+                  return window.acceptedIndex > 0
+                      && window.lastSentIndex < raft.state().commitIndex()
+                      && raft.state().log().containsLogEntry(window.acceptedIndex + 1)
+                      && context.nanoTime() - window.lastProgressNanos
+                          < OutgoingSnapshots.IDLE_TIMEOUT_NANOS
+                      && context.link().isConnected(entry.getKey());
+                });
   }
 
   /**
@@ -214,10 +282,10 @@ final class ReplicationPipeline {
   @Nullable AppendEntriesRequest rewriteRequest(PeerEndpoint to, AppendEntriesRequest request) {
     SendWindow window = windows.get(to);
     RaftNodeImpl raft = context.node();
-    AppendEntriesRequest outgoing = capCommitIndex(request);
     if (window == null || raft == null || window.term != request.getTerm()) {
-      return outgoing;
+      return limit(request, MAX_ENTRIES_PER_REQUEST);
     }
+    AppendEntriesRequest outgoing = limit(request, window.maxEntries(context.nanoTime()));
     RaftState state = raft.state();
     if (window.continuesFromLastSent() && window.lastSentIndex > request.getPreviousLogIndex()) {
       long lastIndex =
@@ -244,27 +312,13 @@ final class ReplicationPipeline {
     return outgoing;
   }
 
-  /**
-   * Caps the request's commit index at its last entry. The follower may already have appended and
-   * committed later entries; MicroRaft would move its commit index back to that entry and fail.
-   */
-  private static AppendEntriesRequest capCommitIndex(AppendEntriesRequest request) {
-    long lastIndex = request.getPreviousLogIndex() + request.getLogEntries().size();
-    if (request.getCommitIndex() <= lastIndex) {
-      return request;
+  private static AppendEntriesRequest limit(AppendEntriesRequest request, int maxEntries) {
+    List<LogEntry> entries = request.getLogEntries();
+    int count = Math.min(entries.size(), maxEntries);
+    while (count > 1 && PeerFrameCodec.sizeOf(entries.subList(0, count)) > MAX_BYTES_PER_REQUEST) {
+      count--;
     }
-    return MODEL
-        .createAppendEntriesRequestBuilder()
-        .setGroupId(request.getGroupId())
-        .setSender(request.getSender())
-        .setTerm(request.getTerm())
-        .setPreviousLogTerm(request.getPreviousLogTerm())
-        .setPreviousLogIndex(request.getPreviousLogIndex())
-        .setCommitIndex(lastIndex)
-        .setLogEntries(request.getLogEntries())
-        .setQuerySequenceNumber(request.getQuerySequenceNumber())
-        .setFlowControlSequenceNumber(request.getFlowControlSequenceNumber())
-        .build();
+    return RaftMessageCopies.withFirstEntries(request, count);
   }
 
   private void recordSent(SendWindow window, AppendEntriesRequest request, RaftState state) {
@@ -348,18 +402,20 @@ final class ReplicationPipeline {
     if (previous == null || lastIndex > index && !log.containsLogEntry(index + 1)) {
       return null;
     }
-    return MODEL
-        .createAppendEntriesRequestBuilder()
-        .setGroupId(state.groupId())
-        .setSender(state.localEndpoint())
-        .setTerm(state.term())
-        .setPreviousLogTerm(previous.getTerm())
-        .setPreviousLogIndex(index)
-        .setCommitIndex(Math.min(state.commitIndex(), lastIndex))
-        .setLogEntries(
-            lastIndex > index ? log.getLogEntriesBetween(index + 1, lastIndex) : List.of())
-        .setQuerySequenceNumber(querySequence)
-        .setFlowControlSequenceNumber(flowControlSequence)
-        .build();
+    AppendEntriesRequest request =
+        MODEL
+            .createAppendEntriesRequestBuilder()
+            .setGroupId(state.groupId())
+            .setSender(state.localEndpoint())
+            .setTerm(state.term())
+            .setPreviousLogTerm(previous.getTerm())
+            .setPreviousLogIndex(index)
+            .setCommitIndex(Math.min(state.commitIndex(), lastIndex))
+            .setLogEntries(
+                lastIndex > index ? log.getLogEntriesBetween(index + 1, lastIndex) : List.of())
+            .setQuerySequenceNumber(querySequence)
+            .setFlowControlSequenceNumber(flowControlSequence)
+            .build();
+    return limit(request, MAX_ENTRIES_PER_REQUEST);
   }
 }

@@ -1,7 +1,9 @@
 package io.quorate.consensus.microraft;
 
+import io.microraft.RaftNodeStatus;
 import io.microraft.RaftRole;
 import io.microraft.impl.RaftNodeImpl;
+import io.microraft.model.impl.log.DefaultRaftGroupMembersViewOrBuilder;
 import io.microraft.model.log.SnapshotChunk;
 import io.quorate.consensus.microraft.frame.SnapshotFileOperation;
 import io.quorate.consensus.microraft.frame.SnapshotMetadata;
@@ -23,6 +25,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when MicroRaft takes a snapshot, and has the {@code LogConsumer} write a durable
  * checkpoint for each one.
+ *
+ * <p>A newer snapshot would invalidate the one being sent to a peer, and drop the log that the peer
+ * needs afterwards. A peer that makes progress therefore pins both, as far as disk space allows,
+ * and checkpoints are meanwhile taken without MicroRaft (workaround 22).
  *
  * <p>The log can be compacted only up to the latest durable checkpoint, so proposals are deferred
  * while too much of it is not covered by one. Confined to the Raft thread.
@@ -46,6 +52,13 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
   private long snapshotIndex;
   private int snapshotTerm;
   private @Nullable SnapshotMetadata snapshotMeta;
+
+  /**
+   * The index of the latest checkpoint, durable or not. Above the snapshot's if the log was pinned.
+   */
+  private long checkpointIndex;
+
+  private long bytesSinceSnapshot;
   private long durableIndex;
   private boolean checkpointRequested;
   private boolean snapshotRequested;
@@ -90,6 +103,7 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
   void restoreFrom(RestoredLog log) {
     appliedIndex = log.index();
     snapshotIndex = log.index();
+    checkpointIndex = log.index();
     snapshotTerm = log.term();
     snapshotMeta = log.meta();
   }
@@ -101,6 +115,7 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
   /** Counts an applied state machine entry towards the next checkpoint. */
   void addAppliedBytes(int entryBytes) {
     schedule.onApplied(entryBytes);
+    bytesSinceSnapshot += entryBytes;
   }
 
   void onApplied(long index) {
@@ -135,26 +150,73 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
       }
       return;
     }
-    // A newer snapshot would invalidate the one being sent to a peer, and compact the log that the
-    // peer needs afterwards (workaround 22).
-    boolean serving = snapshotFiles.outgoing().isServing() || peerCatchingUp.getAsBoolean();
-    boolean due =
-        (serving
-                ? schedule.isOverdue()
-                : schedule.isDue() || schedule.isIdleCheckpointDue(context.nanoTime()))
-            && snapshotIndex <= durableIndex;
-    if (snapshotRequested || checkpointRequested || due) {
+    boolean scheduled =
+        (schedule.isDue() || schedule.isIdleCheckpointDue(context.nanoTime()))
+            && checkpointIndex <= durableIndex;
+    boolean due = scheduled || checkpointRequested;
+    if (snapshotRequested || ((due || hasExcessLog()) && !isLogPinned())) {
+      takeSnapshot(raft);
+    } else if (due) {
       snapshotInProgress = true;
-      raft.takeSnapshot()
-          .whenComplete(
-              (report, failure) -> {
-                snapshotInProgress = false;
-                // If an election started in the meantime, the next tick retries (workaround 26).
-                if (raft.state().role() != RaftRole.CANDIDATE) {
-                  assertions.check(failure);
-                }
-              });
+      context
+          .thread()
+          .execute(() -> takeCheckpointOnly(raft)); // the caller may be applying an entry
     }
+  }
+
+  /** The pinned log may use half of the disk space that would be free without it. */
+  private boolean isLogPinned() {
+    return (snapshotFiles.outgoing().isServing() || peerCatchingUp.getAsBoolean())
+        && bytesSinceSnapshot < store().log().freeBytes()
+        && !isLowOnSpace();
+  }
+
+  /**
+   * Returns whether log that was pinned should be compacted before the next scheduled checkpoint.
+   */
+  private boolean hasExcessLog() {
+    return checkpointIndex > snapshotIndex
+        && checkpointIndex <= durableIndex
+        && (bytesSinceSnapshot > schedule.maxUncheckpointedBytes() || isLowOnSpace());
+  }
+
+  private void takeSnapshot(RaftNodeImpl raft) {
+    snapshotInProgress = true;
+    raft.takeSnapshot()
+        .whenComplete(
+            (report, failure) -> {
+              snapshotInProgress = false;
+              // If an election started in the meantime, the next tick retries (workaround 26).
+              if (raft.state().role() != RaftRole.CANDIDATE) {
+                assertions.check(failure);
+              }
+              if (failure == null && snapshotIndex <= durableIndex) {
+                compactLog();
+              }
+            });
+  }
+
+  private void takeCheckpointOnly(RaftNodeImpl raft) {
+    snapshotInProgress = false;
+    checkpointRequested = false;
+    if (appliedIndex > checkpointIndex && !RaftNodeStatus.isTerminal(raft.getStatus())) {
+      store().flush();
+      checkpoint(
+          appliedIndex,
+          new SnapshotMetadata(
+              raft.state().log().getLogEntry(appliedIndex).getTerm(),
+              raft.getCommittedMembers().populate(new DefaultRaftGroupMembersViewOrBuilder())));
+    }
+  }
+
+  private void checkpoint(long index, SnapshotMetadata meta) {
+    recordCheckpoint(index);
+    context.logConsumer().checkpoint(index, meta.encode());
+  }
+
+  private void recordCheckpoint(long index) {
+    checkpointIndex = index;
+    schedule.onSnapshotTaken(index);
   }
 
   /** Requests a checkpoint ahead of schedule. */
@@ -198,19 +260,22 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
    * compaction.
    */
   void checkDiskSpace() {
-    WriteAheadLog wal = store().log();
-    wal.checkDiskSpace();
-    long requiredBytes = context.config().diskReserveBytes() + schedule.maxCheckpointBytes();
-    boolean lowOnSpace = wal.freeBytes() < 2 * requiredBytes;
-    if ((lowOnSpace || !wal.hasReserve())
+    store().log().checkDiskSpace();
+    if (isLowOnSpace()
         && schedule.uncheckpointedBytes() >= context.config().segmentBytes()
-        && snapshotIndex <= durableIndex) {
+        && checkpointIndex <= durableIndex) {
       requestCheckpoint();
     }
   }
 
+  private boolean isLowOnSpace() {
+    WriteAheadLog wal = store().log();
+    long requiredBytes = context.config().diskReserveBytes() + schedule.maxCheckpointBytes();
+    return wal.freeBytes() < 2 * requiredBytes || !wal.hasReserve();
+  }
+
   void requestCheckpointIfBacklogFull() {
-    if (isCheckpointBacklogFull() && snapshotIndex <= durableIndex) {
+    if (isCheckpointBacklogFull() && checkpointIndex <= durableIndex) {
       requestCheckpoint();
     }
   }
@@ -238,12 +303,17 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
     durableIndex = index;
     schedule.onCheckpointDurable(index);
     checkpointWaiters.removeIf(waiter -> waiter.index <= index && waiter.covered.complete(null));
+    compactLog();
+    onCheckpointDurable.run();
+    maybeTakeSnapshot();
+  }
+
+  private void compactLog() {
     RaftNodeImpl raft = context.node();
     store()
         .checkpointDurable(
-            index, raft == null ? index + 1 : new LogRingBuffer(raft.state().log()).firstIndex());
-    onCheckpointDurable.run();
-    maybeTakeSnapshot();
+            durableIndex,
+            raft == null ? durableIndex + 1 : new LogRingBuffer(raft.state().log()).firstIndex());
   }
 
   /**
@@ -274,8 +344,10 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
       return;
     }
     checkpointRequested = false;
+    if (chunk.getIndex() > checkpointIndex) {
+      checkpoint(chunk.getIndex(), meta);
+    }
     recordSnapshot(chunk.getIndex());
-    context.logConsumer().checkpoint(chunk.getIndex(), meta.encode());
     if (snapshotRequested) {
       snapshotRequested = false;
       snapshotFiles.outgoing().create(chunk.getIndex(), meta, context.logConsumer());
@@ -287,7 +359,10 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
    */
   void recordSnapshot(long index) {
     snapshotIndex = index;
-    schedule.onSnapshotTaken(index);
+    bytesSinceSnapshot = 0;
+    if (index > checkpointIndex) {
+      recordCheckpoint(index);
+    }
   }
 
   @Override

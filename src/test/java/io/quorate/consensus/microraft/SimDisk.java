@@ -19,6 +19,7 @@ import java.util.function.LongConsumer;
  * changes.
  */
 final class SimDisk implements Disk {
+  static final long SIZE_BYTES = 1L << 40;
   private static final int SECTOR_BYTES = 512;
 
   private final Map<String, Inode> names = new TreeMap<>();
@@ -35,7 +36,7 @@ final class SimDisk implements Disk {
   int queueMs;
 
   /** The free space that the disk reports. */
-  long usableBytes = 1L << 40;
+  long usableBytes = SIZE_BYTES;
 
   /** Whether 1 in 200 fsyncs stalls for up to 300 ms. */
   boolean stalls = true;

@@ -1131,11 +1131,19 @@ public final class Simulation {
       createUnlistedMember();
     }
     members.forEach(member -> member.snapshotTriggerBytes = 2_000 + random.nextInt(40_000));
+    boolean fillsDisks = seed % 8 == 1;
+    if (seed % 16 == 2) {
+      snapshotPaddingBytes = 600_000;
+      randomMember().inboundBytesPerSecond = 400_000;
+    }
     members.forEach(SimMember::start);
     runFor(2_000);
     for (int step = 0; step < steps; step++) {
       beforeStep.run();
       injectFault();
+      if (fillsDisks && random.nextInt(4) == 0) {
+        randomMember().disk.usableBytes = random.nextBoolean() ? 0 : SimDisk.SIZE_BYTES;
+      }
       callLeader(members.get(step % members.size()));
       int load = random.nextInt(20);
       for (int i = 0; i < load; i++) {
@@ -1314,6 +1322,7 @@ public final class Simulation {
     lossRate = 0;
     starveCpu(0);
     members.forEach(member -> member.disk.setExtraLatency(0));
+    members.forEach(member -> member.disk.usableBytes = SimDisk.SIZE_BYTES);
     members.stream().filter(m -> !m.isUp()).forEach(SimMember::start);
     await("a leader is elected", 30_000, () -> leader() != null);
     int before = acks;

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * @param electionTimeout maximum time without a leader heartbeat before a follower starts an
  *     election
  * @param proposalTimeout time after which a proposal without a response completes as {@code
- *     Unknown}
+ *     Unknown}; see {@link #proposalTimeoutNanos}
  * @param segmentBytes size of a write-ahead log segment
  * @param snapshotTriggerBytes bytes of entries after a checkpoint that trigger the next one,
  *     including a fixed overhead per entry; see {@code CheckpointSchedule}
@@ -97,6 +97,15 @@ public record ConsensusConfig(
   /** Returns a builder with the defaults for a single-member cluster. */
   public static Builder builder(int id, Path dataDir) {
     return new Builder(id, dataDir);
+  }
+
+  /**
+   * Returns the timeout of a proposal that is in flight: {@link #proposalTimeout} for each 8 KiB,
+   * at most 5 times. The caller retries after a timeout, and a large duplicate further delays the
+   * slow link or disk that caused it.
+   */
+  public long proposalTimeoutNanos(int entryBytes) {
+    return proposalTimeout.toNanos() * Math.clamp(Math.ceilDiv(entryBytes, 8 << 10), 1, 5);
   }
 
   public static final class Builder {

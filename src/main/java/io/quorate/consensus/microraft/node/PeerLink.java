@@ -140,7 +140,7 @@ public final class PeerLink {
     transport.setPeerAddresses(addresses);
   }
 
-  boolean isConnected(PeerEndpoint peer) {
+  public boolean isConnected(PeerEndpoint peer) {
     return transport.isConnected(peer.id());
   }
 

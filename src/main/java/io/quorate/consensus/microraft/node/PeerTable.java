@@ -39,7 +39,6 @@ public final class PeerTable {
   private static final long HELLO_TTL_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long REPLACEABLE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(60);
-  private static final long CATCH_UP_LAG_ENTRIES = 256;
   private static final String LOST_DATA_SUFFIX = " (runs on another data directory)";
 
   /** Limit on tracked incarnations. A member has one, and each lost disk adds another. */
@@ -403,26 +402,5 @@ public final class PeerTable {
         local ? localLastIndex : matchIndex,
         local || reachable,
         roundTrips.estimateNanos(member.id()));
-  }
-
-  /**
-   * Returns whether this member is the leader and a reachable follower that lags far behind is
-   * catching up from the log.
-   */
-  public boolean isAnyFollowerCatchingUp() {
-    RaftNodeImpl raft = context.node();
-    if (raft == null || !context.isLeader()) {
-      return false;
-    }
-    long commitIndex = raft.state().commitIndex();
-    for (RaftEndpoint endpoint : raft.getEffectiveMembers().getMembers()) {
-      PeerEndpoint peer = (PeerEndpoint) endpoint;
-      long match = matchIndex(raft, peer);
-      boolean lagging = match > 0 && commitIndex - match > CATCH_UP_LAG_ENTRIES;
-      if (lagging && isReachable(peer) && !peer.equals(raft.getLocalEndpoint())) {
-        return true;
-      }
-    }
-    return false;
   }
 }

@@ -21,10 +21,10 @@ import java.util.function.Predicate;
  */
 public final class PendingLeaderRequests<T> {
   private final RaftContext context;
-  private final long timeoutNanos;
+  private final long defaultTimeoutNanos;
   private final BiConsumer<CompletableFuture<T>, String> onNoResponse;
 
-  /** By request ID. Insertion order is deadline order, since all requests have the same timeout. */
+  /** By request ID, in the order of sending. */
   private final Map<Long, PendingRequest<T>> inFlight = new LinkedHashMap<>();
 
   private long nextRequestId;
@@ -45,7 +45,7 @@ public final class PendingLeaderRequests<T> {
       BiConsumer<CompletableFuture<T>, String> onNoResponse) {
     this.context = context;
     this.nextRequestId = firstRequestId;
-    this.timeoutNanos = timeoutNanos;
+    this.defaultTimeoutNanos = timeoutNanos;
     this.onNoResponse = onNoResponse;
   }
 
@@ -56,12 +56,26 @@ public final class PendingLeaderRequests<T> {
    * @return false only if nothing was sent; {@code future} is then left incomplete
    */
   public boolean send(LongFunction<PeerFrame> frameFactory, CompletableFuture<T> future) {
+    return send(frameFactory, future, defaultTimeoutNanos);
+  }
+
+  /** Sends a request with a timeout of its own to the current leader. */
+  public boolean send(
+      LongFunction<PeerFrame> frameFactory, CompletableFuture<T> future, long timeoutNanos) {
     int leaderId = context.leadership().leaderId();
-    return leaderId != 0 && send(leaderId, frameFactory, future);
+    return leaderId != 0 && send(leaderId, frameFactory, future, timeoutNanos);
   }
 
   /** Sends a request to the member with this ID. */
   boolean send(int id, LongFunction<PeerFrame> frameFactory, CompletableFuture<T> future) {
+    return send(id, frameFactory, future, defaultTimeoutNanos);
+  }
+
+  private boolean send(
+      int id,
+      LongFunction<PeerFrame> frameFactory,
+      CompletableFuture<T> future,
+      long timeoutNanos) {
     long requestId = nextRequestId++;
     inFlight.put(requestId, new PendingRequest<>(future, id, context.nanoTime() + timeoutNanos));
     if (context.send(id, frameFactory.apply(requestId))) {

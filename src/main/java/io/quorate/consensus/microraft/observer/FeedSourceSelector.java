@@ -28,6 +28,12 @@ final class FeedSourceSelector {
   /** Minimum time with one source before switching to a better one. */
   private static final long MIN_SWITCH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /**
+   * Time after a snapshot during which its source, which has pinned the log, is preferred to the
+   * leader.
+   */
+  private static final long CATCH_UP_NANOS = TimeUnit.MINUTES.toNanos(10);
+
   private static final long FAILED_SOURCE_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private final RaftContext context;
@@ -37,6 +43,8 @@ final class FeedSourceSelector {
   private int sourceId = NONE;
   private long selectedNanos;
   private long lastContactNanos;
+  private int snapshotSourceId = NONE;
+  private long lastSnapshotChunkNanos;
 
   FeedSourceSelector(RaftContext context, PeerTable peers) {
     this.context = context;
@@ -57,6 +65,12 @@ final class FeedSourceSelector {
     lastContactNanos = context.nanoTime();
   }
 
+  void recordSnapshotChunk() {
+    recordContact();
+    snapshotSourceId = sourceId;
+    lastSnapshotChunkNanos = lastContactNanos;
+  }
+
   /**
    * Drops a source that has timed out and selects the best candidate. Returns whether a new source
    * was selected.
@@ -64,6 +78,11 @@ final class FeedSourceSelector {
   boolean reselect(int leaderId) {
     long now = context.nanoTime();
     failedAtNanos.values().removeIf(nanos -> now - nanos >= FAILED_SOURCE_BACKOFF_NANOS);
+    if (leaderId == 0 && isPartitionedWithSource()) {
+      // The source is not at fault. If it were dropped, each observer would open its own stream
+      // once the partition heals.
+      lastContactNanos = now;
+    }
     if (sourceId != NONE && now - lastContactNanos >= timeoutNanos) {
       failedAtNanos.put(sourceId, now);
       sourceId = NONE;
@@ -71,7 +90,11 @@ final class FeedSourceSelector {
     if (sourceId != NONE && now - selectedNanos < MIN_SWITCH_INTERVAL_NANOS) {
       return false;
     }
-    int best = bestSource(leaderId);
+    boolean isCatchingUp =
+        sourceId != NONE
+            && sourceId == snapshotSourceId
+            && now - lastSnapshotChunkNanos < CATCH_UP_NANOS;
+    int best = bestSource(isCatchingUp ? sourceId : leaderId);
     if (best == NONE || best == sourceId) {
       return false;
     }
@@ -81,7 +104,13 @@ final class FeedSourceSelector {
     return true;
   }
 
-  private int bestSource(int leaderId) {
+  private boolean isPartitionedWithSource() {
+    List<PeerFrame.Hello> reachable = peers.recentHello();
+    return reachable.stream().noneMatch(FeedSourceSelector::isVoter)
+        && reachable.stream().anyMatch(peer -> peer.self().id() == sourceId);
+  }
+
+  private int bestSource(int preferredId) {
     List<PeerFrame.Hello> candidates =
         peers.recentHello().stream()
             .filter(peer -> !failedAtNanos.containsKey(peer.self().id()))
@@ -89,18 +118,22 @@ final class FeedSourceSelector {
             .toList();
     String zone = context.config().zone();
     if (context.config().followsZone() && !zone.isEmpty()) {
+      List<PeerFrame.Hello> local =
+          candidates.stream().filter(peer -> peer.zone().equals(zone)).toList();
       Optional<Integer> sameZone =
-          firstMatch(candidates, peer -> isVoter(peer) && peer.zone().equals(zone))
+          firstMatch(local, FeedSourceSelector::isVoter)
               .or(
                   () ->
                       firstMatch(
-                          candidates,
-                          peer -> isUpstreamObserver(peer) && peer.zone().equals(zone)));
+                          local,
+                          peer ->
+                              isUpstream(peer) && peer.participation() == Participation.FOLLOWING))
+              .or(() -> firstMatch(local, this::isUpstream));
       if (sameZone.isPresent()) {
         return sameZone.get();
       }
     }
-    return firstMatch(candidates, peer -> peer.self().id() == leaderId)
+    return firstMatch(candidates, peer -> peer.self().id() == preferredId)
         .or(() -> firstMatch(candidates, FeedSourceSelector::isVoter))
         .orElse(NONE);
   }
@@ -114,8 +147,7 @@ final class FeedSourceSelector {
     return peer.participation() == Participation.MEMBER;
   }
 
-  private boolean isUpstreamObserver(PeerFrame.Hello peer) {
-    return peer.participation() == Participation.FOLLOWING
-        && peer.self().id() < context.config().id();
+  private boolean isUpstream(PeerFrame.Hello peer) {
+    return peer.self().id() < context.config().id();
   }
 }

@@ -7,6 +7,7 @@ import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.frame.PeerFrameCodec;
 import io.quorate.consensus.microraft.node.RaftContext;
+import io.quorate.consensus.microraft.store.OutgoingSnapshots;
 import io.quorate.consensus.microraft.store.SnapshotFiles;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -36,9 +37,6 @@ public final class ObserverFeeds {
   private static final long BATCH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private static final long OBSERVER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-  /** How long the log is retained for an observer that was sent a snapshot. */
-  private static final long CATCH_UP_RETENTION_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private final RaftContext context;
   private final SnapshotFiles snapshotFiles;
@@ -70,15 +68,16 @@ public final class ObserverFeeds {
     long inFlightBytes;
     long lastContactNanos;
     long lastSendNanos;
-    long retainUntilNanos;
+    long lastProgressNanos;
 
     Feed(PeerEndpoint observer) {
       this.observer = observer;
     }
 
-    void acknowledge(long index) {
+    void acknowledge(long index, long nowNanos) {
       while (!inFlight.isEmpty() && inFlight.element().lastIndex <= index) {
         inFlightBytes -= inFlight.remove().bytes;
+        lastProgressNanos = nowNanos;
       }
     }
 
@@ -108,13 +107,13 @@ public final class ObserverFeeds {
     if (feed == null || !feed.observer.equals(from)) {
       LOG.info("Starting observer feed: observer={}, afterIndex={}", from, request.afterIndex());
       feed = new Feed(from);
-      feed.retainUntilNanos = now;
+      feed.lastProgressNanos = now;
       feed.restartAfter(request.afterIndex());
       feeds.put(from.id(), feed);
     } else if (request.resend()) {
       feed.restartAfter(request.afterIndex());
     } else {
-      feed.acknowledge(request.afterIndex());
+      feed.acknowledge(request.afterIndex(), now);
     }
     feed.lastContactNanos = now;
     send(feed, now, request.resend());
@@ -157,12 +156,14 @@ public final class ObserverFeeds {
     return feeds.isEmpty();
   }
 
-  /**
-   * Returns whether log compaction should be delayed for an observer that has just been sent a
-   * snapshot.
-   */
+  /** Returns whether an observer that makes progress is more than a window behind. */
   public boolean isAnyObserverCatchingUp() {
-    return feeds.values().stream().anyMatch(feed -> feed.retainUntilNanos - context.nanoTime() > 0);
+    return feeds.values().stream()
+        .anyMatch(
+            feed ->
+                feed.inFlightBytes >= WINDOW_BYTES
+                    && context.nanoTime() - feed.lastProgressNanos
+                        < OutgoingSnapshots.IDLE_TIMEOUT_NANOS);
   }
 
   /**
@@ -224,7 +225,6 @@ public final class ObserverFeeds {
     if (snapshot != null
         && snapshot.index() > feed.lastSentIndex
         && (snapshot.index() >= log.commitIndex() || log.entry(snapshot.index() + 1) != null)) {
-      feed.retainUntilNanos = nowNanos + CATCH_UP_RETENTION_NANOS;
       snapshotFiles
           .outgoing()
           .offer(

@@ -292,12 +292,14 @@ public final class ObserverLog implements ObserverFeeds.FeedLog, DiskRaftStore.S
   /**
    * Compacts the log after the {@link LogConsumer} has made a checkpoint at {@code checkpointIndex}
    * durable.
+   *
+   * @param pinned whether a downstream observer needs the log to catch up
    */
-  void markCheckpointDurable(long checkpointIndex) {
+  void markCheckpointDurable(long checkpointIndex, boolean pinned) {
     if (checkpointIndex <= durableIndex) {
       return;
     }
-    long previousDurableIndex = durableIndex;
+    long obsoleteIndex = pinned && hasSpaceForRetainedEntries() ? 0 : durableIndex;
     durableIndex = checkpointIndex;
     schedule.onCheckpointDurable(checkpointIndex);
     checkpointWaiters.removeIf(
@@ -305,7 +307,7 @@ public final class ObserverLog implements ObserverFeeds.FeedLog, DiskRaftStore.S
     int evictCount = 0;
     while (evictCount < retained.size()
         && retained.get(evictCount).getIndex() <= checkpointIndex
-        && (retained.get(evictCount).getIndex() <= previousDurableIndex
+        && (retained.get(evictCount).getIndex() <= obsoleteIndex
             || retained.size() - evictCount > MAX_RETAINED_ENTRIES)) {
       evictCount++;
     }
@@ -313,6 +315,20 @@ public final class ObserverLog implements ObserverFeeds.FeedLog, DiskRaftStore.S
     store.checkpointDurable(
         checkpointIndex, retained.isEmpty() ? appliedIndex + 1 : retained.getFirst().getIndex());
     checkpointIfDue();
+  }
+
+  /**
+   * The pinned log may use half of the free space, and must leave enough to reach the next
+   * checkpoint.
+   */
+  private boolean hasSpaceForRetainedEntries() {
+    long bytes =
+        retained.stream()
+            .mapToLong(
+                entry -> entry.getOperation() instanceof LogOperation.Entry data ? data.size() : 0)
+            .sum();
+    return bytes + schedule.maxUncheckpointedBytes()
+        < store.log().freeBytes() - store.log().reserveBytes();
   }
 
   // ---- feeds to downstream observers

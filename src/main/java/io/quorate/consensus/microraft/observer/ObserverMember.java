@@ -52,8 +52,14 @@ public final class ObserverMember extends Participant {
    */
   private static final long ACK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Minimum interval between two requests to resend missing entries. */
-  private static final long RESEND_REQUEST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  /**
+   * Minimum interval between two requests to resend the same entries. Every frame in flight shows
+   * the same gap.
+   */
+  private static final long RESEND_REQUEST_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /** Stops the entries of a feed, which then times out. */
+  private static final PeerFrame CANCEL_FEED = new PeerFrame.FeedRequest(Long.MAX_VALUE, true);
 
   /** Received bytes after which an acknowledgement is sent to the source. */
   private static final int ACK_THRESHOLD_BYTES = 512 << 10;
@@ -69,6 +75,7 @@ public final class ObserverMember extends Participant {
   private int unacknowledgedBytes;
   private long lastAckNanos;
   private long lastResendRequestNanos;
+  private long lastGapIndex = -1;
 
   private volatile MemberIdentity identity;
   private volatile MembershipView cachedView;
@@ -198,9 +205,7 @@ public final class ObserverMember extends Participant {
   }
 
   private void sendFollowRequest(boolean resend) {
-    long now = thread.nanoTime();
-    lastAckNanos = now;
-    lastResendRequestNanos = resend ? now : lastResendRequestNanos;
+    lastAckNanos = thread.nanoTime();
     unacknowledgedBytes = 0;
     if (sourceSelector.sourceId() != FeedSourceSelector.NONE) {
       send(sourceSelector.sourceId(), new PeerFrame.FeedRequest(log.appliedIndex(), resend));
@@ -263,8 +268,9 @@ public final class ObserverMember extends Participant {
     boolean isSource = from.id() == sourceSelector.sourceId() && !log.isRemoved();
     switch (frame) {
       case PeerFrame.Feed feed when isSource -> onFeed(feed);
+      case PeerFrame.Feed feed when feed.afterIndex() != Long.MAX_VALUE -> send(from, CANCEL_FEED);
       case PeerFrame.SnapshotData chunk when isSource -> {
-        sourceSelector.recordContact();
+        sourceSelector.recordSnapshotChunk();
         if (chunk.index() > log.appliedIndex() && log.store().log().canAppend()) {
           snapshotFiles.incoming().onChunk(from, chunk);
         }
@@ -304,7 +310,10 @@ public final class ObserverMember extends Participant {
       return;
     }
     if (feed.afterIndex() > log.appliedIndex()) {
-      if (thread.nanoTime() - lastResendRequestNanos >= RESEND_REQUEST_INTERVAL_NANOS) {
+      if (log.appliedIndex() != lastGapIndex
+          || thread.nanoTime() - lastResendRequestNanos >= RESEND_REQUEST_INTERVAL_NANOS) {
+        lastGapIndex = log.appliedIndex();
+        lastResendRequestNanos = thread.nanoTime();
         sendFollowRequest(true);
       }
       return;
@@ -369,7 +378,9 @@ public final class ObserverMember extends Participant {
     if (!leadership().hasLeader() || isStopping()) {
       future.complete(new ProposalResult.Rejected("no leader is known"));
     } else if (!proposals.send(
-        requestId -> new PeerFrame.ProposeRequest(requestId, entry), future)) {
+        requestId -> new PeerFrame.ProposeRequest(requestId, entry),
+        future,
+        config.proposalTimeoutNanos(entry.length))) {
       future.complete(new ProposalResult.Rejected("the leader cannot be reached"));
     }
   }
@@ -382,7 +393,8 @@ public final class ObserverMember extends Participant {
 
   @Override
   public void checkpointDurable(long index) {
-    log.markCheckpointDurable(index);
+    log.markCheckpointDurable(
+        index, snapshotFiles.outgoing().isServing() || feeds.isAnyObserverCatchingUp());
   }
 
   @Override

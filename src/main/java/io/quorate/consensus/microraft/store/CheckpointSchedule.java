@@ -94,11 +94,6 @@ public final class CheckpointSchedule {
     return bytesSinceSnapshot >= dueAtBytes;
   }
 
-  /** Returns whether a checkpoint is needed even while a peer is catching up. */
-  public boolean isOverdue() {
-    return bytesSinceSnapshot >= maxUncheckpointedBytes() / 2;
-  }
-
   /** Records that a snapshot of all applied state was taken at {@code index}. */
   public void onSnapshotTaken(long index) {
     pendingCheckpoints.add(new PendingCheckpoint(index, bytesSinceSnapshot));

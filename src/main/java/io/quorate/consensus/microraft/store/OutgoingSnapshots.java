@@ -25,7 +25,13 @@ import org.slf4j.LoggerFactory;
  * Sends snapshots to peers that are too far behind to catch up from the log.
  *
  * <p>A snapshot is created only when a peer needs one, and is written to a file, never buffered on
- * the heap. It is sent in chunks with a sliding window. Confined to the Raft thread.
+ * the heap. It is sent in chunks with a sliding window.
+ *
+ * <p>A transfer starts, and resumes after a silence, with a probe: an empty chunk, which the peer
+ * answers with its offset. Chunks are resent only if that offset shows a loss, never because the
+ * peer is slow.
+ *
+ * <p>Confined to the Raft thread.
  */
 public final class OutgoingSnapshots {
   private static final Logger LOG = LoggerFactory.getLogger(OutgoingSnapshots.class);
@@ -35,8 +41,10 @@ public final class OutgoingSnapshots {
 
   private static final int CHUNK_BYTES = 256 * 1024;
   private static final int WINDOW_BYTES = 4 * CHUNK_BYTES;
-  private static final long RETRANSMIT_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /** Time without progress after which a peer no longer pins a snapshot or the log. */
+  public static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final Disk disk;
   private final RaftExecutor raftExecutor;
@@ -52,7 +60,6 @@ public final class OutgoingSnapshots {
     final String name;
     final @Nullable FileCipher cipher;
     boolean ready;
-    boolean offered;
     long totalBytes;
     long lastUsedNanos;
     Disk.@Nullable DiskFile file;
@@ -74,13 +81,18 @@ public final class OutgoingSnapshots {
     long ackedBytes;
     long sentBytes;
     long lastActivityNanos;
-    long lastAckNanos;
+    long lastProgressNanos;
+
+    /** Whether further chunks wait until the fate of those in flight is known. */
+    boolean probing = true;
+
+    boolean restarted;
 
     Transfer(long index, PeerFrame completionFrame, long nowNanos) {
       this.index = index;
       this.completionFrame = completionFrame;
       this.lastActivityNanos = nowNanos;
-      this.lastAckNanos = nowNanos;
+      this.lastProgressNanos = nowNanos;
     }
   }
 
@@ -110,11 +122,11 @@ public final class OutgoingSnapshots {
   }
 
   /**
-   * Returns whether a transfer is in progress, or a snapshot was created for a peer that has not
-   * requested it again yet. A peer requests the latest snapshot on every heartbeat.
+   * Returns whether a peer is waiting for the snapshot, is receiving it, or may still be loading
+   * it.
    */
   public boolean isServing() {
-    return !transfers.isEmpty() || (currentSnapshot != null && !currentSnapshot.offered);
+    return currentSnapshot != null;
   }
 
   /**
@@ -176,9 +188,7 @@ public final class OutgoingSnapshots {
       abandon(snapshotFile);
       return;
     }
-    for (PeerEndpoint peer : transfers.keySet()) {
-      sendChunks(peer);
-    }
+    transfers.forEach(this::probe);
   }
 
   private void abandon(SnapshotFile snapshotFile) {
@@ -222,15 +232,24 @@ public final class OutgoingSnapshots {
    * @param completionFrame sent once the peer has the entire snapshot
    */
   public void offer(PeerEndpoint peer, long index, PeerFrame completionFrame) {
-    if (currentSnapshot != null) {
-      currentSnapshot.offered = true;
-    }
     Transfer transfer = transfers.get(peer);
     if (transfer == null || transfer.index != index) {
-      transfers.put(peer, new Transfer(index, completionFrame, raftExecutor.nanoTime()));
-      sendChunks(peer);
+      transfer = new Transfer(index, completionFrame, raftExecutor.nanoTime());
+      transfers.put(peer, transfer);
+      probe(peer, transfer);
     } else {
       transfer.completionFrame = completionFrame;
+    }
+  }
+
+  private void probe(PeerEndpoint peer, Transfer transfer) {
+    SnapshotFile snapshotFile = currentSnapshot;
+    if (snapshotFile != null && snapshotFile.ready) {
+      transfer.probing = true;
+      transfer.lastActivityNanos = raftExecutor.nanoTime();
+      send.accept(
+          peer,
+          new PeerFrame.SnapshotData(snapshotFile.index, snapshotFile.totalBytes, 0, new byte[0]));
     }
   }
 
@@ -244,11 +263,8 @@ public final class OutgoingSnapshots {
       return;
     }
     try {
-      boolean first = transfer.sentBytes == 0;
-      while (first
-          || (transfer.sentBytes < snapshotFile.totalBytes
-              && transfer.sentBytes - transfer.ackedBytes < WINDOW_BYTES)) {
-        first = false;
+      while (transfer.sentBytes < snapshotFile.totalBytes
+          && transfer.sentBytes - transfer.ackedBytes < WINDOW_BYTES) {
         int size = (int) Math.min(CHUNK_BYTES, snapshotFile.totalBytes - transfer.sentBytes);
         byte[] chunk = read(snapshotFile.file, snapshotFile.cipher, transfer.sentBytes, size);
         send.accept(
@@ -256,9 +272,6 @@ public final class OutgoingSnapshots {
             new PeerFrame.SnapshotData(
                 snapshotFile.index, snapshotFile.totalBytes, transfer.sentBytes, chunk));
         transfer.sentBytes += size;
-        if (snapshotFile.totalBytes == 0) {
-          return;
-        }
       }
     } catch (IOException e) {
       LOG.warn("Failed to read an outgoing snapshot: index={}", snapshotFile.index, e);
@@ -288,25 +301,38 @@ public final class OutgoingSnapshots {
         || !snapshotFile.ready) {
       return;
     }
+    boolean advanced = ack.offset() > transfer.ackedBytes;
+    boolean lostFile = ack.offset() < transfer.ackedBytes;
+    if (!advanced && (!transfer.probing || (lostFile && transfer.restarted))) {
+      // A peer that loses its partial file again has no space for it. Its transfer times out.
+      return;
+    }
+    transfer.restarted |= lostFile;
     transfer.lastActivityNanos = raftExecutor.nanoTime();
-    transfer.lastAckNanos = transfer.lastActivityNanos;
-    snapshotFile.lastUsedNanos = transfer.lastActivityNanos;
-    transfer.ackedBytes = Math.max(transfer.ackedBytes, ack.offset());
-    transfer.sentBytes = Math.max(transfer.sentBytes, transfer.ackedBytes);
+    if (advanced) {
+      transfer.lastProgressNanos = transfer.lastActivityNanos;
+      snapshotFile.lastUsedNanos = transfer.lastActivityNanos;
+    }
+    transfer.ackedBytes = ack.offset();
+    if (!advanced || transfer.ackedBytes >= transfer.sentBytes) {
+      // Frames arrive in order, so nothing that was sent before the probe is still in flight.
+      transfer.sentBytes = transfer.ackedBytes;
+      transfer.probing = false;
+    }
     if (transfer.ackedBytes >= snapshotFile.totalBytes) {
       transfers.remove(peer);
       send.accept(peer, transfer.completionFrame);
-    } else {
+    } else if (!transfer.probing) {
       sendChunks(peer);
     }
   }
 
   /**
-   * Retransmits unacknowledged chunks of stalled transfers, cancels transfers to unresponsive
-   * peers, and deletes the snapshot once it is unused.
+   * Probes stalled transfers, cancels transfers to unresponsive peers, and deletes the snapshot
+   * once it is unused.
    */
   public void tick(long nowNanos) {
-    transfers.values().removeIf(t -> nowNanos - t.lastAckNanos >= IDLE_TIMEOUT_NANOS);
+    transfers.values().removeIf(t -> nowNanos - t.lastProgressNanos >= IDLE_TIMEOUT_NANOS);
     SnapshotFile snapshotFile = currentSnapshot;
     if (snapshotFile != null
         && snapshotFile.ready
@@ -316,17 +342,9 @@ public final class OutgoingSnapshots {
     }
     for (Map.Entry<PeerEndpoint, Transfer> entry : transfers.entrySet()) {
       Transfer transfer = entry.getValue();
-      if (nowNanos - transfer.lastActivityNanos >= RETRANSMIT_TIMEOUT_NANOS) {
-        transfer.lastActivityNanos = nowNanos;
-        transfer.sentBytes = transfer.ackedBytes;
-        retransmit(entry.getKey(), transfer);
+      if (nowNanos - transfer.lastActivityNanos >= PROBE_INTERVAL_NANOS) {
+        probe(entry.getKey(), transfer);
       }
-    }
-  }
-
-  private void retransmit(PeerEndpoint peer, Transfer transfer) {
-    if (transfer.sentBytes == 0 || transfer.sentBytes - transfer.ackedBytes < WINDOW_BYTES) {
-      sendChunks(peer);
     }
   }
 }

@@ -88,7 +88,6 @@ class CheckpointScheduleTest {
     assertThat(schedule.isAtLimit()).isTrue();
     schedule.onCheckpointDurable(1);
     assertThat(schedule.isAtLimit()).isFalse();
-    assertThat(schedule.isOverdue()).isFalse();
     assertThat(schedule.isShutdownCheckpointNeeded()).isTrue();
     schedule.onSnapshotTaken(3);
     schedule.onCheckpointDurable(3);
