@@ -156,6 +156,23 @@ class RecipeSocketTest extends WebServerTestBase {
     }
   }
 
+  @Test
+  void pingGetsNoPongOnceTheExpiryIsProposed() {
+    var quorum = new CompletableFuture<Void>();
+    server.member.pauseClock();
+    try (var client = new Client("30s")) {
+      server.replicator().blockProposalThread(quorum::join);
+      server.member.elapse(Duration.ofSeconds(31));
+
+      client.sendText("{'op':'ping','id':'1'}");
+
+      assertThat(server.member.timeOut(client::next).path("op").asString()).isEqualTo("error");
+    } finally {
+      quorum.complete(null);
+      server.member.resumeClock();
+    }
+  }
+
   /** Other requests keep the session alive, so the member must release the lock itself. */
   @Test
   void lockReportedLostIsReleasedEvenIfItsDataChanged() {
