@@ -143,6 +143,17 @@ tests:
             exp_annotations: {summary: "The cluster has 0 leaders; without a leader, writes are rejected"}
           - exp_labels: {job: quorate/b/vanished, severity: critical}
             exp_annotations: {summary: "The cluster has 0 leaders; without a leader, writes are rejected"}
+  - name: a disk hangs and recovers
+    interval: 5s
+    input_series:
+      - {series: 'quorate_stalled{job="quorate",instance="2"}', values: "0x12 1x36 0x36"}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: QuorateStalled
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: "2", severity: critical}
+            exp_annotations: {summary: "2 cannot sync or apply the log; its disk may be hung or full"}
+      - {eval_time: 6m, alertname: QuorateStalled}
   - name: no cluster is scraped at all
     interval: 5s
     input_series:

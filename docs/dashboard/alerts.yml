@@ -30,6 +30,10 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "{{ $value | humanize1024 }}B of disk space left on {{ $labels.instance }} before it rejects writes"}
+      - alert: QuorateStalled
+        expr: quorate_stalled > 0
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} cannot sync or apply the log; its disk may be hung or full"}
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, sum by (le, instance) (rate(quorate_log_fsync_seconds_bucket[5m]))) > 0.1
         for: 5m

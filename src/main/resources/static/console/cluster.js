@@ -10,7 +10,7 @@ const TIMEOUT_MS = 5_000;
 
 /** A member's health in words. */
 export function healthLabel(health) {
-  return health === 'no-leader' ? 'no leader' : health;
+  return health.replace('-', ' ');
 }
 
 export function keepCluster(client) {

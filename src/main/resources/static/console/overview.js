@@ -86,7 +86,7 @@ function healthOf({ members }) {
     : unhealthy.length > 0 ? ['weak', tolerance > 0 ? 'Degraded: a member needs attention' : 'Degraded: one more failure stops writes']
       : ['good', 'Healthy'];
   const reasons = [
-    ...unhealthy.map(({ id, health }) => (health === 'no-leader' ? `Member ${id} cannot reach a majority.` : `Member ${id} is ${health}.`)),
+    ...unhealthy.map(({ id, health }) => (health === 'no-leader' ? `Member ${id} cannot reach a majority.` : `Member ${id} is ${health === 'low-disk' ? 'low on disk space' : health}.`)),
     ...lagging.map(({ id, lag }) => `Member ${id} lags by ${lag.toLocaleString('en')} log entries.`),
     leader && unhealthy.length === 0 && (voters.length === 1 ? 'Single voter: writes are unavailable while it is down.'
       : `${members.length} members; the cluster tolerates ${tolerance === 1 ? '1 failure' : `${tolerance} failures`}.`),

@@ -87,6 +87,7 @@ final class RunningMember implements AutoCloseable {
             encryption);
     audit = new AuditLog(auditConfiguration.level(), auditWriter);
     member = open(configuration);
+    member.server().coordinator().stallDetector().setTimeout(configuration.wal().stallTimeout());
     archive = new MemberArchive(configuration, member.replicator(), encryption);
     archive.attachTo(member.server());
     keyRotation =

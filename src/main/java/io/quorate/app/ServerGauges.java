@@ -78,6 +78,9 @@ final class ServerGauges implements MeterBinder {
         .description("Clock skew between this host and the cluster time; 0 while within tolerance")
         .baseUnit("ms")
         .register(registry);
+    Gauge.builder("quorate.stalled", coordinator, c -> c.stallDetector().isStalled() ? 1 : 0)
+        .description("1 while this member cannot sync or apply the log")
+        .register(registry);
     Gauge.builder("quorate.diverged", coordinator, c -> c.divergence().isPresent() ? 1 : 0)
         .description(
             "1 if a consistency check found that this member's state diverged from the leader's")

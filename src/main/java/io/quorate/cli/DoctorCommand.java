@@ -113,9 +113,15 @@ final class DoctorCommand extends CliCommand {
       etcdAddress = member.path("addresses").path("etcd").asString(etcdAddress);
       String health = member.path("health").asString("");
       if (health.equals("unreachable")) {
-        report(name + " is unreachable from the other members", "start it, or check its network");
+        report(
+            name + " is unreachable from the other members",
+            "start it, or check its network and its disk");
       } else if (health.equals("no-leader")) {
         report(name + " cannot reach a majority", "start members until a majority is running");
+      } else if (health.equals("stalled")) {
+        report(name + " cannot sync or apply the log", "check whether its disk is hung or full");
+      } else if (health.equals("low-disk")) {
+        report(name + " is low on disk space", "free up space; see docs/operating/recovery.md");
       } else if (!health.equals("ok")) {
         report(name + " is " + health, "see its log and /actuator/health for the cause");
       } else if (member.path("lag").asLong(0) > MAX_LAG_ENTRIES) {

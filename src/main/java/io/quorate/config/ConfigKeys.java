@@ -493,6 +493,14 @@ public final class ConfigKeys {
           "Amount of write-ahead log that triggers a checkpoint. A checkpoint is also triggered"
               + " after 200,000 entries");
 
+  static final ConfigKey<Duration> LOG_STALL_TIMEOUT =
+      define(
+          "quorate.log.stall-timeout",
+          "10s",
+          duration("1s", "1h"),
+          "Time for which a member may be unable to sync or apply the log before it is"
+              + " [stalled](recovery.md#stalled-member)");
+
   static final ConfigKey<Optional<Path>> ENCRYPTION_KEY_FILE =
       define(
           "quorate.encryption.key-file",

@@ -1,6 +1,7 @@
 package io.quorate.consensus;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -87,6 +88,14 @@ public interface Replicator extends AutoCloseable {
    * anything is written.
    */
   DiskHeadroom headroom();
+
+  /**
+   * Completes when the Raft thread and the log writer have finished the work that is queued now. It
+   * writes nothing, and stays pending while a hung disk blocks either thread.
+   */
+  default CompletionStage<Void> probe() {
+    return CompletableFuture.completedFuture(null);
+  }
 
   /**
    * Reports that a durable checkpoint covers the log up to {@code index}, so the log before it may

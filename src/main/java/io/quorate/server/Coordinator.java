@@ -45,6 +45,7 @@ public final class Coordinator {
   private final StalenessTracker stalenessTracker = new StalenessTracker();
   private final MigrationGate migrationGate = new MigrationGate(this::state);
   private final ValueValidator validator = new ValueValidator();
+  private final StallDetector stallDetector;
   private final ValidationGate validationGate;
   private final AtomicBoolean refreshInFlight = new AtomicBoolean();
   private volatile AuditLog auditLog = AuditLog.OFF;
@@ -69,6 +70,7 @@ public final class Coordinator {
     this.requestTimeout = requestTimeout;
     this.metrics = metrics;
     this.heapBudget = heapBudget;
+    this.stallDetector = new StallDetector(replicator::probe);
     this.validationGate =
         new ValidationGate(this::state, this::admitAndSubmit, validator, clock, requestTimeout);
   }
@@ -143,6 +145,9 @@ public final class Coordinator {
       return CompletableFuture.failedFuture(
           new NotAppliedException(Reason.DIVERGED, divergenceDetail));
     }
+    if (!stallDetector.canServe()) {
+      return CompletableFuture.failedFuture(StallDetector.rejection());
+    }
     if (submission.command().requiredLevel() > state().level()) {
       return CompletableFuture.failedFuture(
           new NotAppliedException(
@@ -170,7 +175,7 @@ public final class Coordinator {
     // Opening a session needs no more log space than a delete, and a ZooKeeper client cannot delete
     // without a session.
     boolean needsDisk = grows && !(submission.command() instanceof Command.OpenSession);
-    if (needsDisk && (!disk.hasReserve() || quorumLowOnDisk)) {
+    if (needsDisk && lacksDiskSpace(disk)) {
       return CompletableFuture.failedFuture(
           new NotAppliedException(
               Reason.DISK_FULL,
@@ -241,6 +246,22 @@ public final class Coordinator {
     return migrationGate;
   }
 
+  public StallDetector stallDetector() {
+    return stallDetector;
+  }
+
+  /** Whether this member rejects writes that add data, for lack of disk space. */
+  public boolean lacksDiskSpace() {
+    return lacksDiskSpace(replicator.headroom());
+  }
+
+  /** A follower below its reserve still forwards: it appends every member's writes in any case. */
+  private boolean lacksDiskSpace(Replicator.DiskHeadroom disk) {
+    Replicator.Leadership leadership = replicator.leadership();
+    boolean forwards = disk.canAppend() && leadership.hasLeader() && !leadership.localLeader();
+    return quorumLowOnDisk || !(disk.hasReserve() || forwards);
+  }
+
   /** Sets whether too few members have enough free disk space to form a quorum. */
   void setQuorumLowOnDisk(boolean lowOnDisk) {
     quorumLowOnDisk = lowOnDisk;
@@ -262,6 +283,9 @@ public final class Coordinator {
     if (divergenceDetail != null) {
       return CompletableFuture.failedFuture(
           new NotAppliedException(Reason.DIVERGED, divergenceDetail));
+    }
+    if (!stallDetector.canServe()) {
+      return CompletableFuture.failedFuture(StallDetector.rejection());
     }
     if (published.isReleased()) {
       return CompletableFuture.failedFuture(loadingSnapshot());

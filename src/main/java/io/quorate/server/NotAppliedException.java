@@ -23,6 +23,8 @@ public final class NotAppliedException extends RuntimeException {
     READ_ONLY,
     /** This member is shutting down. Retry on another member. */
     STOPPING,
+    /** This member cannot sync or apply the log. Retry on another member. */
+    STALLED,
     /**
      * This member's state has diverged from the cluster's, so it serves no requests. Retry on
      * another member.

@@ -115,6 +115,7 @@ public final class QuorateServer implements AutoCloseable {
   private final Reaper reaper;
   private LeaderPlacement placement = new LeaderPlacement(Set.of());
   private long lastConsistencyCheckMs;
+  private CompletableFuture<?> stepDownTransfer = CompletableFuture.completedFuture(true);
   private long lastStepDownMs = Long.MIN_VALUE / 2;
 
   /**
@@ -409,6 +410,7 @@ public final class QuorateServer implements AutoCloseable {
       }
       if (now - lastStatusExchangeMs >= MemberStatusTable.PERIOD_MS) {
         lastStatusExchangeMs = now;
+        checkForStall(now);
         memberStatus.exchange(replicator, options.member(), coordinator.appliedIndex());
         coordinator.setQuorumLowOnDisk(memberStatus.quorumLacksDiskSpace(replicator));
         coordinator.refreshStaleness();
@@ -418,7 +420,10 @@ public final class QuorateServer implements AutoCloseable {
       }
       boolean diverged = coordinator.divergence().isPresent();
       if (isLeader
-          && (diverged || !replicator.headroom().hasReserve())
+          && (diverged
+              || !coordinator.stallDetector().canServe()
+              || !replicator.headroom().hasReserve())
+          && stepDownTransfer.isDone()
           && now - lastStepDownMs >= STEP_DOWN_RETRY_MS) {
         lastStepDownMs = now;
         stepDown();
@@ -474,8 +479,8 @@ public final class QuorateServer implements AutoCloseable {
 
   /**
    * Transfers leadership to a reachable voter with enough disk space, if there is one. A diverged
-   * member must not lead, because it would spread its state. A member that is low on disk space
-   * should not lead either.
+   * member must not lead, because it would spread its state. A member that is stalled or low on
+   * disk space should not lead either.
    */
   private void stepDown() {
     int localId = options.member();
@@ -486,10 +491,27 @@ public final class QuorateServer implements AutoCloseable {
             peer ->
                 memberStatus
                     .recentReport(peer.member().id())
-                    .filter(MemberStatusTable.StatusReport::hasDiskSpace)
+                    .filter(MemberStatusTable.StatusReport::canLead)
                     .isPresent())
         .findAny()
-        .ifPresent(peer -> replicator.transferLeadership(peer.member().id()));
+        .ifPresent(
+            peer ->
+                stepDownTransfer =
+                    replicator.transferLeadership(peer.member().id()).toCompletableFuture());
+  }
+
+  private void checkForStall(long now) {
+    if (!coordinator.isCaughtUp()) {
+      return; // replaying the log may take long, and no read is served yet
+    }
+    boolean isBehind = cluster().lagEntries().orElse(0) > 0;
+    coordinator
+        .stallDetector()
+        .check(
+            new StallDetector.Sample(
+                now, MemberStatusTable.PERIOD_MS, coordinator.appliedIndex(), isBehind),
+            timeMs -> memberStatus.othersHadQuorumAt(timeMs, replicator.membership()));
+    memberStatus.setStalled(coordinator.stallDetector().isStalled());
   }
 
   private void transferToPreferredZone(int id) {

@@ -13,8 +13,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.IntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -40,6 +42,7 @@ public final class LocalCluster implements AutoCloseable {
 
   private final MemberProcess[] members;
   private final List<String> options;
+  private final IntFunction<Map<String, String>> environment;
   private final HttpClient client =
       HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(2)).build();
 
@@ -55,6 +58,24 @@ public final class LocalCluster implements AutoCloseable {
    */
   public LocalCluster(int size, Path dir, List<String> options, Optional<TlsFiles> tls)
       throws InterruptedException {
+    this(size, dir, options, tls, id -> Map.of());
+  }
+
+  /** Starts the members with additional environment variables, by member ID. */
+  LocalCluster(
+      int size, Path dir, List<String> options, IntFunction<Map<String, String>> environment)
+      throws InterruptedException {
+    this(size, dir, options, Optional.empty(), environment);
+  }
+
+  private LocalCluster(
+      int size,
+      Path dir,
+      List<String> options,
+      Optional<TlsFiles> tls,
+      IntFunction<Map<String, String>> environment)
+      throws InterruptedException {
+    this.environment = environment;
     this.size = size;
     this.dir = dir;
     this.options = options;
@@ -96,7 +117,9 @@ public final class LocalCluster implements AutoCloseable {
           allOptions.add("--server.port=" + httpsPort(id));
           allOptions.add("--quorate.zookeeper.secure-port=" + secureZooKeeperPort(id));
         });
-    members[id] = MemberProcess.start(directory(id), ports[id], allOptions);
+    members[id] =
+        MemberProcess.start(
+            List.of(), "127.0.0.1", directory(id), ports[id], allOptions, environment.apply(id));
   }
 
   public MemberProcess member(int id) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.session.SessionService;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
@@ -300,6 +301,18 @@ class CoordinatorTest {
           .isInstanceOf(Outcome.Deleted.class);
       server.replicator.setDiskSpaceAvailable(true);
       assertThat(submitUntilDiskHasSpace(server).outcome()).isInstanceOf(Outcome.Created.class);
+    }
+  }
+
+  @Test
+  void followerThatIsLowOnDiskForwardsWrites() {
+    try (TestServer server = startPaused()) { // no status report, in which it would be the majority
+      server.replicator.setLeading(false);
+      server.replicator.setDiskSpaceAvailable(false);
+
+      assertThat(server.submit(create("a")).outcome()).isInstanceOf(Outcome.Created.class);
+      assertThat(server.server.cluster().view().members().getFirst().health())
+          .isEqualTo(ClusterAdmin.Health.LOW_DISK);
     }
   }
 

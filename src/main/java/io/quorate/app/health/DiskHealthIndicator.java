@@ -8,7 +8,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.stereotype.Component;
 
 /**
- * Reports DOWN while this member lacks the disk space for writes that add data. Does not affect
+ * Reports DOWN while this member is stalled or low on disk space. Low space does not affect
  * readiness: reads and deletes still work, and deletes may be what frees space.
  */
 @Component("disk")
@@ -24,8 +24,9 @@ final class DiskHealthIndicator implements HealthIndicator {
   @Override
   public Health health() {
     DiskHeadroom disk = coordinator.replicator().headroom();
+    boolean stalled = coordinator.stallDetector().isStalled();
     Health.Builder health =
-        (disk.hasReserve() ? Health.up() : Health.down())
+        (disk.hasReserve() && !stalled ? Health.up() : Health.down())
             .withDetail("directory", configuration.dataDir().toString())
             .withDetail("freeBytes", disk.freeBytes())
             .withDetail("reserveBytes", disk.reserveBytes());
@@ -38,8 +39,14 @@ final class DiskHealthIndicator implements HealthIndicator {
     } else if (!disk.hasReserve()) {
       health.withDetail(
           "action",
-          "Writes that add data are rejected. Free up disk space or delete data; writes then resume"
-              + " automatically.");
+          coordinator.lacksDiskSpace()
+              ? "Writes that add data are rejected. Free up disk space or delete data; writes then resume"
+                  + " automatically."
+              : "Free up disk space, or this member will fall behind the others.");
+    } else if (stalled) {
+      health.withDetail(
+          "action",
+          "This member cannot sync or apply the log. Check its disk; it recovers automatically.");
     }
     return health.build();
   }

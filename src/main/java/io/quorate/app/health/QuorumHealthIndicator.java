@@ -12,10 +12,10 @@ import org.springframework.boot.health.contributor.Status;
 import org.springframework.stereotype.Component;
 
 /**
- * Readiness check: the member has heard from the leader recently and has applied up to the leader's
- * commit index, within {@link #MAX_LAG_ENTRIES}. After startup it must also have caught up once in
- * the current term, because entries from earlier terms are applied only together with the leader's
- * first entry, which follows them.
+ * Readiness check: the member is not stalled, has heard from the leader recently and has applied up
+ * to the leader's commit index, within {@link #MAX_LAG_ENTRIES}. After startup it must also have
+ * caught up once in the current term, because entries from earlier terms are applied only together
+ * with the leader's first entry, which follows them.
  */
 @Component("quorum")
 public final class QuorumHealthIndicator implements HealthIndicator {
@@ -54,12 +54,17 @@ public final class QuorumHealthIndicator implements HealthIndicator {
         && coordinator.state().term() == leadership.term()) {
       hasCaughtUp = true;
     }
-    boolean ready = hasCaughtUp && lag.isPresent() && lag.getAsLong() <= MAX_LAG_ENTRIES;
+    boolean ready =
+        hasCaughtUp
+            && coordinator.stallDetector().canServe()
+            && lag.isPresent()
+            && lag.getAsLong() <= MAX_LAG_ENTRIES;
     return (ready ? Health.up() : Health.outOfService())
         .withDetail("leader", leadership.leaderId())
         .withDetail("term", leadership.term())
         .withDetail("applied", coordinator.appliedIndex())
         .withDetail("lag", lag.isPresent() ? lag.getAsLong() : "unknown")
+        .withDetail("stalled", coordinator.stallDetector().isStalled())
         .withDetail("clockDifferenceMs", clock.skewMs())
         .withDetail("diskRoom", replicator.headroom().hasReserve())
         .build();

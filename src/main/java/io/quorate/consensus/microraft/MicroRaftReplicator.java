@@ -50,6 +50,7 @@ public final class MicroRaftReplicator implements Replicator {
   private static final String NOT_RUNNING = "consensus is not running on this member";
 
   private final RaftExecutor thread;
+  private final Executor walThread;
   private final Participant member;
   private final boolean hasPeers;
   private final List<AutoCloseable> resources;
@@ -155,6 +156,7 @@ public final class MicroRaftReplicator implements Replicator {
       List<AutoCloseable> resources)
       throws IOException {
     this.thread = thread;
+    this.walThread = walThread;
     this.resources = resources;
     hasPeers = config.address().isPresent();
     member =
@@ -276,6 +278,11 @@ public final class MicroRaftReplicator implements Replicator {
   @Override
   public DiskHeadroom headroom() {
     return member.headroom();
+  }
+
+  @Override
+  public CompletionStage<Void> probe() {
+    return submit(done -> walThread.execute(() -> done.complete(null)));
   }
 
   @Override

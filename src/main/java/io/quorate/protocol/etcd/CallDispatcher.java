@@ -80,9 +80,9 @@ final class CallDispatcher {
     metrics.recordStart();
     responses.setStatusListener(
         status -> metrics.recordEnd(status.code, System.nanoTime() - startNanos));
-    if (leaderMonitor.rejects(client)) {
-      responses.execute(
-          () -> responses.fail(EtcdException.noLeader())); // deferred until the transport is set up
+    EtcdException rejection = leaderMonitor.rejection(rpc, client);
+    if (rejection != null) {
+      responses.execute(() -> responses.fail(rejection)); // deferred until the transport is set up
       return request -> {};
     }
     if (RequestKind.mayUseReserve(rpc)) {
@@ -93,6 +93,7 @@ final class CallDispatcher {
     }
     ActiveCall<Q> gatedCall =
         leaderMonitor.wrap(
+            rpc,
             client,
             responses,
             readIndexGate.wrap(rpc, client, responses, rpc.callFactory().open(client, responses)));

@@ -194,7 +194,7 @@ public final class EtcdServer implements AutoCloseable {
         };
     KvStore store = dependencies.store();
     var responseHeaders = new ResponseHeaders(dependencies.raftStatus(), store);
-    var leaderMonitor = new RequireLeaderMonitor(responseHeaders);
+    var leaderMonitor = new RequireLeaderMonitor(responseHeaders, store);
     var authenticator =
         new EtcdAuthenticator(store, dependencies.authenticator(), options.operatorsConfigured());
     IntSupplier maxMessageBytes =
@@ -249,7 +249,7 @@ public final class EtcdServer implements AutoCloseable {
     infoEndpoints =
         new InfoEndpoints(
             responseHeaders,
-            new HealthEndpoints(responseHeaders, dependencies.cluster(), monitor),
+            new HealthEndpoints(responseHeaders, store, dependencies.cluster(), monitor),
             dependencies.metrics(),
             executor);
     scheduler.schedule(LEADER_CHECK_INTERVAL_MS, leaderMonitor::checkLeader);

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.quorate.protocol.etcd.cluster.ClusterView;
 import io.quorate.protocol.etcd.rpc.ResponseHeaders;
 import io.quorate.server.cluster.ClusterAdmin.Role;
+import io.quorate.server.kv.KvStore;
 import io.quorate.server.monitoring.EventLoopMonitor;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
@@ -41,13 +42,19 @@ final class HealthEndpoints {
   private static final String NON_LEARNER = "non_learner";
 
   private static final String NO_LEADER = "etcdserver: leader changed";
+  private static final String NO_SPACE = "NOSPACE";
 
   private final ResponseHeaders responseHeaders;
+  private final KvStore store;
   private final ClusterView cluster;
   private final EventLoopMonitor loopMonitor;
 
   HealthEndpoints(
-      ResponseHeaders responseHeaders, ClusterView cluster, EventLoopMonitor loopMonitor) {
+      ResponseHeaders responseHeaders,
+      KvStore store,
+      ClusterView cluster,
+      EventLoopMonitor loopMonitor) {
+    this.store = store;
     this.cluster = cluster;
     this.loopMonitor = loopMonitor;
     this.responseHeaders = responseHeaders;
@@ -80,6 +87,10 @@ final class HealthEndpoints {
     response.putHeader("Content-Type", InfoEndpoints.TEXT);
     String serializableFailure = checkSerializableRead();
     if (request.path().equals("/health")) {
+      if (store.lacksDiskSpace() && !request.params().getAll("exclude").contains(NO_SPACE)) {
+        respond(response, NO_SPACE);
+        return;
+      }
       boolean isSerializable = "true".equals(request.getParam("serializable"));
       (isSerializable || !serializableFailure.isEmpty()
               ? completedFuture(serializableFailure)
@@ -123,6 +134,9 @@ final class HealthEndpoints {
 
   /** Runs a read index. Completes with the failure reason, or with an empty string on success. */
   private CompletableFuture<String> checkLinearizableRead() {
+    if (store.isOutOfService()) {
+      return completedFuture("this member is stalled; check its disk");
+    }
     if (!responseHeaders.hasLeader()) {
       return completedFuture(NO_LEADER);
     }
@@ -138,6 +152,7 @@ final class HealthEndpoints {
         switch (failure) {
           case "" -> "";
           case NO_LEADER -> "RAFT NO LEADER";
+          case NO_SPACE -> "ALARM NOSPACE";
           default -> "QGET ERROR:" + failure;
         };
     response

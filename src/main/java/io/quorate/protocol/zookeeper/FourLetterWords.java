@@ -89,8 +89,7 @@ final class FourLetterWords {
     if (!isAllowed(word)) {
       return word + " is not executed because it is not in the whitelist.\n";
     }
-    if (!SERVED_WITHOUT_LEADER.contains(word)
-        && !server.coordinator().replicator().leadership().hasLeader()) {
+    if (!SERVED_WITHOUT_LEADER.contains(word) && !isServing()) {
       return word.equals("isro")
           ? "null"
           : "This ZooKeeper instance is not currently serving requests\n";
@@ -150,9 +149,13 @@ final class FourLetterWords {
     if (!isAllowed(word)) {
       return Optional.empty();
     }
-    boolean hasLeader = server.coordinator().replicator().leadership().hasLeader();
     return Optional.of(
-        new CommandResponse(command, hasLeader ? Optional.of(values.get()) : Optional.empty()));
+        new CommandResponse(command, isServing() ? Optional.of(values.get()) : Optional.empty()));
+  }
+
+  private boolean isServing() {
+    return server.coordinator().replicator().leadership().hasLeader()
+        && server.coordinator().stallDetector().canServe();
   }
 
   private static Map<String, Object> inSnakeCase(Map<String, Object> values) {

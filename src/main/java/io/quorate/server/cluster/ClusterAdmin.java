@@ -57,7 +57,9 @@ public final class ClusterAdmin {
   public enum Health {
     OK,
     UNREACHABLE,
-    NO_LEADER
+    NO_LEADER,
+    STALLED,
+    LOW_DISK
   }
 
   /** The cluster as seen by the local member. */
@@ -121,10 +123,11 @@ public final class ClusterAdmin {
                 leadership.term(),
                 coordinator.appliedIndex(),
                 cluster.commitIndex(),
-                true,
+                replicator().headroom().hasReserve(),
                 statusTable.ports(),
                 FormatLevel.NEWEST,
-                statusTable.localLocation(cluster))
+                statusTable.localLocation(cluster),
+                coordinator.stallDetector().isStalled())
             : statusTable
                 .recentReport(member.id())
                 .orElse(
@@ -136,7 +139,8 @@ public final class ClusterAdmin {
                         true,
                         MemberStatusTable.Ports.UNKNOWN,
                         FormatLevel.FIRST,
-                        MemberStatusTable.Location.UNKNOWN));
+                        MemberStatusTable.Location.UNKNOWN,
+                        false));
     return new MemberView(
         member.id(),
         role(member, leadership),
@@ -148,7 +152,7 @@ public final class ClusterAdmin {
         address(member.address(), report.ports().zookeeper()),
         address(member.address(), report.ports().etcd()),
         member.address(),
-        health(member, cluster, leadership),
+        health(report, cluster, leadership),
         report.location().zone(),
         report.location().roundTripMicros());
   }
@@ -192,11 +196,18 @@ public final class ClusterAdmin {
     return member.role() == Replicator.Role.OBSERVER ? Role.OBSERVER : Role.FOLLOWER;
   }
 
-  private Health health(Member member, MembershipView cluster, Leadership leadership) {
-    if (member.id() != cluster.localId() && statusTable.recentReport(member.id()).isEmpty()) {
+  private Health health(
+      MemberStatusTable.StatusReport report, MembershipView cluster, Leadership leadership) {
+    if (report.id() != cluster.localId() && statusTable.recentReport(report.id()).isEmpty()) {
       return Health.UNREACHABLE;
     }
-    return leadership.hasLeader() ? Health.OK : Health.NO_LEADER;
+    if (report.stalled()) {
+      return Health.STALLED;
+    }
+    if (!leadership.hasLeader()) {
+      return Health.NO_LEADER;
+    }
+    return report.hasDiskSpace() ? Health.OK : Health.LOW_DISK;
   }
 
   /** Whether this member is the leader. */

@@ -45,6 +45,7 @@ public final class MemberStatusTable {
   private Ports ports = Ports.UNKNOWN;
   private String zone = "";
   private int localId;
+  private boolean stalled;
   private boolean rpcInFlight;
 
   public MemberStatusTable(Clock clock) {
@@ -59,6 +60,7 @@ public final class MemberStatusTable {
    * @param committed its commit index
    * @param hasDiskSpace whether it has enough free disk space for writes that grow the data
    * @param level the highest {@link FormatLevel} that it supports
+   * @param stalled whether it cannot sync or apply the log
    */
   public record StatusReport(
       int id,
@@ -68,20 +70,26 @@ public final class MemberStatusTable {
       boolean hasDiskSpace,
       Ports ports,
       int level,
-      Location location) {
-    private StatusReport withPorts(Ports newPorts) {
-      return new StatusReport(
-          id, term, applied, committed, hasDiskSpace, newPorts, level, location);
+      Location location,
+      boolean stalled) {
+    public boolean canLead() {
+      return hasDiskSpace && !stalled;
     }
 
-    private StatusReport withLevel(int newLevel) {
+    private StatusReport withPorts(Ports newPorts) {
       return new StatusReport(
-          id, term, applied, committed, hasDiskSpace, ports, newLevel, location);
+          id, term, applied, committed, hasDiskSpace, newPorts, level, location, stalled);
+    }
+
+    private StatusReport withExtension(byte[] extension) {
+      boolean isStalled = extension.length > 1 && extension[1] != 0;
+      return new StatusReport(
+          id, term, applied, committed, hasDiskSpace, ports, extension[0], location, isStalled);
     }
 
     private StatusReport withLocation(Location newLocation) {
       return new StatusReport(
-          id, term, applied, committed, hasDiskSpace, ports, level, newLocation);
+          id, term, applied, committed, hasDiskSpace, ports, level, newLocation, stalled);
     }
   }
 
@@ -173,6 +181,32 @@ public final class MemberStatusTable {
         : Optional.of(report.report);
   }
 
+  public synchronized void setStalled(boolean isStalled) {
+    stalled = isStalled;
+  }
+
+  /**
+   * Whether a majority of the voters, without the local member, are not stalled according to
+   * reports that were recent at {@code timeMs} or have arrived since.
+   */
+  public synchronized boolean othersHadQuorumAt(long timeMs, MembershipView cluster) {
+    int voters = 0;
+    int healthy = 0;
+    for (Replicator.Progress progress : cluster.progress()) {
+      if (progress.member().role() == Replicator.Role.VOTER) {
+        voters++;
+        ReceivedReport last = received.get(progress.member().id());
+        if (last != null
+            && last.report.id != cluster.localId()
+            && !last.report.stalled
+            && timeMs - last.receivedAtMs <= MAX_REPORT_AGE_MS) {
+          healthy++;
+        }
+      }
+    }
+    return healthy > voters / 2;
+  }
+
   /** Whether so many voters report a full disk that the rest are not a majority. */
   public boolean quorumLacksDiskSpace(Replicator replicator) {
     int voters = 0;
@@ -222,7 +256,7 @@ public final class MemberStatusTable {
                     : report.map(status -> status.location.zone).orElse(""),
                 progress.reachable()
                     && caughtUp
-                    && report.filter(StatusReport::hasDiskSpace).isPresent()));
+                    && report.filter(StatusReport::canLead).isPresent()));
       }
     }
     return voters;
@@ -252,7 +286,8 @@ public final class MemberStatusTable {
               replicator.headroom().hasReserve(),
               ports,
               FormatLevel.NEWEST,
-              localLocation(replicator.membership()));
+              localLocation(replicator.membership()),
+              stalled);
       request = encodeMessage(List.of(localReport), 0);
       if (replicator.leadership().localLeader()) {
         // The leader skips the RPC: its own response would make stale reports look fresh.
@@ -352,12 +387,13 @@ public final class MemberStatusTable {
                 hasDiskSpace,
                 reportedPorts,
                 FormatLevel.FIRST,
-                Location.UNKNOWN);
+                Location.UNKNOWN,
+                false);
       }
       long timeMs = in.readLong();
       for (int i = 0; i < reports.length && in.available() > 0; i++) {
         byte[] extension = in.readNBytes(in.readUnsignedByte());
-        reports[i] = extension.length == 0 ? reports[i] : reports[i].withLevel(extension[0]);
+        reports[i] = extension.length == 0 ? reports[i] : reports[i].withExtension(extension);
       }
       for (int i = 0; i < reports.length && in.available() > 0; i++) {
         reports[i] = reports[i].withLocation(new Location(in.readUTF(), readRoundTrips(in)));
@@ -420,10 +456,11 @@ public final class MemberStatusTable {
         out.writeBoolean(report.hasDiskSpace);
       }
       out.writeLong(timeMs);
-      // Format 1 ends here. Next, for each report: a length byte and the format level.
+      // Format 1 ends here. Next, for each report: a length byte and that many bytes.
       for (StatusReport report : reports) {
-        out.writeByte(1);
+        out.writeByte(2);
         out.writeByte(report.level);
+        out.writeBoolean(report.stalled);
       }
       // Format 2 ends here.
       for (StatusReport report : reports) {

@@ -100,6 +100,14 @@ public interface KvStore {
   /** See {@link io.quorate.server.Coordinator#isCaughtUp}. */
   boolean isCaughtUp();
 
+  /**
+   * Whether a stall keeps this member from serving; see {@link io.quorate.server.StallDetector}.
+   */
+  boolean isOutOfService();
+
+  /** See {@link io.quorate.server.Coordinator#lacksDiskSpace}. */
+  boolean lacksDiskSpace();
+
   /** Whether etcd clients are served. False until a migration from etcd has taken over. */
   default boolean isServing() {
     return true;

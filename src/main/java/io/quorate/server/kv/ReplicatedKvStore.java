@@ -357,6 +357,16 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
   }
 
   @Override
+  public boolean isOutOfService() {
+    return !coordinator.stallDetector().canServe();
+  }
+
+  @Override
+  public boolean lacksDiskSpace() {
+    return coordinator.lacksDiskSpace();
+  }
+
+  @Override
   public boolean isCaughtUp() {
     return coordinator.isCaughtUp();
   }

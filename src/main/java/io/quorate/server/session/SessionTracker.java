@@ -151,10 +151,11 @@ public final class SessionTracker {
    * Whether this member may confirm to a client that its session is alive. That requires a recently
    * acknowledged report or, on the leader, a recent quorum confirmation of its leadership. A
    * partitioned member must not confirm a session that the leader is about to expire, and neither
-   * may a member whose state has diverged.
+   * may a member whose state has diverged or that is stalled.
    */
   boolean canConfirmAlive(Session session) {
     return coordinator.divergence().isEmpty()
+        && coordinator.stallDetector().canServe()
         && clock.monotonicMs() - lastAcknowledgedMs < session.timeoutMs() / CONFIRM_TIMEOUT_DIVISOR;
   }
 

@@ -44,6 +44,25 @@ class EtcdMonitoringTest {
   }
 
   @Test
+  void fullDiskFailsHealthButNotReadiness() throws Exception {
+    server.keys.lacksDiskSpace = true;
+
+    assertThat(get("/health").statusCode()).isEqualTo(503);
+    assertThat(get("/health").body()).contains("ALARM NOSPACE");
+    assertThat(get("/health?exclude=NOSPACE").statusCode()).isEqualTo(200);
+    assertThat(get("/readyz").statusCode()).isEqualTo(200);
+  }
+
+  @Test
+  void stalledMemberIsLiveButNotReady() throws Exception {
+    server.keys.isOutOfService = true;
+
+    assertThat(get("/health").statusCode()).isEqualTo(503);
+    assertThat(get("/readyz").body()).contains("failed: this member is stalled");
+    assertThat(get("/livez").statusCode()).isEqualTo(200);
+  }
+
+  @Test
   void excludedChecksAreSkipped() throws Exception {
     server.leader.set(0);
 

@@ -56,7 +56,15 @@ class KnownEtcdPortsTest {
     var ports = new MemberStatusTable.Ports(http, -1, etcd);
     var row =
         new MemberStatusTable.StatusReport(
-            id, 1, 7, 7, true, ports, FormatLevel.NEWEST, MemberStatusTable.Location.UNKNOWN);
+            id,
+            1,
+            7,
+            7,
+            true,
+            ports,
+            FormatLevel.NEWEST,
+            MemberStatusTable.Location.UNKNOWN,
+            false);
     return leader.handleRequest(MemberStatusTable.encode(List.of(row), 0, leader.pendingMembers()));
   }
 }

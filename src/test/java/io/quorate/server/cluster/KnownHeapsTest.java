@@ -56,7 +56,8 @@ class KnownHeapsTest {
             true,
             MemberStatusTable.Ports.UNKNOWN,
             FormatLevel.NEWEST,
-            MemberStatusTable.Location.UNKNOWN);
+            MemberStatusTable.Location.UNKNOWN,
+            false);
     return leader.handleRequest(member.encodeMessage(List.of(report), 0));
   }
 

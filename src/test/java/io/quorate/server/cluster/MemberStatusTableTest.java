@@ -38,6 +38,22 @@ class MemberStatusTableTest {
   }
 
   @Test
+  void othersHaveQuorumOnlyIfEnoughOfThemReportNoStall() {
+    report(1);
+    report(2);
+    report(3, true);
+    assertThat(leader.othersHadQuorumAt(0, membership(1))).isFalse();
+    assertThat(leader.othersHadQuorumAt(0, membership(1, 2))).isFalse();
+    assertThat(leader.othersHadQuorumAt(0, membership(1, 2, 3))).isFalse();
+
+    report(3);
+    nowMs = 60_000;
+
+    assertThat(leader.othersHadQuorumAt(0, membership(1, 2, 3))).isTrue();
+    assertThat(leader.othersHadQuorumAt(nowMs, membership(1, 2, 3))).isFalse();
+  }
+
+  @Test
   void singleMemberUsesNewestLevel() {
     assertThat(leader.commonLevel(membership(1))).isEqualTo(FormatLevel.NEWEST);
   }
@@ -84,10 +100,22 @@ class MemberStatusTableTest {
 
   /** Delivers a status report in the current format from member {@code id} to the leader. */
   private void report(int id) {
+    report(id, false);
+  }
+
+  private void report(int id, boolean stalled) {
     var ports = new MemberStatusTable.Ports(8080, 2181, 2379);
     var row =
         new MemberStatusTable.StatusReport(
-            id, 1, 7, 7, true, ports, FormatLevel.NEWEST, MemberStatusTable.Location.UNKNOWN);
+            id,
+            1,
+            7,
+            7,
+            true,
+            ports,
+            FormatLevel.NEWEST,
+            MemberStatusTable.Location.UNKNOWN,
+            stalled);
     leader.handleRequest(MemberStatusTable.encode(List.of(row), 0, leader.pendingMembers()));
   }
 

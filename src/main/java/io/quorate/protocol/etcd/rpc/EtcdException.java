@@ -123,6 +123,8 @@ public final class EtcdException extends RuntimeException {
       case READ_ONLY ->
           serverError(GrpcStatus.FAILED_PRECONDITION, "read-only: " + notApplied.getMessage());
       case STOPPING -> serverError(GrpcStatus.UNAVAILABLE, "server stopped");
+      // Not "no leader": etcd's client would close its watches instead of resuming them.
+      case STALLED -> serverError(GrpcStatus.UNAVAILABLE, String.valueOf(notApplied.getMessage()));
       case DIVERGED -> serverError(GrpcStatus.DATA_LOSS, "corrupt cluster");
     };
   }

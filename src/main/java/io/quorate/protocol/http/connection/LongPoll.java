@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.connection;
 
 import io.quorate.server.Coordinator;
+import io.quorate.server.StallDetector;
 import io.quorate.server.watch.WatchTable;
 import io.quorate.state.State;
 import io.quorate.state.history.TreeEvent;
@@ -87,6 +88,7 @@ public final class LongPoll implements SmartLifecycle {
     this.executor = executor;
     this.pollExecutor =
         CompletableFuture.delayedExecutor(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS, executor);
+    coordinator.stallDetector().addListener(this::wakeAll);
   }
 
   /** A waiting request and the semaphore that wakes it. */
@@ -165,6 +167,9 @@ public final class LongPoll implements SmartLifecycle {
 
   /** Returns the state to respond from, or null if the request must keep waiting. */
   private @Nullable State poll(Waiter waiter, Predicate<State> condition, long deadlineNanos) {
+    if (!coordinator.stallDetector().canServe()) {
+      throw StallDetector.rejection();
+    }
     // Events fire before their state is published.
     State state = RequestThread.await(coordinator.whenZxid(waiter.zxid));
     boolean isDone = !running || deadlineNanos - System.nanoTime() <= 0;
@@ -253,6 +258,10 @@ public final class LongPoll implements SmartLifecycle {
   @Override
   public void stop() {
     running = false;
+    wakeAll();
+  }
+
+  private void wakeAll() {
     waiters.forEach(waiter -> waiter.wakeup.release());
   }
 

@@ -173,7 +173,7 @@ public final class Problems {
 
   private static Problem notApplied(NotAppliedException e, String detail) {
     return switch (e.reason()) {
-      case NO_QUORUM, STOPPING, DIVERGED ->
+      case NO_QUORUM, STOPPING, STALLED, DIVERGED ->
           new Problem(503, "CONNECTIONLOSS", detail).header("Retry-After", SHORT_RETRY_SECONDS);
       case UPGRADING ->
           new Problem(503, "UPGRADING", detail).header("Retry-After", SHORT_RETRY_SECONDS);

@@ -26,8 +26,8 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.stereotype.Component;
 
 /**
- * Opens watch streams, and closes them all at shutdown before the web server waits for in-flight
- * requests. Thread-safe.
+ * Opens watch streams, and closes them all when the member stalls, and at shutdown before the web
+ * server waits for in-flight requests. Thread-safe.
  */
 @Component
 final class WatchStreams implements SmartLifecycle {
@@ -55,6 +55,8 @@ final class WatchStreams implements SmartLifecycle {
     this.executor = executor;
     this.probeExecutor =
         CompletableFuture.delayedExecutor(PROBE_PERIOD_MS, TimeUnit.MILLISECONDS, executor);
+    // Closing a socket can block, so each gets its own thread.
+    coordinator.stallDetector().addListener(() -> shutdownHooks.forEach(executor::execute));
   }
 
   /**
@@ -115,10 +117,10 @@ final class WatchStreams implements SmartLifecycle {
     return EventPosition.after(fired.history().retainedAfter());
   }
 
-  /** Calls {@code hook} when the member stops, or immediately if it has already stopped. */
+  /** Calls {@code hook} when the member stops or stalls, or immediately if it already has. */
   void addShutdownHook(Runnable hook) {
     shutdownHooks.add(hook);
-    if (!running) {
+    if (!running || !coordinator.stallDetector().canServe()) {
       hook.run();
     }
   }

@@ -41,6 +41,9 @@ public final class InMemoryKvStore implements KvStore {
    */
   public volatile boolean isPartitioned;
 
+  public volatile boolean isOutOfService;
+  public volatile boolean lacksDiskSpace;
+
   private final List<TreeMap<Bytes, KeyValue>> revisions = new ArrayList<>();
   private final List<List<KeyEvent>> events = new ArrayList<>();
   private final Map<Long, Long> leases = new TreeMap<>();
@@ -328,6 +331,16 @@ public final class InMemoryKvStore implements KvStore {
     return isPartitioned
         ? CompletableFuture.failedFuture(new TimeoutException())
         : CompletableFuture.completedFuture(null);
+  }
+
+  @Override
+  public boolean isOutOfService() {
+    return isOutOfService;
+  }
+
+  @Override
+  public boolean lacksDiskSpace() {
+    return lacksDiskSpace;
   }
 
   @Override
