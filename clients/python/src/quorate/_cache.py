@@ -10,7 +10,7 @@ from typing import Any, Callable, Optional
 from ._errors import QuorateError, UnavailableError, closed_error
 from ._events import Event, EventStream
 from ._members import Members, backoff
-from ._runtime import Dispatch, Signal, Worker, dispatch_to_current_loop, log, run, sleep, spawn
+from ._runtime import Dispatch, Signal, Worker, dispatch_to_current_loop, log, require_blocking, run, sleep, spawn
 from ._znodes import Znode
 
 LISTENER_IDLE_SECONDS = 1.0
@@ -171,6 +171,7 @@ class Cache(_CacheView):
 
     def on_change(self, listener: Callable[[Event], object]) -> Callable[[], None]:
         """Calls ``listener`` after each change, in order, on another thread. Returns a function that unsubscribes."""
+        require_blocking(listener)
         return self._listen(listener, self._worker.submit)
 
     def close(self) -> None:

@@ -15,7 +15,7 @@ from ._http import Response
 from ._locks import Leader, Leadership, Lock
 from ._members import Members
 from ._queues import Queue
-from ._runtime import Worker, run
+from ._runtime import Worker, require_blocking, run
 from ._state import State
 from ._transactions import Transaction
 from ._watches import Watch
@@ -199,6 +199,7 @@ class Client:
 
     def on_state(self, listener: Callable[[State], object]) -> Callable[[], None]:
         """Calls ``listener`` on each state change, in order, on another thread. Returns a function that removes it."""
+        require_blocking(listener)
         return self._members.state.listen(listener, self._state_worker.submit)
 
     def close(self) -> None:

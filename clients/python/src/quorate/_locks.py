@@ -27,6 +27,7 @@ from ._runtime import (
     Worker,
     dispatch_to_current_loop,
     log,
+    require_blocking,
     run,
     signal_of,
     sleep,
@@ -343,6 +344,7 @@ class Hold:
 
     def when_lost(self, told: Callable[[], object]) -> None:
         """Calls ``told`` on a separate thread whenever the lock is lost or the client closes, but not on release."""
+        require_blocking(told)
         self._async._listen(told, lambda job: Worker("quorate-lost").submit(job))
 
     def wait_lost(self, timeout: Optional[float] = None) -> bool:

@@ -6,21 +6,33 @@ import contextlib
 import threading
 import weakref
 from collections.abc import Awaitable, Iterator
-from typing import Callable, Optional, TypeVar, overload
+from typing import Callable, Optional, Union, overload
 
 from . import _clock
 from ._errors import LostError, QuorateError
 from ._http import Request, Response
 from ._locks import fences
 from ._members import LONG_POLL_SECONDS, Call, Members, duration, target
-from ._runtime import Deadline, Flag, Interrupted, Signal, log, run, signal_of, sleep, spawn
+from ._runtime import (
+    CoroutineCallbackError,
+    Deadline,
+    Flag,
+    Interrupted,
+    Signal,
+    completed,
+    log,
+    require_blocking,
+    require_completed,
+    run,
+    signal_of,
+    sleep,
+    spawn,
+)
 from ._znodes import Data, as_bytes
 
 RENEWALS_PER_LEASE = 3
 MAX_REDELIVERY_SECONDS = 30.0
 CLOSE_SECONDS = 5.0
-
-AnyItem = TypeVar("AnyItem", "Item", "AsyncItem")
 
 
 class _Lease:
@@ -211,9 +223,12 @@ class AsyncQueue:
     ) -> None:
         """See `Queue.work`. Cancellation also stops the worker, and returns the current item immediately."""
         while (item := await self._take_for_worker(stop, lease)) is not None:
-            with _reported(item, on_error):
+            try:
                 async with item:
-                    await task(item)
+                    await completed(task(item))
+            except Exception as e:
+                with _logged():
+                    await completed((on_error or _log_failure)(e, item))
 
     async def depth(self, *, timeout: Optional[float] = None) -> int:
         return int((await self._members.call(Request("GET", target("/queues", self.path)), timeout)).field("ready"))
@@ -253,19 +268,17 @@ class AsyncQueue:
         return AsyncItem(members, self.path, response, lease, begun)
 
 
+def _log_failure(error: Exception, item: Union[Item, AsyncItem]) -> None:
+    log.error("Task failed: queue=%s, item=%s, attempt=%d", item.queue, item.name, item.attempt, exc_info=error)
+
+
 @contextlib.contextmanager
-def _reported(item: AnyItem, on_error: Optional[Callable[[Exception, AnyItem], object]]) -> Iterator[None]:
-    """Reports a task's exception and suppresses it, so that the worker continues."""
+def _logged() -> Iterator[None]:
+    """Logs an error handler's exception and suppresses it, so that the worker continues."""
     try:
         yield
-    except Exception as e:
-        if on_error is None:
-            log.error("Task failed: queue=%s, item=%s, attempt=%d", item.queue, item.name, item.attempt, exc_info=e)
-            return
-        try:
-            on_error(e, item)
-        except Exception:
-            log.exception("Listener failed")
+    except Exception:
+        log.exception("Listener failed")
 
 
 class Queue:
@@ -310,10 +323,17 @@ class Queue:
 
         Each task runs in the ``with`` block of its `Item`. Exceptions are passed to ``on_error``, or else logged.
         """
+        require_blocking(task, on_error)
         while (taken := run(self._async._take_for_worker(stop, lease))) is not None:
             item = Item(taken)
-            with _reported(item, on_error), item:
-                task(item)
+            try:
+                with item:
+                    require_completed(task(item))
+            except CoroutineCallbackError:
+                raise
+            except Exception as e:
+                with _logged():
+                    require_completed((on_error or _log_failure)(e, item))
 
     def depth(self, *, timeout: Optional[float] = None) -> int:
         """Returns the number of items that are ready for delivery."""

@@ -15,12 +15,13 @@ import concurrent.futures
 import contextlib
 import contextvars
 import functools
+import inspect
 import logging
 import math
 import os
 import selectors
 import threading
-from collections.abc import Coroutine, Iterator
+from collections.abc import Awaitable, Coroutine, Iterator
 from typing import Any, Callable, Generic, Optional, Protocol, TypeVar
 
 from . import _clock
@@ -273,7 +274,7 @@ class Worker:
                     return
                 job = self._jobs.popleft()
             try:
-                job()
+                require_completed(job())
             except BaseException:
                 log.exception("Listener failed")
             del job
@@ -282,9 +283,55 @@ class Worker:
 Dispatch = Callable[[Callable[[], object]], None]
 
 
+class CoroutineCallbackError(TypeError):
+    """The blocking client was given a callback that needs an event loop."""
+
+    def __init__(self) -> None:
+        super().__init__("the blocking client cannot run a coroutine: pass a plain function, or use connect_async")
+
+
+def require_blocking(*callbacks: object) -> None:
+    """Rejects ``async def`` callbacks."""
+    if any(map(inspect.iscoroutinefunction, callbacks)):
+        raise CoroutineCallbackError
+
+
+def require_completed(result: object) -> None:
+    """Rejects the result of a callback that only created a coroutine, as a lambda or a decorator can."""
+    if inspect.iscoroutine(result):
+        result.close()
+    if inspect.isawaitable(result):
+        raise CoroutineCallbackError
+
+
+async def completed(result: object) -> None:
+    """Awaits the result of a callback, if it is awaitable."""
+    if inspect.isawaitable(result):
+        await result
+
+
+_listener_tasks: set[asyncio.Task[None]] = set()  # asyncio keeps only weak references
+
+
 def dispatch_to_current_loop() -> Dispatch:
-    """Returns a dispatcher that calls listeners in the running event loop instead of on a `Worker` thread."""
-    return functools.partial(call_in, asyncio.get_running_loop())
+    """Returns a dispatcher that calls a listener in the running event loop. Its coroutines run one at a time."""
+    loop, order = asyncio.get_running_loop(), asyncio.Lock()
+
+    async def finish(result: Awaitable[object]) -> None:
+        async with order:
+            try:
+                await result
+            except Exception:
+                log.exception("Listener failed")
+
+    def call(listener: Callable[[], object]) -> None:
+        result = listener()
+        if inspect.isawaitable(result):
+            task = loop.create_task(finish(result))
+            _listener_tasks.add(task)
+            task.add_done_callback(_listener_tasks.discard)
+
+    return lambda listener: call_in(loop, functools.partial(call, listener))
 
 
 class BlockingCall(Generic[T]):
