@@ -44,12 +44,26 @@ final class PropertiesValueParser {
 
   private List<Document> readDocuments(Iterator<String> lines) {
     boolean isContinuation = false;
+    boolean isSeparated = false;
+    char commentPrefix = 0; // of the last comment since the last entry or blank line
+
     for (int number = 1; lines.hasNext(); number++) {
       WorkMeter.tick();
       String line = lines.next();
-      if (!isContinuation && SEPARATOR.matcher(line).matches()) {
-        endDocument();
-      } else if (isContinuation || !BLANK_OR_COMMENT.matcher(line).matches()) {
+      if (!isContinuation && BLANK_OR_COMMENT.matcher(line).matches()) {
+        if (line.isBlank()) {
+          commentPrefix = 0;
+        } else {
+          // As in Spring Boot, a separator next to another comment is part of a banner.
+          isSeparated = SEPARATOR.matcher(line).matches() && line.charAt(0) != commentPrefix;
+          commentPrefix = isSeparated ? commentPrefix : line.stripLeading().charAt(0);
+        }
+      } else {
+        if (isSeparated) {
+          endDocument();
+        }
+        isSeparated = false;
+        commentPrefix = 0;
         if (!isContinuation) {
           builder.count(1, number);
           entryLines.add(number);

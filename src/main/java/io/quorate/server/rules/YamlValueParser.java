@@ -1,8 +1,6 @@
 package io.quorate.server.rules;
 
 import io.quorate.server.rules.SyntaxHints.Hint;
-import java.io.IOException;
-import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -76,7 +74,7 @@ final class YamlValueParser {
   }
 
   private List<Document> readDocuments(String text) {
-    var reader = new StreamReader(new MeteredReader(text));
+    var reader = new YamlTextReader(text);
     var composer = new Composer(new LimitedParser(reader, options), RESOLVER, options);
     var documents = new ArrayList<Document>();
     try {
@@ -216,19 +214,6 @@ final class YamlValueParser {
             ValidationLimits.MAX_NODES, event.getStartMark().getLine() + 1);
       }
       return event;
-    }
-  }
-
-  /** Interrupts the scanner, which is quadratic in the length of a token. */
-  private static final class MeteredReader extends StringReader {
-    MeteredReader(String text) {
-      super(text);
-    }
-
-    @Override
-    public int read(char[] buffer, int offset, int length) throws IOException {
-      WorkMeter.tick();
-      return super.read(buffer, offset, length);
     }
   }
 }
