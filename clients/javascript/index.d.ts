@@ -366,6 +366,8 @@ export interface WatchOptions {
   data?: boolean;
   /** Starts with one event for each existing znode. */
   snapshot?: boolean;
+  /** Fails with `GONE` when the client gains or loses read access to a watched znode, which no event reports. */
+  untilAccessChange?: boolean;
   /** Resumes after the event with this `position`. */
   since?: string;
   signal?: AbortSignal;
@@ -404,6 +406,10 @@ export interface Watch extends AsyncIterableIterator<WatchEvent>, AsyncDisposabl
  */
 export interface Cache extends Iterable<string>, AsyncDisposable {
   readonly path: string;
+  /** False while the cache cannot follow the cluster, and serves its last state. */
+  readonly current: boolean;
+  /** Calls `listener` for each change of `current`. Returns a function that removes the listener. */
+  onCurrent(listener: (current: boolean) => unknown): () => void;
   /** The number of znodes. Iterating the cache yields their paths in sorted order. */
   readonly size: number;
   /** Returns the znode at this absolute path, or undefined. */

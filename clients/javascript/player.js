@@ -101,8 +101,13 @@ const commands = {
     return events.join(' ');
   },
   async cache(path, name) {
-    named.set(name, await q.cache(path));
+    const [cache, sizes] = [await q.cache(path), new Set()];
+    named.set(name, cache).set(`${name} sizes`, sizes).set(`${name} current`, cache.current);
+    cache.onChange(() => sizes.add(cache.size));
+    cache.onCurrent((isCurrent) => named.set(`${name} current`, isCurrent));
   },
+  sizes: (name) => [...named.get(`${name} sizes`)].sort((left, right) => left - right).join(' ') || 'none',
+  current: (name) => (named.get(`${name} current`) ? 'yes' : 'no'),
   cached: (name, path) => named.get(name).find(path)?.text ?? 'absent',
   state: () => state,
   within(seconds, command, ...words) {

@@ -45,6 +45,8 @@ export class Cache {
   #listeners;
   #closed = new AbortController();
   #isComplete = false;
+  #isCurrent = false;
+  #currentListeners;
 
   /**
    * @param {import('../index.js').CallOptions} options apply to loading the initial snapshot
@@ -73,6 +75,7 @@ export class Cache {
   constructor(members, path) {
     this.#members = members;
     this.#listeners = new Listeners(members.logger);
+    this.#currentListeners = new Listeners(members.logger);
     this.path = path;
   }
 
@@ -96,8 +99,17 @@ export class Cache {
     return this.#listeners.add(listener);
   }
 
+  get current() {
+    return this.#isCurrent;
+  }
+
+  onCurrent(listener) {
+    return this.#currentListeners.add(listener);
+  }
+
   async close() {
     this.#closed.abort();
+    this.#setCurrent(false);
   }
 
   async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
@@ -111,34 +123,75 @@ export class Cache {
     const { closed, logger } = this.#members;
     for (let failures = 0; ; failures++) {
       try {
-        await this.#read(new Watch(this.#members, this.path, { snapshot: true, signal: this.#closed.signal, [BOOKMARKS]: true }), completed);
+        const options = { snapshot: true, untilAccessChange: true, signal: this.#closed.signal, [BOOKMARKS]: true };
+        await this.#read(new Watch(this.#members, this.path, options), () => {
+          failures = 0;
+          completed();
+        });
         return;
       } catch (e) {
         if (e.code !== 'GONE' && !this.#isComplete) {
           throw e;
         }
         logger?.warn?.(`Cache is stale; loading a new snapshot: path=${this.path}, reason=${e.message}`);
+      } finally {
+        this.#setCurrent(false);
       }
       await sleep(backoffMs(failures), this.#closed.signal, closed);
     }
   }
 
   async #read(watch, completed) {
-    let snapshot = [];
+    let isInSnapshot = true;
+    let pending = []; // an incomplete snapshot or transaction
     for await (const event of watch) {
-      if (snapshot && event.initial) {
-        snapshot.push(event);
+      if (event.type === 'interrupted') {
+        this.#setCurrent(false);
         continue;
       }
-      if (snapshot && (event.type !== 'bookmark' || !event.position.includes('.'))) {
-        this.#swap(snapshot, event.position);
-        snapshot = undefined;
+      const isBookmark = event.type === 'bookmark';
+      if (!isBookmark) {
+        pending.push(event);
+      }
+      if (isBookmark ? event.position.includes('.') : isInSnapshot || event.more) {
+        continue;
+      }
+      if (isInSnapshot) {
+        await this.#confirmIfEmpty(pending);
+        this.#swap(pending, event.position);
+        isInSnapshot = false;
         completed();
+      } else {
+        pending.forEach((change) => this.#tree.apply(change));
+        pending.forEach((change) => this.#listeners.notify(change));
       }
-      if (event.type !== 'bookmark') {
-        this.#tree.apply(event);
-        this.#listeners.notify(event);
+      pending = [];
+      if (isBookmark) {
+        this.#setCurrent(!event.stale);
       }
+    }
+  }
+
+  /** Fails with `NOAUTH` if an empty subtree is hidden rather than absent. */
+  async #confirmIfEmpty(snapshot) {
+    if (snapshot.length > 0) {
+      return;
+    }
+    try {
+      await this.#members.send('GET', '/znodes', { query: { path: this.path }, signal: this.#closed.signal });
+    } catch (e) {
+      if (e?.code === 'NONODE') {
+        return;
+      }
+      throw e;
+    }
+    throw new QuorateError('GONE', 'the snapshot is outdated', { path: this.path });
+  }
+
+  #setCurrent(isCurrent) {
+    if (this.#isCurrent !== isCurrent) {
+      this.#isCurrent = isCurrent;
+      this.#currentListeners.notify(isCurrent);
     }
   }
 

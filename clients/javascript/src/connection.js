@@ -16,6 +16,7 @@ const MAX_BUFFERED_CHARS = 4 << 20;
 class Subscription {
   id;
   #connection;
+  #origin;
   #buffer = [];
   #bufferedChars = 0;
   #isPaused = false;
@@ -29,10 +30,11 @@ class Subscription {
     this.#readyResolvers = { resolve, reject };
   });
 
-  constructor(connection, query, position, takesBookmarks) {
+  constructor(connection, query, position, origin, takesBookmarks) {
     this.takesBookmarks = takesBookmarks;
     this.ready.catch(() => {}); // `next` throws the same error.
     this.#connection = connection;
+    this.#origin = origin;
     this.query = query;
     /** The position of the last message received. */
     this.position = position;
@@ -62,7 +64,29 @@ class Subscription {
     }
   }
 
-  onSubscribed(zxid) {
+  onBookmark(frame, chars) {
+    const failure = this.#origin.checkBookmark(frame);
+    if (failure) {
+      this.fail(failure);
+    } else if (this.takesBookmarks) {
+      this.enqueue({ ...frame, event: 'bookmark' }, chars);
+    } else {
+      this.position = frame.pos;
+    }
+  }
+
+  onInterrupted() {
+    if (this.takesBookmarks) {
+      this.enqueue({ event: 'interrupted', pos: this.position }, 0);
+    }
+  }
+
+  onSubscribed({ zxid, clusterId, access }) {
+    const failure = this.#origin.checkStream(clusterId, access);
+    if (failure) {
+      this.fail(failure);
+      return;
+    }
     if (!this.query.initial) {
       this.position ??= zxid;
     }
@@ -130,8 +154,8 @@ export class Connection extends EventTarget {
     globalThis.document?.addEventListener('visibilitychange', () => document.hidden || this.retry(), options);
   }
 
-  subscribe(query, position, takesBookmarks = false) {
-    const subscription = new Subscription(this, query, position, takesBookmarks);
+  subscribe(query, position, origin, takesBookmarks = false) {
+    const subscription = new Subscription(this, query, position, origin, takesBookmarks);
     if (this.#closed.signal.aborted) {
       subscription.end();
       return subscription;
@@ -254,17 +278,16 @@ export class Connection extends EventTarget {
         subscription.enqueue(frame, chars);
         break;
       case 'bookmark':
-        subscription.position = frame.pos;
-        if (subscription.takesBookmarks) {
-          subscription.enqueue({ event: 'bookmark', pos: frame.pos }, chars);
+        subscription.onBookmark(frame, chars);
+        if (frame.stale && subscription.takesBookmarks) {
+          this.#fail();
         }
         break;
       case 'subscribed':
-        subscription.onSubscribed(frame.zxid);
+        subscription.onSubscribed(frame);
         break;
       case 'lagging':
-        subscription.position = frame.resume ?? subscription.position;
-        this.begin(subscription);
+        this.begin(subscription); // `frame.resume` would skip events silently.
         break;
       case 'gone':
         subscription.fail(
@@ -273,6 +296,7 @@ export class Connection extends EventTarget {
         break;
       case 'error':
         if (frame.status === 503) {
+          subscription.onInterrupted();
           sleep(RESUBSCRIBE_DELAY_MS, this.#closed.signal).then(() => this.#subscriptions.has(frame.id) && this.begin(subscription));
         } else {
           subscription.fail(new QuorateError(frame.code, frame.detail, { status: frame.status, path: subscription.query.path, problem: frame }));
@@ -321,6 +345,7 @@ export class Connection extends EventTarget {
     this.#backoffMs = Math.min(MAX_BACKOFF_MS, this.#backoffMs * 2);
     this.retryAtMs = Date.now() + pauseMs;
     this.#cancel = after(pauseMs, () => this.#open());
+    this.#subscriptions.forEach((subscription) => subscription.onInterrupted());
     this.#setState('lost');
   }
 

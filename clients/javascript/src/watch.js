@@ -2,12 +2,13 @@ import { onAbort } from './abort.js';
 import { bytesOf } from './data.js';
 import { QuorateError, closedError } from './error.js';
 import { chunksOf } from './http.js';
+import { Origin } from './origin.js';
 import { after, backoffMs, sleep } from './time.js';
 
 /** A member sends a bookmark every 10 s, so a stream that is idle for this long is considered dead. */
 const IDLE_TIMEOUT_MS = 25_000;
 
-/** Internal option: the watch also yields `{type: 'bookmark', position}`. */
+/** Internal option: the watch also yields `{type: 'bookmark', position, stale}` and `{type: 'interrupted'}`. */
 export const BOOKMARKS = Symbol('bookmarks');
 
 /**
@@ -56,6 +57,7 @@ export class Watch {
   #members;
   #query;
   #position;
+  #origin;
   #yieldsBookmarks;
   /** The subscription on the client's shared WebSocket; undefined if each watch has its own HTTP stream. */
   #subscription;
@@ -65,14 +67,15 @@ export class Watch {
   /** Resolves once the start position is known, so that no later change can be missed. */
   ready;
 
-  constructor(members, path, { depth = '*', data = true, snapshot = false, since, signal, [BOOKMARKS]: bookmarks } = {}) {
+  constructor(members, path, { depth = '*', data = true, snapshot = false, since, untilAccessChange = false, signal, [BOOKMARKS]: bookmarks } = {}) {
     this.#members = members;
     this.#yieldsBookmarks = bookmarks;
+    this.#origin = new Origin(path, untilAccessChange);
     this.#query = { path, depth, include: data ? 'data' : undefined, initial: snapshot ? 'snapshot' : undefined };
     this.#position = since;
     if (members.connection) {
       const query = { path, depth: String(depth), include: data ? ['data'] : undefined, initial: this.#query.initial };
-      this.#subscription = members.connection.subscribe(query, since, bookmarks);
+      this.#subscription = members.connection.subscribe(query, since, this.#origin, bookmarks);
       this.#closed.signal.addEventListener('abort', () => this.#subscription.end());
     }
     this.ready = this.#subscription?.ready ?? (since || snapshot ? Promise.resolve() : this.#begin(path));
@@ -110,6 +113,9 @@ export class Watch {
       for (let failures = 0; !closed.aborted; failures++) {
         const before = this.#position;
         yield* this.#stream();
+        if (this.#yieldsBookmarks) {
+          yield { type: 'interrupted' };
+        }
         failures = this.#position === before ? failures : 0;
         await sleep(backoffMs(failures), closed);
       }
@@ -134,19 +140,30 @@ export class Watch {
       stream.end();
       throw new QuorateError('BADRESPONSE', 'the response is not an event stream: check that the address leads to a member', { status: stream.status });
     }
+    const { headers } = stream.response;
+    let failure = this.#origin.checkStream(headers.get('Quorate-Cluster'), headers.get('Quorate-Access'));
     try {
-      for await (const message of messages(stream)) {
-        const isEvent = message.event !== 'lagging' && (message.event !== 'bookmark' || this.#yieldsBookmarks);
-        const event = isEvent && eventOf({ event: message.event, ...JSON.parse(message.data) });
+      for await (const message of failure ? [] : messages(stream)) {
+        const event = eventOf({ event: message.event, ...JSON.parse(message.data) });
+        failure = this.#origin.checkBookmark(event);
+        if (failure) {
+          break;
+        }
         this.#position = message.id ?? this.#position;
-        if (event) {
+        if (message.event !== 'lagging' && (message.event !== 'bookmark' || this.#yieldsBookmarks)) {
           yield event;
+        }
+        if (event.stale) {
+          break;
         }
       }
     } catch (e) {
       this.#members.logger?.debug?.(`Watch interrupted: path=${this.#query.path}, reason=${e?.message}`);
     } finally {
       stream.end();
+    }
+    if (failure) {
+      throw failure;
     }
     if (!this.#closed.signal.aborted) {
       stream.fail();

@@ -179,3 +179,40 @@ test('a cache on a socket is complete at the bookmark after its snapshot', async
   assert.equal((await opening).find('/a').text, 'x');
   await q.close();
 });
+
+test('a cache reloads on another cluster, and is not current meanwhile', async () => {
+  const q = await client();
+  const load = (socket, clusterId) => {
+    const { id } = socket.subscription('/t');
+    socket.receive({ id, op: 'subscribed', zxid: '0x5', clusterId });
+    socket.receive({ id, op: 'event', event: 'created', path: `/t/${clusterId}`, pos: '0x5.1', initial: true });
+    socket.receive({ id, op: 'bookmark', pos: '0x5' });
+  };
+  const opening = q.cache('/t');
+  sockets[0].open();
+  load(sockets[0], 'first');
+  const cache = await opening;
+
+  sockets[0].break();
+  await eventually(() => sockets.length === 2);
+  sockets[1].open();
+  load(sockets[1], 'second');
+  await eventually(() => !sockets[1].subscription('/t').since);
+  assert.deepEqual([cache.current, ...cache], [false, '/t/first']);
+  load(sockets[1], 'second');
+
+  await eventually(() => cache.current);
+  assert.deepEqual([...cache], ['/t/second']);
+  await q.close();
+});
+
+test('a lagging watch skips no event', async () => {
+  const q = await client();
+  q.watch('/t', { since: '0x5' });
+  sockets[0].open();
+
+  sockets[0].receive({ id: sockets[0].subscription('/t').id, op: 'lagging', sent: '0x5', resume: '0x9' });
+
+  assert.equal(sockets[0].subscription('/t').since, '0x5');
+  await q.close();
+});

@@ -91,7 +91,8 @@ class WatchesTest(unittest.TestCase):
 
         self.assertEqual(received[:3], ["created /a", "created /a/old", "created /a/gone"])
         self.assertEqual(received[3:], ["changed /a/old", "created /a/new", "deleted /a/gone"])
-        self.assertEqual([request.get("initial") for request in streams.requests], [["snapshot"], None, ["snapshot"]])
+        self.assertEqual([request.get("initial") for request in streams.requests], [["snapshot"]] * 3)
+        self.assertEqual(["since" in request for request in streams.requests], [False, True, False])
 
     def test_cache_swaps_in_a_second_snapshot_only_when_it_is_complete(self) -> None:
         steps = [threading.Event(), threading.Event()]

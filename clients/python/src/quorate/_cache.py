@@ -4,20 +4,48 @@ from __future__ import annotations
 
 import functools
 import itertools
+import os
+import threading
 from collections.abc import Generator, Iterator
-from typing import Any, Callable, Optional
+from typing import Any, Callable, Generic, Optional, TypeVar
 
-from ._errors import QuorateError, UnavailableError, closed_error
-from ._events import Event, EventStream
-from ._members import Members, backoff
+from ._errors import NoNodeError, QuorateError, UnavailableError, closed_error
+from ._events import Event, EventStream, Observer
+from ._http import Request
+from ._members import Members, backoff, target
 from ._runtime import Dispatch, Signal, Worker, dispatch_to_current_loop, log, require_blocking, run, sleep, spawn
 from ._znodes import Znode
 
+T = TypeVar("T")
+
 LISTENER_IDLE_SECONDS = 1.0
+
+# Hides a partly applied transaction from readers. A fork holds it, so that the child does not inherit it locked.
+_lock = threading.RLock()
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(before=_lock.acquire, after_in_parent=_lock.release, after_in_child=_lock.release)
+
+
+class _Listeners(Generic[T]):
+    def __init__(self) -> None:
+        self._entries: dict[object, tuple[Callable[[T], object], Dispatch]] = {}
+
+    def add(self, listener: Callable[[T], object], dispatch: Dispatch) -> Callable[[], None]:
+        key = object()
+        self._entries[key] = (listener, dispatch)
+
+        def remove() -> None:
+            self._entries.pop(key, None)
+
+        return remove
+
+    def notify(self, value: T) -> None:
+        for listener, dispatch in list(self._entries.values()):
+            dispatch(functools.partial(listener, value))
 
 
 class _Tree:
-    """The cached znodes. Written by the background loop; other threads read with single atomic operations."""
+    """The cached znodes. Guarded by `_lock`."""
 
     def __init__(self) -> None:
         self.znodes: dict[str, Znode] = {}
@@ -35,26 +63,23 @@ class _Tree:
             if name:
                 self.children.setdefault(parent, set()).add(name)
 
-    def copy(self) -> _Tree:
-        copy = _Tree()
-        copy.znodes = dict(self.znodes)
-        copy.children = {parent: set(names) for parent, names in self.children.items()}
-        return copy
 
-
-class _Replica:
+class _Replica(Observer):
     """Applies the watch events of a subtree to its `_Tree`, in the background loop."""
 
     def __init__(self, members: Members, path: str, timeout: Optional[float]) -> None:
         self.tree = _Tree()
-        self.listeners: dict[object, tuple[Callable[[Event], object], Dispatch]] = {}
+        self.is_current = False
+        self.change_listeners: _Listeners[Event] = _Listeners()
+        self.current_listeners: _Listeners[bool] = _Listeners()
         self.stream = EventStream(members, path, "*", True, "")
         self._members = members
         self._path = path
         self._timeout = members.timeout if timeout is None else timeout
         self._complete = Signal()
         self._failure: Optional[QuorateError] = None
-        self._snapshot: list[Event] = []
+        self._pending: list[Event] = []  # an incomplete snapshot or transaction
+        self._is_loaded = False
         self._finished = spawn(self._follow())
 
     async def wait_until_complete(self) -> None:
@@ -70,7 +95,7 @@ class _Replica:
     async def _follow(self) -> None:
         for failures in itertools.count():
             try:
-                await self.stream.run(self._timeout, self._on_event, self._swap)
+                await self.stream.run(self._timeout, self._on_event, self)
                 return
             except QuorateError as e:
                 if not self._complete.is_set or e.code == "CLOSED":
@@ -80,30 +105,36 @@ class _Replica:
             await sleep(backoff(failures), self.stream.closed, self._members.closed)
 
     async def _on_event(self, event: Event) -> None:
-        if self.stream.is_in_snapshot:
-            self._snapshot.append(event)
-        else:
-            self.tree.apply(event)
-            self._notify(event)
+        self._pending.append(event)
 
-    def _swap(self) -> None:
-        events, self._snapshot = self._snapshot, []
-        tree = self.tree.copy()
-        for event in events:
-            tree.apply(event)
-        self.tree = tree
-        if self._complete.is_set:
+    def on_consistent(self) -> None:
+        events, self._pending = self._pending, []
+        with _lock:
             for event in events:
-                self._notify(event._replace(initial=False))
-        self._complete.set()
+                self.tree.apply(event)
+        if self._is_loaded:
+            for event in events:
+                self.change_listeners.notify(event._replace(initial=False))
+        self._is_loaded = True
 
-    def _notify(self, event: Event) -> None:
-        for listener, dispatch in list(self.listeners.values()):
-            dispatch(functools.partial(listener, event))
+    def on_current(self, is_current: bool) -> None:
+        if is_current != self.is_current:
+            self.is_current = is_current
+            self.current_listeners.notify(is_current)
+        if self._is_loaded:
+            self._complete.set()
+
+    async def confirm_empty(self) -> bool:
+        """Raises `NotAllowedError` if the subtree is hidden rather than absent."""
+        try:
+            await self._members.call(Request("GET", target("/znodes", self._path)), self._timeout)
+        except NoNodeError:
+            return True
+        return False
 
 
 class _CacheView:
-    """The read methods of a cache. They send no request and never block."""
+    """The read methods of a cache. They send no request."""
 
     def __init__(self, members: Members, path: str, timeout: Optional[float]) -> None:
         self.path = path
@@ -111,30 +142,36 @@ class _CacheView:
 
     def find(self, path: str) -> Optional[Znode]:
         """Returns the znode at this absolute path, or ``None``."""
-        return self._replica.tree.znodes.get(path)
+        with _lock:
+            return self._replica.tree.znodes.get(path)
 
     def children(self, path: str) -> list[str]:
         """Returns the sorted names of the children; empty if the znode does not exist."""
-        return sorted(self._replica.tree.children.get(path, ()))
+        with _lock:
+            return sorted(self._replica.tree.children.get(path, ()))
 
     def __len__(self) -> int:
-        return len(self._replica.tree.znodes)
+        with _lock:
+            return len(self._replica.tree.znodes)
 
     def __contains__(self, path: object) -> bool:
-        return path in self._replica.tree.znodes
+        with _lock:
+            return path in self._replica.tree.znodes
 
     def __iter__(self) -> Iterator[str]:
         """Iterates over the paths in sorted order."""
-        return iter(sorted(self._replica.tree.znodes))
+        with _lock:
+            return iter(sorted(self._replica.tree.znodes))
 
-    def _listen(self, listener: Callable[[Event], object], dispatch: Dispatch) -> Callable[[], None]:
-        key, listeners = object(), self._replica.listeners
-        listeners[key] = (listener, dispatch)
+    def all(self) -> dict[str, Znode]:
+        """Returns all znodes by path. Unlike several calls of `find`, they are from one state."""
+        with _lock:
+            return dict(self._replica.tree.znodes)
 
-        def remove() -> None:
-            listeners.pop(key, None)
-
-        return remove
+    @property
+    def current(self) -> bool:
+        """False while the cache cannot follow the cluster, and serves its last state."""
+        return self._replica.is_current and not self._replica.stream.closed.is_set
 
 
 class AsyncCache(_CacheView):
@@ -142,7 +179,11 @@ class AsyncCache(_CacheView):
 
     def on_change(self, listener: Callable[[Event], object]) -> Callable[[], None]:
         """Calls ``listener`` in the event loop after each change. Returns a function that removes the listener."""
-        return self._listen(listener, dispatch_to_current_loop())
+        return self._replica.change_listeners.add(listener, dispatch_to_current_loop())
+
+    def on_current(self, listener: Callable[[bool], object]) -> Callable[[], None]:
+        """Like `on_change`, for each change of `current`."""
+        return self._replica.current_listeners.add(listener, dispatch_to_current_loop())
 
     async def close(self) -> None:
         self._replica.stream.closed.set()
@@ -172,7 +213,12 @@ class Cache(_CacheView):
     def on_change(self, listener: Callable[[Event], object]) -> Callable[[], None]:
         """Calls ``listener`` after each change, in order, on another thread. Returns a function that unsubscribes."""
         require_blocking(listener)
-        return self._listen(listener, self._worker.submit)
+        return self._replica.change_listeners.add(listener, self._worker.submit)
+
+    def on_current(self, listener: Callable[[bool], object]) -> Callable[[], None]:
+        """Like `on_change`, for each change of `current`."""
+        require_blocking(listener)
+        return self._replica.current_listeners.add(listener, self._worker.submit)
 
     def close(self) -> None:
         self._replica.stream.closed.set()

@@ -37,11 +37,29 @@ class Event(NamedTuple):
         return self.data.decode()
 
 
+class Observer:
+    """Receives what a cache must know about a stream, besides its events."""
+
+    def on_consistent(self) -> None:
+        """The events so far add up to a state that the cluster had."""
+
+    def on_current(self, is_current: bool) -> None:
+        """The stream has caught up with the cluster, or no longer follows it."""
+
+    async def confirm_empty(self) -> bool:
+        """Returns whether to accept an empty snapshot."""
+        return True
+
+
+class _Restart(Exception):
+    """The stream must be opened again."""
+
+
 class EventStream:
     """Reads server-sent events in the background loop, failing over between members.
 
-    With ``snapshot``, if the resume position is no longer in the history, the stream loads a new snapshot and delivers
-    only the differences.
+    With ``snapshot``, if the resume position is no longer in the history, or the cluster or the read access has
+    changed, the stream loads a new snapshot and delivers only the differences.
     """
 
     def __init__(self, members: Members, path: str, depth: Union[int, str], snapshot: bool, since: str) -> None:
@@ -52,21 +70,18 @@ class EventStream:
         self._path = path
         self._depth = str(depth)
         self._snapshot = snapshot
+        self._origin: dict[str, str] = {}  # the headers of the stream that `position` is from
         self._known: dict[str, int] = {}  # a hash of each delivered znode
         self._seen: Optional[set[str]] = None  # the paths seen so far in the current snapshot
-
-    @property
-    def is_in_snapshot(self) -> bool:
-        return self._seen is not None
 
     async def run(
         self,
         timeout: Optional[float],
         deliver: Callable[[Event], Awaitable[None]],
-        snapshot_ended: Callable[[], None] = lambda: None,
+        observer: Optional[Observer] = None,
     ) -> None:
         """Delivers events until the stream is closed. ``timeout`` applies to the initial connection only."""
-        self._deliver, self._snapshot_ended = deliver, snapshot_ended
+        self._deliver, self._observer = deliver, observer or Observer()
         first = Deadline(self._members.timeout if timeout is None else timeout)
         failures = 0
         with contextlib.suppress(Interrupted):
@@ -76,10 +91,11 @@ class EventStream:
                 try:
                     with connection.limited(IDLE_TIMEOUT_SECONDS, Deadline(None), self.closed, self._members.closed):
                         await self._read(connection, head)
-                except (OSError, ValueError) as e:
+                except (OSError, ValueError, _Restart) as e:
                     reason = str(e)
                 finally:
                     connection.close()
+                    self._observer.on_current(False)
                 log.debug("Watch interrupted: path=%s, reason=%s", self._path, reason)
                 if not self.opened.is_set and first.left == 0:
                     raise UnavailableError(f"cannot open an event stream: {reason}", "UNAVAILABLE")
@@ -88,19 +104,32 @@ class EventStream:
                 await sleep(backoff(failures), self.closed, self._members.closed)
 
     async def _open(self, timeout: float) -> tuple[Response, int, Connection]:
-        initial = None
+        initial = "snapshot" if self._snapshot else None
         if self._snapshot and not self.position:
-            initial, self._seen = "snapshot", set()
+            self._seen = set()
         since = self.position or None
         resource = target("/watch", self._path, depth=self._depth, include="data", since=since, initial=initial)
         try:
             call = Call(self._members, Request("GET", resource), timeout, expect=(200,), stop=[self.closed])
-            return await call.open_stream()
+            head, member, connection = await call.open_stream()
+            if self._continues(head):
+                return head, member, connection
+            connection.close()
+            raise HistoryError("the position belongs to another cluster: start a new watch", "GONE", 410)
         except HistoryError:
-            if initial or not self._snapshot:
+            if not since or not self._snapshot:
                 raise
         self.position = ""
         return await self._open(timeout)
+
+    def _continues(self, head: Response) -> bool:
+        """Whether a new stream can continue the previous one. Earlier releases send neither header."""
+        names = ("quorate-cluster", "quorate-access") if self._snapshot else ("quorate-cluster",)
+        origin = {name: head.headers[name] for name in names if name in head.headers}
+        if self.position and any(self._origin.get(name, value) != value for name, value in origin.items()):
+            return False
+        self._origin.update(origin)
+        return True
 
     async def _read(self, connection: Connection, head: Response) -> None:
         """Source: HTML Living Standard §9.2, "Server-sent events". A member sends one data line for each event."""
@@ -118,12 +147,22 @@ class EventStream:
 
     async def _on_message(self, kind: str, message: dict[str, Any]) -> None:
         position = str(message["pos"])
+        if self._snapshot and message.get("reload"):
+            self.position = ""
+            raise _Restart("the read access has changed")
         if self._seen is not None and not message.get("initial") and "." not in position:
             await self._end_snapshot(self._seen, position)
         event = None if kind == "bookmark" else self._event(kind, message, position)
         self.position = position
         if event is not None:
             await self._deliver(event)
+        if self._seen is not None or message.get("more") or (kind == "bookmark" and "." in position):
+            return
+        self._observer.on_consistent()
+        if kind == "bookmark":
+            self._observer.on_current(not message.get("stale"))
+        if message.get("stale"):
+            raise _Restart("the member is not caught up")
 
     def _event(self, kind: str, message: dict[str, Any], position: str) -> Optional[Event]:
         """Returns ``None`` for a znode that is unchanged since the previous snapshot."""
@@ -146,11 +185,14 @@ class EventStream:
 
     async def _end_snapshot(self, seen: set[str], position: str) -> None:
         """Delivers the deletions that happened between two snapshots."""
+        if not seen:
+            self.position = ""
+            if not await self._observer.confirm_empty():
+                raise _Restart("the snapshot is outdated")
         for path in sorted(self._known.keys() - seen, reverse=True):
             del self._known[path]
             await self._deliver(Event("deleted", path, b"", -1, position, False))
         self._seen = None
-        self._snapshot_ended()
 
 
 async def _lines(chunks: AsyncIterator[bytes]) -> AsyncIterator[bytes]:

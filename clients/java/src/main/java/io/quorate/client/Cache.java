@@ -1,6 +1,7 @@
 package io.quorate.client;
 
 import java.lang.System.Logger.Level;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Comparator;
@@ -10,8 +11,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -20,8 +21,8 @@ import java.util.function.Consumer;
 
 /**
  * A local, continuously updated copy of a subtree. Reads are served from memory. The cache is fully
- * loaded when {@link Quorate#cache} returns, applies every change in order, and keeps its last
- * state during an outage.
+ * loaded when {@link Quorate#cache} returns, applies every transaction atomically and in order, and
+ * keeps its last state during an outage.
  *
  * <p>Thread-safe. Holds a thread and a connection until the cache or its client is closed.
  */
@@ -34,7 +35,13 @@ public final class Cache implements AutoCloseable {
   private final Thread watchThread;
   private final CompletableFuture<Boolean> loaded = new CompletableFuture<>();
   private final List<Consumer<Event>> listeners = new CopyOnWriteArrayList<>();
-  private volatile NavigableMap<String, Znode> znodes = new ConcurrentSkipListMap<>();
+  private final List<Consumer<Boolean>> currentListeners = new CopyOnWriteArrayList<>();
+  private final Object lock = new Object();
+
+  /** Written by the watch thread under {@code lock}. */
+  private NavigableMap<String, Znode> znodes = new TreeMap<>();
+
+  private volatile boolean isCurrent;
   private volatile boolean closed;
 
   private Cache(ClusterClient cluster, String path) {
@@ -67,28 +74,36 @@ public final class Cache implements AutoCloseable {
 
   /** Returns the cached znode at an absolute path, or empty if there is none. */
   public Optional<Znode> find(String path) {
-    return Optional.ofNullable(znodes.get(path));
+    synchronized (lock) {
+      return Optional.ofNullable(znodes.get(path));
+    }
   }
 
   /** Returns the names of the children of an absolute path, sorted by their UTF-8 bytes. */
   public List<String> children(String path) {
     String prefix = path.equals("/") ? path : path + "/";
-    return znodes.tailMap(prefix, false).keySet().stream()
-        .takeWhile(descendant -> descendant.startsWith(prefix))
-        .map(descendant -> descendant.substring(prefix.length()))
-        .filter(name -> !name.contains("/"))
-        .sorted(Comparator.comparing(Znodes::bytes, Arrays::compareUnsigned))
-        .toList();
+    synchronized (lock) {
+      return znodes.tailMap(prefix, false).keySet().stream()
+          .takeWhile(descendant -> descendant.startsWith(prefix))
+          .map(descendant -> descendant.substring(prefix.length()))
+          .filter(name -> !name.contains("/"))
+          .sorted(Comparator.comparing(Znodes::bytes, Arrays::compareUnsigned))
+          .toList();
+    }
   }
 
-  /** Returns all cached znodes, parents before their children. */
+  /** Returns all cached znodes of one state, parents before their children. */
   public List<Znode> all() {
-    return List.copyOf(znodes.values());
+    synchronized (lock) {
+      return List.copyOf(znodes.values());
+    }
   }
 
   /** Returns the number of cached znodes, including the root of the subtree. */
   public int size() {
-    return znodes.size();
+    synchronized (lock) {
+      return znodes.size();
+    }
   }
 
   /**
@@ -102,16 +117,24 @@ public final class Cache implements AutoCloseable {
     return () -> listeners.remove(listener);
   }
 
+  /** Returns false while the cache cannot follow the cluster, and serves its last state. */
+  public boolean current() {
+    return isCurrent && !closed;
+  }
+
+  /** Like {@link #onChange}, for each change of {@link #current}. */
+  public Runnable onCurrent(Consumer<Boolean> listener) {
+    currentListeners.add(listener);
+    return () -> currentListeners.remove(listener);
+  }
+
   private void watchLoop() {
     while (!closed && !cluster.isClosed()) {
       long delayMs = RELOAD_DELAY_MS;
       try (var watch = new Watch(cluster, path, Watch.Scope.TREE, Watch.Begin.SNAPSHOT)) {
-        replace(readSnapshot(watch), watch.position().orElseThrow());
-        loaded.complete(true);
-        while (!closed) {
-          apply(watch.next());
-        }
+        follow(watch.forCache(() -> setCurrent(false)));
       } catch (RuntimeException e) {
+        setCurrent(false);
         boolean isGone = e instanceof QuorateException error && error.errorCode() == ErrorCode.GONE;
         if ((!isGone && loaded.completeExceptionally(e)) || closed || cluster.isClosed()) {
           break;
@@ -127,13 +150,52 @@ public final class Cache implements AutoCloseable {
         // The loop checks whether the cache is closed.
       }
     }
+    setCurrent(false);
     loaded.completeExceptionally(ClusterClient.closedError());
   }
 
-  private static NavigableMap<String, Znode> readSnapshot(Watch watch) {
-    var snapshot = new ConcurrentSkipListMap<String, Znode>();
-    watch.readSnapshot(event -> store(snapshot, event));
-    return snapshot;
+  private void follow(Watch watch) {
+    loadSnapshot(watch);
+    var transaction = new ArrayList<Event>();
+    while (!closed) {
+      EventStream.Message message = watch.nextMessage();
+      if (message.isChange()) {
+        transaction.add(Event.of(message.data()));
+        if (!message.hasFlag("more")) {
+          applyAndClear(transaction);
+        }
+      } else if (message.isBoundary()) {
+        applyAndClear(transaction);
+        setCurrent(!message.hasFlag("stale"));
+      }
+    }
+  }
+
+  private void loadSnapshot(Watch watch) {
+    var snapshot = new TreeMap<String, Znode>();
+    EventStream.Message message = watch.nextMessage();
+    for (; !message.isBoundary(); message = watch.nextMessage()) {
+      if (message.isChange()) {
+        store(snapshot, Event.of(message.data()));
+      }
+    }
+    // The read fails with NOAUTH if the subtree is hidden rather than absent.
+    if (snapshot.isEmpty()
+        && cluster
+            .execute(Request.of("GET", "/znodes").with("path", path).accept(ErrorCode.NONODE))
+            .isSuccess()) {
+      throw QuorateException.notApplied(ErrorCode.GONE, "the snapshot is outdated");
+    }
+    replace(snapshot, watch.position().orElseThrow());
+    setCurrent(!message.hasFlag("stale"));
+    loaded.complete(true);
+  }
+
+  private void setCurrent(boolean current) {
+    if (isCurrent != current) {
+      isCurrent = current;
+      currentListeners.forEach(listener -> cluster.connectionTracker.deliver(listener, current));
+    }
   }
 
   private static void store(Map<String, Znode> znodes, Event event) {
@@ -145,9 +207,12 @@ public final class Cache implements AutoCloseable {
     }
   }
 
-  private void apply(Event event) {
-    store(znodes, event);
-    deliver(event);
+  private void applyAndClear(List<Event> transaction) {
+    synchronized (lock) {
+      transaction.forEach(event -> store(znodes, event));
+    }
+    transaction.forEach(this::deliver);
+    transaction.clear();
   }
 
   private void deliver(Event event) {
@@ -157,7 +222,9 @@ public final class Cache implements AutoCloseable {
   /** Installs a complete snapshot and notifies listeners of the differences. */
   private void replace(NavigableMap<String, Znode> snapshot, String position) {
     NavigableMap<String, Znode> old = znodes;
-    znodes = snapshot;
+    synchronized (lock) {
+      znodes = snapshot;
+    }
     if (listeners.isEmpty()) {
       return;
     }

@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import java.net.http.HttpHeaders;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodySubscriber;
 import java.net.http.HttpResponse.BodySubscribers;
@@ -31,6 +32,7 @@ final class EventStream implements Flow.Subscriber<String>, AutoCloseable {
   private volatile Stopwatch sinceLastActivity = Stopwatch.begin();
   private volatile boolean ended;
   private volatile boolean isAccepted;
+  private volatile Optional<HttpHeaders> headers = Optional.empty();
 
   /** Fields of the partially read message. Confined to the thread that delivers lines. */
   private String event = "";
@@ -44,6 +46,16 @@ final class EventStream implements Flow.Subscriber<String>, AutoCloseable {
    * @param id the position from which to resume after this message
    */
   record Message(String event, Optional<String> id, String data) {
+    /** Whether this is a bookmark after a complete snapshot or transaction. */
+    boolean isBoundary() {
+      return !isChange() && id.filter(position -> !position.contains(".")).isPresent();
+    }
+
+    boolean hasFlag(String name) {
+      return data.contains('"' + name + '"')
+          && Boolean.TRUE.equals(Json.object(Json.read(data)).get(name));
+    }
+
     boolean isChange() {
       return !event.equals("bookmark") && !event.equals("lagging");
     }
@@ -64,6 +76,7 @@ final class EventStream implements Flow.Subscriber<String>, AutoCloseable {
   }
 
   private BodySubscriber<byte[]> bodySubscriber(ResponseInfo info) {
+    headers = Optional.of(info.headers());
     return info.statusCode() == 200
         ? BodySubscribers.fromLineSubscriber(this, end -> EMPTY_BODY, StandardCharsets.UTF_8, "\n")
         : BodySubscribers.ofByteArray();
@@ -110,6 +123,10 @@ final class EventStream implements Flow.Subscriber<String>, AutoCloseable {
   @Override
   public void onComplete() {
     messages.add(END_OF_STREAM);
+  }
+
+  Optional<String> header(String name) {
+    return headers.flatMap(all -> all.firstValue(name));
   }
 
   int member() {

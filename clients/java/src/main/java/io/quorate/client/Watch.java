@@ -1,10 +1,11 @@
 package io.quorate.client;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Iterator;
+import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 /**
  * A stream of the changes to a znode or subtree, each delivered exactly once and in order. If the
@@ -23,6 +24,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   private static final long ACCEPT_TIMEOUT_MS = 5_000;
 
   private static final long MIN_BACKOFF_MS = 100;
+  private static final long STALE_BACKOFF_MS = 1_000;
   private static final Duration FOREVER = Duration.ofDays(10_000);
 
   private final ClusterClient cluster;
@@ -33,6 +35,11 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   private volatile Optional<EventStream> stream = Optional.empty();
   private volatile boolean closed;
   private boolean includesData = true;
+  private boolean tracksAccess;
+  private Runnable onInterrupted = () -> {};
+
+  /** The headers of the stream that {@link #position} is from. */
+  private final Map<String, String> origin = new HashMap<>();
 
   /** Number of consecutive streams that no member accepted. */
   private int failures;
@@ -129,17 +136,18 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     return message.map(change -> Event.of(change.data()));
   }
 
-  /** Reads up to the bookmark that ends the snapshot, whose position is a plain zxid (no dot). */
-  void readSnapshot(Consumer<Event> consumer) {
-    while (true) {
-      EventStream.Message message =
-          nextMessage(Stopwatch.begin(), FOREVER).orElseThrow(Watch::closedError);
-      if (message.isChange()) {
-        consumer.accept(Event.of(message.data()));
-      } else if (message.id().filter(id -> !id.contains(".")).isPresent()) {
-        return;
-      }
-    }
+  /**
+   * Makes the watch fail with {@code GONE} if the read access changes, and report broken streams.
+   */
+  Watch forCache(Runnable interruptionListener) {
+    tracksAccess = true;
+    onInterrupted = interruptionListener;
+    return this;
+  }
+
+  /** Like {@link #next()}, but also returns bookmarks. */
+  EventStream.Message nextMessage() {
+    return nextMessage(Stopwatch.begin(), FOREVER).orElseThrow(Watch::closedError);
   }
 
   private Optional<EventStream.Message> nextMessage(Stopwatch sinceStart, Duration wait) {
@@ -157,7 +165,11 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
       Optional<EventStream.Message> message =
           current.next(Math.min(ACCEPT_TIMEOUT_MS, remainingMs));
       if (message.isPresent()) {
+        requireContinuity(current, message.get());
         position = message.get().id().or(() -> position);
+        if (!message.get().isChange() && message.get().hasFlag("stale")) {
+          onMemberStale(current);
+        }
         return message;
       }
       if (current.hasEnded()
@@ -168,6 +180,37 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
       }
     }
     return Optional.empty();
+  }
+
+  private void requireContinuity(EventStream current, EventStream.Message message) {
+    boolean isOtherCluster = hasChanged(current, "Quorate-Cluster");
+    if (isOtherCluster
+        || (tracksAccess && (hasChanged(current, "Quorate-Access") || message.hasFlag("reload")))) {
+      current.close();
+      stream = Optional.empty();
+      throw QuorateException.notApplied(
+          ErrorCode.GONE,
+          isOtherCluster
+              ? "the position belongs to another cluster; start a new watch"
+              : "the read access has changed");
+    }
+  }
+
+  /** False for a member of an earlier release, which does not send the header. */
+  private boolean hasChanged(EventStream current, String header) {
+    return current
+        .header(header)
+        .filter(value -> !value.equals(origin.computeIfAbsent(header, name -> value)))
+        .isPresent();
+  }
+
+  private void onMemberStale(EventStream current) {
+    current.close();
+    stream = Optional.empty();
+    onInterrupted.run();
+    sinceFailure = Stopwatch.begin();
+    backoffMs = STALE_BACKOFF_MS;
+    cluster.connectionTracker.failOverFrom(current.member());
   }
 
   private boolean isClosed() {
@@ -209,6 +252,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     if (isClosed()) {
       return;
     }
+    onInterrupted.run();
     Optional<Response> rejection = broken.rejection();
     failures = broken.isAccepted() ? 0 : failures + 1;
     sinceFailure = Stopwatch.begin();

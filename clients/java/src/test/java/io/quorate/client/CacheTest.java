@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 class CacheTest {
@@ -87,6 +88,28 @@ class CacheTest {
           "AUTHFAILED", assertThrows(QuorateException.class, () -> rejected.cache("/t")).code());
       assertEquals(
           "CONNECTIONLOSS", assertThrows(QuorateException.class, () -> waiting.cache("/t")).code());
+    }
+  }
+
+  @Test
+  void otherClusterOrReadAccessReloadsTheCache() throws Exception {
+    for (String header : List.of("Quorate-Cluster", "Quorate-Access")) {
+      var origin = new AtomicReference<>("first");
+      FakeMember.Handler handler =
+          request -> {
+            String name = origin.get();
+            String snapshot =
+                request.query().contains("since=") ? "" : created("0x5.1", "/t/" + name, "");
+            request.respond(200, Map.of(header, name), snapshot + bookmark("0x5"));
+          };
+      try (var member = new FakeMember(handler);
+          var q = QuorateTest.to(member).connect();
+          var cache = q.cache("/t")) {
+        origin.set("second");
+
+        Waits.until(() -> cache.find("/t/second").isPresent());
+        assertEquals(List.of("second"), cache.children("/t"));
+      }
     }
   }
 }

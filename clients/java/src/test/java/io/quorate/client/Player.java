@@ -11,9 +11,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -24,6 +26,7 @@ import java.util.stream.Stream;
 public final class Player {
   private final Quorate q;
   private final Map<String, Object> handles = new ConcurrentHashMap<>();
+  private final Map<String, String> cacheReports = new ConcurrentHashMap<>();
   private volatile ConnectionState state;
   private volatile String outcome = "none";
   private CompletableFuture<String> background = CompletableFuture.completedFuture("none");
@@ -178,7 +181,10 @@ public final class Player {
       case "work" -> {
         return Optional.of(work(first, Integer.parseInt(second)));
       }
-      case "cache" -> handles.put(second, q.cache(first));
+      case "cache" -> openCache(q.cache(first), second);
+      case "sizes", "current" -> {
+        return Optional.of(cacheReports.getOrDefault(first + " " + command, "none"));
+      }
       case "cached" -> {
         return Optional.of(
             ((Cache) handles.get(first)).find(second).map(Znode::text).orElse("absent"));
@@ -244,5 +250,21 @@ public final class Player {
   private Optional<String> held(String name, Optional<Holding> holding) {
     holding.ifPresent(held -> handles.put(name, held));
     return holding.map(held -> "held " + held.fence()).or(() -> Optional.of("busy"));
+  }
+
+  private void openCache(Cache cache, String name) {
+    var sizes = new TreeSet<Integer>();
+    Consumer<Boolean> reportCurrent =
+        isCurrent -> cacheReports.put(name + " current", isCurrent ? "yes" : "no");
+    handles.put(name, cache);
+    reportCurrent.accept(cache.current());
+    cache.onCurrent(reportCurrent);
+    cache.onChange(
+        event -> {
+          sizes.add(cache.size());
+          cacheReports.put(
+              name + " sizes",
+              sizes.stream().map(String::valueOf).collect(Collectors.joining(" ")));
+        });
   }
 }
