@@ -8,7 +8,8 @@ import { dropDraft, keepDraft } from './drafts.js';
 import { bytesOfFile, size } from './files.js';
 import { nameOf, target } from './paths.js';
 import { DraftValidator } from './rules/violations.js';
-import { faultIn, languageOf } from './syntax.js';
+import { SyntaxGuard } from './syntax-guard.js';
+import { languageOf } from './syntax.js';
 import { bytesOf, isJson, looks, ofDraft, readable, show, toDraft } from './value.js';
 
 /** Longer values stand in a file beside the command. */
@@ -44,8 +45,7 @@ export class Editor {
   #save;
   #isWriting = false;
   #keeping = 0;
-  /** The text that is written although it has a fault. */
-  #accepted = null;
+  #syntaxGuard = new SyntaxGuard();
   #done;
 
   /**
@@ -280,23 +280,9 @@ export class Editor {
   }
 
   /** Whether a text in JSON or YAML has no fault, or its writer wants it as it is. */
-  async #isSound() {
-    const text = this.#area.value;
+  #isSound() {
     const language = this.#form === 'text' && languageOf(nameOf(this.#path), this.#type.value, isJson(asText(this.#base.bytes) ?? ''));
-    const fault = language && text !== this.#accepted ? await faultIn(text, language) : null;
-    if (!fault) {
-      return true;
-    }
-    const { line, column, message } = fault;
-    this.#say(`Invalid ${language.toUpperCase()}: line ${line}, column ${column}: ${message}. Nothing was written. `,
-      button('Save anyway', () => {
-        this.#accepted = text;
-        this.element.requestSubmit();
-      }, { id: 'save-anyway', class: 'small' }));
-    const at = text.split('\n').slice(0, line - 1).join('\n').length + (line > 1 ? 1 : 0) + column - 1;
-    this.#area.focus();
-    this.#area.setSelectionRange(at, at + 1);
-    return false;
+    return this.#syntaxGuard.check(this.#area, language, (...content) => this.#say(...content));
   }
 
   async #look() {

@@ -23,7 +23,10 @@ export function purgeButton(client, query, name, onPurged) {
     el('p', { class: 'quiet' }, 'The current value stays, so replace a leaked value first. Existing backups and archives are not changed.'),
     asCommands(() => [curl(client, 'DELETE', resource)])],
   el('button', { type: 'submit', class: 'danger', id: 'purge-now' }, 'Purge'), async () => {
-    await client.write('DELETE', resource);
+    const { document } = await client.write('DELETE', resource);
+    if (document.erased === 0) {
+      throw new Error('Nothing was erased: there are no old values. Replace the current value first.');
+    }
     notice(`Purged the old values of ${name}`, 'good');
     onPurged();
   }), { id: 'purge', class: 'small danger' });

@@ -78,9 +78,14 @@ export function maskedValue(reveal) {
  * Returns those of `paths` that a rule marks as secret, whether or not the znodes exist.
  *
  * @param {import('./client.js').Client} client
- * @param {string[]} paths at most 1,000
+ * @param {string[]} paths
  * @return {Promise<Set<string>>}
  */
 export async function secretPaths(client, paths) {
-  return new Set(paths.length === 0 ? [] : (await client.post('secrets/match', { json: { paths } })).secret);
+  const perRequest = 1_000;
+  const secret = [];
+  for (let from = 0; from < paths.length; from += perRequest) {
+    secret.push(...(await client.post('secrets/match', { json: { paths: paths.slice(from, from + perRequest) } })).secret);
+  }
+  return new Set(secret);
 }

@@ -5,6 +5,7 @@ import { asCommands, quorate } from './commands.js';
 import { button, dialog, el, notice, put } from './dom.js';
 import { download } from './files.js';
 import { ROOT, join, nameOf, parentOf, toHash } from './paths.js';
+import { secretPaths } from './secrets.js';
 import { bytesOf } from './value.js';
 import { hasValue, readSubtree } from './walk.js';
 
@@ -127,8 +128,10 @@ export async function exportSubtree(client, { path }) {
     const all = found.filter((node, i) => i === 0 || isPersistent(node));
     const closed = found.filter(({ code }) => code !== undefined).length;
     const start = path === ROOT ? 0 : path.length;
+    const secrets = await secretPaths(client, all.map((node) => node.path));
     const lines = all.map((node, i) => JSON.stringify({
       path: i === 0 ? '' : node.path.slice(start), ...data(node), ...more(node), ...(node.sequence && { sequence: node.sequence }),
+      ...(secrets.has(node.path) && { secret: true }),
     }));
     download(`${lines.join('\n')}\n`, `${path === ROOT ? 'root' : nameOf(path)}.jsonl`, 'application/jsonl');
     notice(closed === 0 ? `${counted(all.length)} exported to a file` : `Incomplete export: skipped ${counted(closed)} that you cannot read, including descendants`,

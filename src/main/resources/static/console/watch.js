@@ -50,11 +50,11 @@ export class Watch extends EventTarget {
    *
    * @param since where to begin: the zxid that the caller has seen whole
    * @param heard gets each event, once, in order
-   * @param gone is told that the history no longer reaches back: read again and subscribe anew
+   * @param gone is told that the history no longer reaches back, or that the cluster or the permissions changed: read again and subscribe anew
    * @return with `close()`
    */
   subscribe({ path, depth, since, heard, gone }) {
-    const watch = this.#client.watch(path, { depth, since: since ?? undefined, data: false });
+    const watch = this.#client.watch(path, { depth, since: since ?? undefined, data: false, untilAccessChange: true });
     this.#read(watch, path, heard, gone);
     return watch;
   }

@@ -7,7 +7,9 @@ import { bytesOfFile, size } from '../files.js';
 import { sidesOf } from '../planned.js';
 import { errorMessage } from '../restore.js';
 import { DraftValidator } from '../rules/violations.js';
-import { ofDraft, toBase64, toDraft } from '../value.js';
+import { SyntaxGuard } from '../syntax-guard.js';
+import { languageOf } from '../syntax.js';
+import { isJson, ofDraft, toBase64, toDraft } from '../value.js';
 import { folderOf, label, link, option } from './names.js';
 import { compareAndSet, readKey } from './requests.js';
 
@@ -46,6 +48,8 @@ export class KeyEditor {
   #problem = el('p', { class: 'problem', role: 'alert', hidden: true });
   #save = el('button', { type: 'submit', id: 'key-save', class: 'primary', title: 'Ctrl+Enter' }, 'Save');
   #draftTimer = 0;
+  #syntaxGuard = new SyntaxGuard();
+  #language;
   #validator;
 
   /**
@@ -59,6 +63,7 @@ export class KeyEditor {
     this.#client = client;
     this.#key = key;
     this.#onClose = onClose;
+    this.#language = languageOf(label(key), '', isJson(asText(entry?.bytes ?? new Uint8Array()) ?? ''));
     this.#validator = new DraftValidator(client, option('key', key), () => this.#bytes());
     const stored = value ? null : draftOf(draftName(key));
     this.#expected = stored ? stored.base.stat : entry && { modified: entry.modified, lease: entry.lease };
@@ -120,10 +125,17 @@ export class KeyEditor {
     }
   }
 
+  #checkSyntax() {
+    return this.#syntaxGuard.check(this.#area, this.#draft.form === 'text' && this.#language, (...content) => {
+      this.#problem.hidden = false;
+      this.#problem.replaceChildren(...content);
+    });
+  }
+
   #write() {
     return attempt(this.#save, this.#problem, async () => {
       const value = this.#bytes();
-      if (!(await this.#validator.check())) {
+      if (!(await this.#validator.check()) || !(await this.#checkSyntax())) {
         return;
       }
       if (await compareAndSet(this.#client, this.#key, this.#expected, value)) {

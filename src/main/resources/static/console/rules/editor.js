@@ -7,7 +7,7 @@ import { attempt } from '../keys/editor.js';
 import { tidy } from '../paths.js';
 import { faultIn } from '../syntax.js';
 import { reportOf } from './report.js';
-import { bodyOf, nameOf, putRules, requireUnchanged, resourceOf } from './requests.js';
+import { bodyOf, nameOf, putRules, resourceOf } from './requests.js';
 
 const FORMATS = [['', 'any'], ['json', 'JSON'], ['yaml', 'YAML'], ['properties', 'properties']];
 const PLAIN_TEXT = { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' };
@@ -106,7 +106,6 @@ export function editRules(client, existing, onSaved) {
       event.preventDefault();
       attempt(saveButton, errorLine, async () => {
         const [target, desired] = [scope(), await wellFormedRules()];
-        await requireUnchanged(client, target);
         const existingValues = await putRules(client, target, desired);
         close();
         notice(`Saved the rules of ${nameOf(target)}`, 'good');

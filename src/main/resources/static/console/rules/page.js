@@ -9,7 +9,7 @@ import { secretBadge } from '../secrets.js';
 import { refusal, table } from '../table.js';
 import { editRules } from './editor.js';
 import { reportOf } from './report.js';
-import { nameOf, putRules, readRuleSets, requireUnchanged, resourceOf } from './requests.js';
+import { nameOf, putRules, readRuleSets, resourceOf, writeIfUnchanged } from './requests.js';
 
 const POLL_MS = 5_000;
 
@@ -97,8 +97,7 @@ class RuleSetList {
       el('p', {}, el('bdi', { class: 'mono strong' }, nameOf(set))),
       el('p', {}, 'Unless another rule applies, values are no longer validated, secrets become visible, and kept versions are deleted.')],
     el('button', { type: 'submit', class: 'danger', id: 'rule-delete-now' }, 'Delete'), async () => {
-      await requireUnchanged(this.#client, set);
-      await this.#client.write('DELETE', resourceOf(set));
+      await writeIfUnchanged(this.#client, 'DELETE', set);
       notice(`Deleted the rules of ${nameOf(set)}`, 'good');
       this.refresh();
     });

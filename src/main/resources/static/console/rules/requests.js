@@ -51,7 +51,7 @@ export function bodyOf(rules) {
 }
 
 /**
- * Replaces the rules of a scope.
+ * Replaces the rules of a scope, unless they have changed since they were loaded.
  *
  * @param {Client} client
  * @param {Scope} scope
@@ -60,27 +60,28 @@ export function bodyOf(rules) {
  * @return {Promise<Report>} the existing values that violate `rules`
  */
 export async function putRules(client, scope, rules, { dryRun = false } = {}) {
-  const { document } = await client.write('PUT', `${resourceOf(scope)}${dryRun ? '&dryRun=true' : ''}`, {
-    headers: { 'Content-Type': 'application/json' }, body: bodyOf(rules),
-  });
+  const request = { headers: { 'Content-Type': 'application/json' }, body: bodyOf(rules) };
+  const { document } = await (dryRun ? client.write('PUT', `${resourceOf(scope)}&dryRun=true`, request) : writeIfUnchanged(client, 'PUT', scope, request));
   return { ...document.existing, ignoredKeywords: document.ignoredKeywords ?? [] };
 }
 
 /**
- * Throws unless a scope still has the rules that the user has seen.
+ * Writes only if a scope still has the rules that the user has seen.
  *
  * @param {Client} client
+ * @param {string} method
  * @param {Scope & {version?: number}} seen without a version if the scope must have no rules
- * @return {Promise<void>}
+ * @param {{headers?: Record<string, string>, body?: string}} [request]
  */
-export async function requireUnchanged(client, seen) {
-  const current = await client.status(resourceOf(seen)).catch((failure) => {
-    if (failure.status !== 404) {
+export async function writeIfUnchanged(client, method, seen, { headers, body } = {}) {
+  const condition = seen.version === undefined ? { 'If-None-Match': '*' } : { 'If-Match': `"${seen.version}"` };
+  try {
+    return await client.write(method, resourceOf(seen), { headers: { ...headers, ...condition }, body });
+  } catch (failure) {
+    if (failure.status !== 412) {
       throw failure;
     }
-  });
-  if (current?.version !== seen.version) {
     throw new Error(seen.version === undefined ? `${nameOf(seen)} already has rules. Close this dialog and edit them.`
-      : 'Another client changed the rules after they were loaded. Nothing was changed. Close this dialog and review the current rules.');
+      : 'Another client changed the rules after they were loaded. Nothing was changed. Close this dialog and review the current rules.', { cause: failure });
   }
 }

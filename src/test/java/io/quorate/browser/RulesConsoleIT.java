@@ -133,6 +133,24 @@ class RulesConsoleIT extends ConsoleTestBase {
   }
 
   @Test
+  void malformedJsonReplacesAKeyOnlyAfterConfirmation() throws Exception {
+    putKey("syntax/flags", "{}");
+    open("#etcd?prefix=syntax/&key=syntax/flags");
+    awaitText("#key-value", "{}");
+    click("#key-edit");
+    browser.await("document.querySelector('#key-draft')");
+    type("#key-draft", "{broken");
+
+    click("#key-save");
+
+    awaitText("#save-anyway", "Save anyway");
+    captureAndCheckLayout("key-syntax");
+    assertThat(get("/keys/entry?key=syntax/flags")).doesNotContain("broken");
+    click("#save-anyway");
+    awaitText("#key-value", "{broken");
+  }
+
+  @Test
   void secretKeyIsMaskedUntilRevealed() throws Exception {
     putKey("vault/login", MARKER + "-old");
     putKey("vault/login", MARKER + "-new");
