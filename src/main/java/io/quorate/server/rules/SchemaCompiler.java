@@ -27,7 +27,15 @@ final class SchemaCompiler {
 
   /** The first is the default. */
   private static final List<Dialect> DIALECTS =
-      List.of(Dialects.getDraft202012(), Dialects.getDraft201909(), Dialects.getDraft7());
+      List.of(
+          Dialects.getDraft202012(),
+          Dialects.getDraft201909(),
+          Dialects.getDraft7(),
+          Dialects.getDraft6(),
+          Dialects.getDraft4());
+
+  /** The URI against which a relative {@code $id} or {@code $ref} is resolved. Never fetched. */
+  private static final String BASE_URI = "https://schema.invalid/";
 
   /** Values on which a cycle of references, or an exponential schema, usually shows. */
   private static final List<String> PROBES = List.of("{}", "[]", "0", "\"\"");
@@ -57,6 +65,7 @@ final class SchemaCompiler {
       if (isNew) {
         requireValid(metaSchema(dialect), json);
       }
+      SchemaReferences.escapeNumericNames(json);
       WorkMeter meter = WorkMeter.withMaxTicks(MAX_COMPILE_TICKS);
       CompiledSchema schema = meter.run(() -> build(json, meter));
       if (isNew) {
@@ -86,7 +95,7 @@ final class SchemaCompiler {
             () ->
                 new ViolationException(
                     0,
-                    "$schema must be omitted or name draft 2020-12, 2019-09 or 7, such as "
+                    "$schema must be omitted or name draft 2020-12, 2019-09, 7, 6 or 4, such as "
                         + DIALECTS.getFirst().getId()));
   }
 
@@ -133,7 +142,7 @@ final class SchemaCompiler {
                     .schemaLoader(loader -> loader.allow(iri -> rejectReference(iri.toString())))
                     .schemaRegistryConfig(
                         config().regularExpressionFactory(patterns).preloadSchema(false).build()));
-    Schema schema = registry.getSchema(json);
+    Schema schema = registry.getSchema(SchemaLocation.of(BASE_URI), json);
     schema.initializeValidators();
     String patternError = patterns.firstError();
     if (patternError != null) {
@@ -149,6 +158,13 @@ final class SchemaCompiler {
   /** By default the library logs unknown keywords and retains them for good. */
   private static Dialect collecting(Dialect dialect, Set<String> unknownKeywords) {
     return Dialect.builder(dialect)
+        // The library rejects draft 4's "id" in later drafts, where it is merely unknown.
+        .keywords(
+            keywords -> {
+              if (!dialect.getIdKeyword().equals("id")) {
+                keywords.remove("id");
+              }
+            })
         .unknownKeywordFactory(
             (keyword, context) -> {
               unknownKeywords.add(keyword);
@@ -159,7 +175,9 @@ final class SchemaCompiler {
 
   private static boolean rejectReference(String iri) {
     throw new ViolationException(
-        0, "a $ref must point into the schema itself, as #/$defs/name does, not to " + iri);
+        0,
+        "a $ref must point into the schema itself, as #/$defs/name does, not to "
+            + iri.replace(BASE_URI, ""));
   }
 
   private static String describe(RuntimeException failure) {

@@ -41,7 +41,7 @@ final class SchemaShape {
         schemas.add(schema);
         String reference = schema.path("$ref").asString("");
         if (reference.equals("#") || reference.startsWith("#/")) {
-          pending.add(root.at(reference.substring(1)));
+          pending.add(root.at(SchemaReferences.pointerOf(reference)));
         }
         Stream.of("allOf", "anyOf", "oneOf").forEach(key -> schema.path(key).forEach(pending::add));
         Stream.of("if", "then", "else", "not").map(schema::path).forEach(pending::add);

@@ -12,6 +12,7 @@ import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -19,6 +20,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.env.PropertiesPropertySourceLoader;
+import org.springframework.core.io.ByteArrayResource;
 
 class ValueValidatorTest {
   private static final ValueValidator VALIDATOR = new ValueValidator();
@@ -316,5 +319,47 @@ class ValueValidatorTest {
     assertThat(check(JSON, draft7, "[1]")).hasSize(1);
     assertThat(checkSchema("{'title':'a','properties':{'a':{'maximun':1}}}"))
         .containsExactly("maximun");
+  }
+
+  @Test
+  void selfContainedSchemasAreAcceptedAndEnforced() {
+    for (String schema :
+        List.of(
+            "{'$id':'shop.json','$ref':'shop.json#/$defs/a','$defs':{'a':{'type':'object'}}}",
+            "{'id':'shop','type':'object'}",
+            "{'$ref':'#/$defs/007/b','$defs':{'007':{'b':{'type':'object'}},'7':{'b':true}}}",
+            "{'$ref':'#/$defs/99999999999','$defs':{'99999999999':{'type':'object'}}}",
+            "{'$schema':'http://json-schema.org/draft-04/schema#','id':'a','type':'object'}",
+            "{'$schema':'http://json-schema.org/draft-06/schema#','type':'object'}")) {
+      assertThat(checkSchema(schema)).as(schema).isSubsetOf("id", "b");
+      assertThat(check(JSON, schema, "{}")).as(schema).isEmpty();
+      assertThat(check(JSON, schema, "1"))
+          .as(schema)
+          .containsExactly("line 1: integer found, object expected");
+    }
+  }
+
+  @Test
+  void propertiesAreSplitWhereSpringBootSplitsThem() throws IOException {
+    List<String> lines = List.of("#---", "!---", "# Pool", "! Pool", " #---", "#----", "", "b=2");
+    for (String first : lines) {
+      for (String second : lines) {
+        for (String third : lines) {
+          String text = String.join("\n", "a=1", first, second, third, "c=3");
+          var file = new ByteArrayResource(text.getBytes(StandardCharsets.UTF_8));
+
+          assertThat(PropertiesValueParser.parse(text, new TreeBuilder(10), SchemaShape.NONE))
+              .as(text)
+              .hasSameSizeAs(new PropertiesPropertySourceLoader().load("test", file));
+        }
+      }
+    }
+  }
+
+  /** A quadratic reader exceeds the CPU limit for this size many times over. */
+  @Test
+  void longYamlLineIsParsedWithinTheCpuLimit() {
+    assertThat(check(YAML, null, "store: " + "A".repeat(16 << 20))).isEmpty();
+    assertRejected(YAML, "a: b\u0001", "control characters");
   }
 }
