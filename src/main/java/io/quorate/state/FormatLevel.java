@@ -105,6 +105,12 @@ public final class FormatLevel {
   /** Log time follows a large backward step of the leader's clock. */
   public static final int CLOCK_ROLLBACK = 1;
 
+  /** Kept versions record what they do not know. See {@code Coverage}. */
+  public static final int KEPT_COVERAGE = 6;
+
+  /** The latest purges are recorded, so that standby clusters can repeat them. */
+  public static final int MIRRORED_PURGES = 6;
+
   private FormatLevel() {}
 
   /** Digests use {@link DigestFunction#XXH3}. */

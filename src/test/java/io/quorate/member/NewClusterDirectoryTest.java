@@ -18,6 +18,7 @@ import io.quorate.state.Submission.Author;
 import io.quorate.state.apply.StateMachine;
 import io.quorate.state.kept.KeptVersion;
 import io.quorate.state.kept.KeptVersions;
+import io.quorate.state.kept.Past;
 import io.quorate.state.kept.VersionStore;
 import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.Txn;
@@ -140,7 +141,8 @@ class NewClusterDirectoryTest {
         .hasSize(3)
         .startsWith(versions(backup.kept().keys(), SETTING_KEY).getFirst());
     assertThat(restored.kept().keys().at(SETTING_KEY, first.keys().revision(), null))
-        .isEqualTo(new VersionStore.Past<>(first.keys().keys().get(SETTING_KEY)));
+        .isEqualTo(
+            new Past.Present<>(Objects.requireNonNull(first.keys().keys().get(SETTING_KEY))));
   }
 
   private static <V> List<KeptVersion<V>> versions(VersionStore<V> store, Bytes name) {

@@ -2,16 +2,16 @@ package io.quorate.server.history;
 
 import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersion;
-import io.quorate.state.kept.VersionStore.Past;
+import io.quorate.state.kept.Past;
 import io.quorate.state.mvcc.KeyCursor;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeyValue;
-import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Bytes;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the values of etcd keys at a compacted revision in their kept versions. */
@@ -31,48 +31,64 @@ public final class KeptKeys {
    */
   public record Unknown(@Nullable Bytes key) implements Result {}
 
-  /** Whether a rule on {@code prefix} or on a shorter one keeps versions. */
-  public static boolean covers(State state, Bytes prefix) {
-    return state.rules().keepsVersions()
-        && state.rules().all().stream()
-            .anyMatch(
-                set ->
-                    set.scope() instanceof RuleScope.KeyPrefix(Bytes start)
-                        && prefix.startsWith(start)
-                        && set.rules().stream().anyMatch(rule -> rule.keepVersions() > 0));
-  }
+  /** A key with the prefix may have been deleted since, without a kept version. */
+  public record Incomplete() implements Result {}
 
-  /** Returns the highest revision of a kept version that passes {@code filter}, or 0. */
-  public static long latestRevision(
-      State state, Bytes prefix, Predicate<KeptVersion<KeyValue>> filter) {
-    long[] latest = {0};
+  /**
+   * Returns a revision at which the keys with {@code prefix} were as at some moment; empty if none
+   * is known.
+   *
+   * @param isAfter whether a change with a given zxid and time is after the moment
+   */
+  public static OptionalLong revisionAt(
+      State state, Bytes prefix, BiPredicate<Long, Long> isAfter) {
+    var search = new PositionSearch();
     state
         .kept()
         .keys()
         .forEach(
             prefix,
-            (key, timeline) ->
-                timeline.versions().stream()
-                    .filter(filter)
-                    .forEach(version -> latest[0] = Math.max(latest[0], version.position())));
-    return latest[0];
+            (key, timeline) -> {
+              search.addCreation(timeline.firstCreated());
+              for (KeptVersion<KeyValue> version : timeline.versions()) {
+                boolean isLater = isAfter.test(version.zxid(), version.timeMs());
+                // A version without an author has the time of its rule, and may be much older.
+                if (!isLater || version.changedBy() != null) {
+                  search.add(version.position(), isLater);
+                }
+              }
+            });
+    state
+        .kept()
+        .keys()
+        .coverage()
+        .lastGap(prefix)
+        .filter(gap -> !isAfter.test(gap.zxid(), gap.timeMs()))
+        .ifPresent(gap -> search.add(gap.position(), false));
+    return search.result();
   }
 
-  /** Returns the changes since {@code revision}, except deletions of keys without kept versions. */
+  /** Returns the changes since {@code revision}, except those of leased keys without versions. */
   public static Result changedSince(State state, Bytes prefix, long revision) {
-    if (!covers(state, prefix)
-        || latestRevision(state, prefix, version -> version.position() <= revision) == 0) {
+    boolean[] reachesBack = {false};
+    state
+        .kept()
+        .keys()
+        .forEach(prefix, (key, timeline) -> reachesBack[0] |= timeline.at(revision) != null);
+    if (!state.rules().isInKeepingScope(prefix) || !reachesBack[0]) {
       return new Unknown(null);
     }
     var values = new TreeMap<Bytes, Optional<KeyValue>>();
     var timelines = state.kept().keys().timelines().from(prefix);
     while (timelines.next() && timelines.key().startsWith(prefix)) {
       Bytes key = timelines.key();
-      Past<KeyValue> past = state.kept().keys().at(key, revision, state.keys().keys().get(key));
-      if (past == null) {
-        return new Unknown(key);
+      switch (state.kept().keys().at(key, revision, state.keys().keys().get(key))) {
+        case Past.Present<KeyValue>(KeyValue value) -> values.put(key, Optional.of(value));
+        case Past.Absent<KeyValue> absent -> values.put(key, Optional.empty());
+        case Past.Unknown<KeyValue> unknown -> {
+          return new Unknown(key);
+        }
       }
-      values.put(key, Optional.ofNullable(past.value()));
     }
     KeyCursor cursor = state.keys().keys().cursor(KeyRange.ofPrefix(prefix));
     for (KeyValue current = cursor.next(); current != null; current = cursor.next()) {
@@ -82,6 +98,8 @@ public final class KeptKeys {
         return new Unknown(current.key());
       }
     }
-    return new Found(values);
+    return state.kept().keys().coverage().isCompleteAfter(prefix, revision)
+        ? new Found(values)
+        : new Incomplete();
   }
 }

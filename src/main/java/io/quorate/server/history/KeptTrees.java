@@ -3,8 +3,7 @@ package io.quorate.server.history;
 import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersion;
 import io.quorate.state.kept.KeptVersions;
-import io.quorate.state.kept.VersionStore.Past;
-import io.quorate.state.rules.RuleScope;
+import io.quorate.state.kept.Past;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.Stat;
@@ -16,17 +15,19 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reconstructs one znode or subtree from its kept versions, at a zxid that the history no longer
  * covers. The rest of the resulting tree is the current one.
  *
- * <p>The result never shows a value that was not there at that zxid. It lacks the znodes that were
- * deleted without kept versions, and its empty znodes without kept versions are the current ones.
+ * <p>The result has exactly the persistent values of that zxid. Empty znodes without kept versions
+ * count as folders: they are the current ones, plus the ancestors of restored values.
  */
 public final class KeptTrees {
   private static final ZPath SYSTEM_PATH = ZPath.of("/zookeeper");
@@ -35,7 +36,7 @@ public final class KeptTrees {
   private final long zxid;
 
   /** The znodes that differ from the current ones, parents first. */
-  private final TreeMap<String, Past<Znode>> differences = new TreeMap<>();
+  private final TreeMap<String, Optional<Znode>> differences = new TreeMap<>();
 
   private @Nullable ZPath unknown;
 
@@ -47,50 +48,61 @@ public final class KeptTrees {
   /** The znode at {@code path} has changed since, and its version of that time is not kept. */
   public record Unknown(ZPath path) implements Result {}
 
+  /** A znode of the subtree may have been deleted since, without a kept version. */
+  public record Incomplete() implements Result {}
+
   private KeptTrees(State state, long zxid) {
     this.state = state;
     this.zxid = zxid;
   }
 
-  /** Whether a rule on {@code path} or above it keeps versions. */
-  public static boolean covers(State state, ZPath path) {
-    return state.rules().keepsVersions()
-        && state.rules().all().stream()
-            .anyMatch(
-                set ->
-                    set.scope() instanceof RuleScope.Subtree(ZPath root)
-                        && path.isWithin(root)
-                        && set.rules().stream().anyMatch(rule -> rule.keepVersions() > 0));
-  }
-
-  /**
-   * Returns the zxid of the latest kept version in the subtree that was written at or before {@code
-   * timeMs}; empty if there is none.
-   */
+  /** Returns a zxid at which the subtree was as at {@code timeMs}; empty if none is known. */
   public static OptionalLong zxidAt(State state, ZPath root, long timeMs) {
-    long[] latest = {-1};
+    var search = new PositionSearch();
+    BiConsumer<ZPath, Znode> addTimes =
+        (path, node) -> {
+          search.add(node.czxid(), node.stat().ctime() > timeMs);
+          search.add(node.mzxid(), node.mtime() > timeMs);
+        };
+    Znode top = state.find(root);
+    if (top != null) {
+      addTimes.accept(root, top);
+      state.tree().forEachBelow(root, addTimes);
+    }
     state
         .kept()
         .forEachWithin(
             root,
             (path, timeline) -> {
+              search.addCreation(timeline.firstCreated());
               for (KeptVersion<Znode> version : timeline.versions()) {
-                if (version.timeMs() <= timeMs) {
-                  latest[0] = Math.max(latest[0], version.zxid());
+                search.add(version.position(), version.timeMs() > timeMs);
+                Znode node = version.value();
+                if (node != null) {
+                  addTimes.accept(path, node);
                 }
               }
             });
-    return latest[0] < 0 ? OptionalLong.empty() : OptionalLong.of(latest[0]);
+    state
+        .kept()
+        .znodes()
+        .coverage()
+        .lastGap(KeptVersions.prefixOf(root))
+        .filter(gap -> gap.timeMs() <= timeMs)
+        .ifPresent(gap -> search.add(gap.position(), false));
+    return search.result();
   }
 
   /** Reconstructs only the znode at {@code path}; its relatives in the result are meaningless. */
   public static Result znodeAt(State state, ZPath path, long zxid) {
-    Past<Znode> past = state.kept().znodes().at(KeptVersions.nameOf(path), zxid, state.find(path));
-    if (past == null) {
-      return new Unknown(path);
-    }
     var draft = new TreeDraft(state.tree());
-    apply(draft, path, past.value());
+    switch (state.kept().znodes().at(KeptVersions.nameOf(path), zxid, state.find(path))) {
+      case Past.Present<Znode>(Znode node) -> draft.put(path, node);
+      case Past.Absent<Znode> absent -> draft.remove(path);
+      case Past.Unknown<Znode> notKept -> {
+        return new Unknown(path);
+      }
+    }
     return new Found(draft.tree());
   }
 
@@ -117,15 +129,46 @@ public final class KeptTrees {
       visitUnkept(root, top);
       state.tree().forEachBelow(root, this::visitUnkept);
     }
-    return unknown == null ? new Found(build()) : new Unknown(unknown);
+    if (unknown != null) {
+      return new Unknown(unknown);
+    }
+    ZnodeTree tree = build();
+    return state.kept().znodes().coverage().isCompleteAfter(KeptVersions.prefixOf(root), zxid)
+            || hasAllChildren(tree, root)
+        ? new Found(tree)
+        : new Incomplete();
+  }
+
+  /** Whether the stats prove that the reconstructed subtree lacks no znode. */
+  private boolean hasAllChildren(ZnodeTree tree, ZPath root) {
+    boolean[] isProven = {hasAllChildren(root)};
+    tree.forEachBelow(root, (path, node) -> isProven[0] &= hasAllChildren(path));
+    return isProven[0];
+  }
+
+  /** Whether a znode still has the children that it had at the zxid, or had none. */
+  private boolean hasAllChildren(ZPath path) {
+    Znode current = state.find(path);
+    return (current != null && current.pzxid() <= zxid)
+        || differences
+            .getOrDefault(path.toString(), Optional.empty())
+            .filter(old -> old.childCreations() == 0)
+            .isPresent();
   }
 
   private void visit(ZPath path, @Nullable Znode current) {
-    Past<Znode> past = state.kept().znodes().at(KeptVersions.nameOf(path), zxid, current);
-    if (past == null) {
-      unknown = path;
-    } else if (past.value() != current) {
-      differences.put(path.toString(), past);
+    switch (state.kept().znodes().at(KeptVersions.nameOf(path), zxid, current)) {
+      case Past.Present<Znode>(Znode node) -> {
+        if (node != current) {
+          differences.put(path.toString(), Optional.of(node));
+        }
+      }
+      case Past.Absent<Znode> absent -> {
+        if (current != null) {
+          differences.put(path.toString(), Optional.empty());
+        }
+      }
+      case Past.Unknown<Znode> notKept -> unknown = path;
     }
   }
 
@@ -136,8 +179,8 @@ public final class KeptTrees {
       return;
     }
     if (current.isEphemeral()) {
-      differences.put(path.toString(), new Past<>(null));
-    } else if (current.dataLength() > 0) {
+      differences.put(path.toString(), Optional.empty());
+    } else if (current.dataLength() > 0 || current.version() != 0) {
       unknown = path;
     }
   }
@@ -148,12 +191,13 @@ public final class KeptTrees {
     differences.forEach(
         (name, past) -> {
           ZPath path = ZPath.of(name);
-          if (past.value() == null) {
+          if (past.isEmpty()) {
+            draft.remove(path);
             state.tree().forEachBelow(path, (descendant, node) -> draft.remove(descendant));
           } else {
             addMissingAncestors(draft, path, changed);
+            draft.put(path, past.get());
           }
-          apply(draft, path, past.value());
           changed.add(path);
           changed.add(path.isRoot() ? path : path.parent());
         });
@@ -167,14 +211,6 @@ public final class KeptTrees {
     }
     recounted.forEach(draft::put);
     return draft.tree();
-  }
-
-  private static void apply(TreeDraft draft, ZPath path, @Nullable Znode node) {
-    if (node == null) {
-      draft.remove(path);
-    } else {
-      draft.put(path, node);
-    }
   }
 
   /** A deleted ancestor without kept versions becomes an empty znode with its parent's ACL. */

@@ -356,7 +356,9 @@ final class CommandContext {
     tree.resetTo(other.tree().withDigestFunction(FormatLevel.digestFunction(draft.level)));
     draft.invalidateCaches(Quota.ROOT);
     draft.history = History.startingAfter(newZxid);
-    draft.kept = draft.kept.withoutZnodes();
+    var keeper = new VersionKeeper(draft, draft.rules);
+    keeper.recordTreeReplacement(newZxid);
+    draft.kept = keeper.result();
     sessions = other.sessions();
     indexes.replaceWith(other);
   }

@@ -1,10 +1,11 @@
 package io.quorate.state.apply;
 
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Migration;
 import io.quorate.state.Outcome;
 import io.quorate.state.history.PurgedValues;
-import io.quorate.state.kept.KeptVersions;
+import io.quorate.state.kept.PurgeRecord;
 import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.KeyEvent;
 import io.quorate.state.mvcc.KeyRange;
@@ -15,10 +16,12 @@ import io.quorate.state.tree.ZPath;
 final class PurgeApplier {
   private final CommandContext context;
   private final StateDraft draft;
+  private final VersionKeeper keeper;
 
   PurgeApplier(CommandContext context, StateDraft draft) {
     this.context = context;
     this.draft = draft;
+    this.keeper = new VersionKeeper(draft, draft.rules);
   }
 
   Outcome apply(Command.Purge command) {
@@ -33,12 +36,8 @@ final class PurgeApplier {
     context.spend((long) draft.settings.historyMaxEvents() * WorkBudget.UNITS_PER_ZNODE);
     draft.history =
         PurgedValues.purge(draft.history, root, context.tree(), draft.settings.historyLimits());
-    draft.kept.forEachWithin(
-        root,
-        (path, timeline) ->
-            draft.kept =
-                draft.kept.withZnodes(draft.kept.znodes().purge(KeptVersions.nameOf(path))));
-    return done();
+    keeper.purge(root);
+    return done(new PurgeRecord.OfZnodes(context.zxid(), root));
   }
 
   /**
@@ -54,11 +53,8 @@ final class PurgeApplier {
     if (last > 0) {
       draft.keys = draft.keys.compactThrough(last);
     }
-    var timelines = draft.kept.keys().timelines().from(range.from());
-    while (timelines.next() && range.contains(timelines.key())) {
-      draft.kept = draft.kept.withKeys(draft.kept.keys().purge(timelines.key()));
-    }
-    return done();
+    keeper.purge(range);
+    return done(new PurgeRecord.OfKeys(context.zxid(), range));
   }
 
   /** Returns the last retained revision that replaced or deleted a key in the range, or 0. */
@@ -75,8 +71,11 @@ final class PurgeApplier {
     return last;
   }
 
-  private Outcome done() {
-    draft.kept = draft.kept.purgedAt(context.zxid());
+  private Outcome done(PurgeRecord purge) {
+    draft.kept = keeper.result().purgedAt(context.zxid());
+    if (draft.level >= FormatLevel.MIRRORED_PURGES) {
+      draft.kept = draft.kept.withPurge(purge);
+    }
     context.consumeZxid();
     return Outcome.DONE;
   }

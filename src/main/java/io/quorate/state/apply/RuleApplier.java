@@ -2,6 +2,7 @@ package io.quorate.state.apply;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
@@ -75,7 +76,7 @@ final class RuleApplier {
   }
 
   private static boolean keepsVersions(@Nullable RuleSet set) {
-    return set != null && set.rules().stream().anyMatch(rule -> rule.keepVersions() > 0);
+    return set != null && set.keepsVersions();
   }
 
   private Outcome remove(Command.RemoveRules remove) {
@@ -106,6 +107,11 @@ final class RuleApplier {
   private Outcome store(RuleScope scope, Rules changed, VersionKeeper keeper) {
     if (keepsVersions(draft.rules.at(scope))) {
       keeper.trim(scope);
+      if (!keepsVersions(changed.at(scope))) {
+        keeper.endCoverage(scope);
+      }
+    } else if (keepsVersions(changed.at(scope)) && draft.level >= FormatLevel.KEPT_COVERAGE) {
+      keeper.startCoverage(scope, context.zxid());
     }
     draft.kept = keeper.result();
     draft.rules = changed;

@@ -1,8 +1,12 @@
 package io.quorate.state.apply;
 
+import io.quorate.state.FormatLevel;
 import io.quorate.state.history.Change;
 import io.quorate.state.history.ChangedBy;
+import io.quorate.state.kept.Coverage;
+import io.quorate.state.kept.KeptVersion;
 import io.quorate.state.kept.KeptVersions;
+import io.quorate.state.kept.Timeline;
 import io.quorate.state.kept.VersionStore;
 import io.quorate.state.kept.VersionStore.Stamp;
 import io.quorate.state.mvcc.KeyCursor;
@@ -16,12 +20,15 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.List;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the {@link KeptVersions} after one command from those before it. Not thread-safe.
  *
- * <p>A znode or key has a timeline only while a rule with {@code keepVersions} applies to it.
+ * <p>A znode or key has a timeline only while a rule with {@code keepVersions} applies to it. Every
+ * other deletion in the scope of such a rule, and every dropped timeline, leaves a gap in the
+ * {@link Coverage}.
  */
 final class VersionKeeper {
   /** The {@link WorkBudget} cost of changing a timeline. */
@@ -56,7 +63,17 @@ final class VersionKeeper {
       Znode after = change.after();
       if (after == null) {
         if (before != null) {
-          znodes = znodes.recordDelete(KeptVersions.nameOf(change.path()), before, stamp);
+          boolean isValue =
+              before.dataLength() > 0
+                  && !before.isEphemeral()
+                  && !change.path().isWithin(SYSTEM_PATH);
+          znodes =
+              recordDelete(
+                  znodes,
+                  KeptVersions.nameOf(change.path()),
+                  before,
+                  stamp,
+                  isValue && rules.isInKeepingScope(change.path()));
         }
       } else if (before == null || before.version() != after.version()) {
         int limit = limitOf(change.path());
@@ -72,7 +89,12 @@ final class VersionKeeper {
   void recordKeys(long previous, long zxid, long timeMs, @Nullable ChangedBy changedBy) {
     KeySpace current = draft.keys;
     if (current.revision() < previous || current.compactRevision() > previous + 1) {
-      keys = KeptVersions.NONE.keys(); // replaced from a snapshot: the changes are unknown
+      // Replaced from a snapshot: the changes are unknown.
+      keys =
+          withGap(
+              KeptVersions.NONE.keys(),
+              Bytes.EMPTY,
+              new Stamp(current.revision(), zxid, timeMs, null));
       return;
     }
     KeySpace.RevisionCursor revisions = current.eventsFrom(previous + 1);
@@ -81,7 +103,13 @@ final class VersionKeeper {
       for (KeyEvent event : revisions.events()) {
         Bytes key = event.key();
         if (event instanceof KeyEvent.Deleted deleted) {
-          keys = keys.recordDelete(key, deleted.before(), stamp);
+          keys =
+              recordDelete(
+                  keys,
+                  key,
+                  deleted.before(),
+                  stamp,
+                  deleted.before().lease() == 0 && rules.isInKeepingScope(key));
         } else {
           int limit = limitOf(key);
           if (limit > 0) {
@@ -94,15 +122,131 @@ final class VersionKeeper {
     }
   }
 
+  /** Drops the versions of all znodes, because the tree was replaced at {@code zxid}. */
+  void recordTreeReplacement(long zxid) {
+    znodes = KeptVersions.NONE.znodes();
+    if (rules.keepsVersions()) {
+      znodes =
+          withGap(
+              znodes, KeptVersions.nameOf(ZPath.ROOT), new Stamp(zxid, zxid, draft.timeMs, null));
+    }
+  }
+
+  /** Records a deletion in its timeline, or else as a gap if a restore would have to undo it. */
+  private <V> VersionStore<V> recordDelete(
+      VersionStore<V> store, Bytes name, V before, Stamp stamp, boolean isRestorable) {
+    VersionStore<V> after = store.recordDelete(name, before, stamp);
+    return after.get(name) == null && (isRestorable || store.get(name) != null)
+        ? withGap(after, name, stamp)
+        : after;
+  }
+
+  /** Returns {@code after}, with a gap if it has lost the timeline of {@code name}. */
+  private <V> VersionStore<V> withGapIfDropped(
+      VersionStore<V> after, Bytes name, Timeline<V> timeline) {
+    KeptVersion<V> last = timeline.versions().getLast();
+    return after.get(name) != null || last.position() == timeline.firstCreated()
+        ? after
+        : withGap(after, name, new Stamp(last.position(), last.zxid(), last.timeMs(), null));
+  }
+
+  private <V> VersionStore<V> withGap(VersionStore<V> store, Bytes name, Stamp stamp) {
+    return draft.level < FormatLevel.KEPT_COVERAGE ? store : store.withGap(name, stamp);
+  }
+
+  /** Drops all but the current versions of the znode at {@code root} and its descendants. */
+  void purge(ZPath root) {
+    draft.kept.forEachWithin(
+        root,
+        (path, timeline) -> {
+          Bytes name = KeptVersions.nameOf(path);
+          znodes = withGapIfDropped(znodes.purge(name), name, timeline);
+        });
+  }
+
+  void purge(KeyRange range) {
+    var timelines = keys.timelines().from(range.from());
+    while (timelines.next() && range.contains(timelines.key())) {
+      keys = withGapIfDropped(keys.purge(timelines.key()), timelines.key(), timelines.value());
+    }
+  }
+
+  /** Records that {@code scope} starts to keep versions. */
+  void startCoverage(RuleScope scope, long zxid) {
+    switch (scope) {
+      case RuleScope.Subtree(ZPath root) ->
+          znodes = withStart(znodes, KeptVersions.prefixOf(root), lastPossibleDeletion(root), zxid);
+      case RuleScope.KeyPrefix(Bytes prefix) ->
+          keys = withStart(keys, prefix, lastPossibleDeletion(prefix), zxid);
+    }
+  }
+
+  private <V> VersionStore<V> withStart(
+      VersionStore<V> store, Bytes prefix, long position, long zxid) {
+    return store.withCoverage(
+        store.coverage().withStart(new Coverage.Mark(prefix, position, zxid, draft.timeMs)));
+  }
+
+  /** Uses the pzxids, because a replay from the archive starts with an empty history. */
+  private long lastPossibleDeletion(ZPath root) {
+    Znode top = draft.tree.find(root);
+    if (top == null) {
+      return draft.zxid;
+    }
+    long[] last = {top.czxid()};
+    BiConsumer<ZPath, Znode> visitor =
+        (path, node) -> {
+          if (node.childCreations() != node.numChildren()) {
+            last[0] = Math.max(last[0], node.pzxid());
+          }
+        };
+    visitor.accept(root, top);
+    draft.tree.forEachBelow(root, visitor);
+    return last[0];
+  }
+
+  private long lastPossibleDeletion(Bytes prefix) {
+    draft.budget.spend(draft.keys.eventCount() / WorkBudget.VISITS_PER_UNIT);
+    KeyRange range = KeyRange.ofPrefix(prefix);
+    long last = Math.min(draft.keys.compactRevision(), draft.keys.revision());
+    for (KeySpace.RevisionCursor revisions = draft.keys.eventsFrom(last); revisions.next(); ) {
+      for (KeyEvent event : revisions.events()) {
+        if (event instanceof KeyEvent.Deleted && range.contains(event.keyValue())) {
+          last = revisions.revision();
+        }
+      }
+    }
+    return last;
+  }
+
+  /** Records that {@code scope} no longer keeps versions. */
+  void endCoverage(RuleScope scope) {
+    switch (scope) {
+      case RuleScope.Subtree(ZPath root) ->
+          znodes = znodes.withCoverage(znodes.coverage().withoutStart(KeptVersions.prefixOf(root)));
+      case RuleScope.KeyPrefix(Bytes prefix) ->
+          keys = keys.withCoverage(keys.coverage().withoutStart(prefix));
+    }
+  }
+
   /** Drops the versions in {@code scope} that the rules no longer require. */
   void trim(RuleScope scope) {
     switch (scope) {
       case RuleScope.Subtree(ZPath root) ->
           draft.kept.forEachWithin(
               root,
-              (path, timeline) -> znodes = znodes.trim(KeptVersions.nameOf(path), limitOf(path)));
+              (path, timeline) -> {
+                Bytes name = KeptVersions.nameOf(path);
+                znodes = withGapIfDropped(znodes.trim(name, limitOf(path)), name, timeline);
+              });
       case RuleScope.KeyPrefix(Bytes prefix) ->
-          draft.kept.keys().forEach(prefix, (key, timeline) -> keys = keys.trim(key, limitOf(key)));
+          draft
+              .kept
+              .keys()
+              .forEach(
+                  prefix,
+                  (key, timeline) ->
+                      keys = withGapIfDropped(keys.trim(key, limitOf(key)), key, timeline));
     }
   }
 

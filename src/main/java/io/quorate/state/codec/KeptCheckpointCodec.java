@@ -5,15 +5,20 @@ import io.quorate.state.bytes.ByteWriter;
 import io.quorate.state.bytes.MalformedException;
 import io.quorate.state.bytes.ValueCodec;
 import io.quorate.state.history.ChangedBy;
+import io.quorate.state.kept.Coverage;
 import io.quorate.state.kept.KeptVersion;
 import io.quorate.state.kept.KeptVersions;
+import io.quorate.state.kept.PurgeRecord;
 import io.quorate.state.kept.Timeline;
 import io.quorate.state.kept.VersionStore;
+import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeyValue;
 import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +50,42 @@ final class KeptCheckpointCodec {
   }
 
   static ByteWriter encodeHeader(KeptVersions kept) {
-    return new ByteWriter(24).writeSigned(kept.lastPurgeZxid()).writeFixed64(kept.digest());
+    ByteWriter out =
+        new ByteWriter(24).writeSigned(kept.lastPurgeZxid()).writeFixed64(kept.digest());
+    if (kept.usesLevel6()) {
+      for (Coverage coverage : List.of(kept.znodes().coverage(), kept.keys().coverage())) {
+        writeMarks(out, coverage.starts());
+        writeMarks(out, coverage.gaps());
+      }
+      writePurges(out, kept.purges());
+      out.writeSigned(kept.promotionZxid());
+    }
+    return out;
+  }
+
+  private static void writeMarks(ByteWriter out, List<Coverage.Mark> marks) {
+    out.writeVarint(marks.size());
+    for (Coverage.Mark mark : marks) {
+      out.writeBytes(mark.prefix())
+          .writeSigned(mark.position())
+          .writeSigned(mark.zxid())
+          .writeSigned(mark.timeMs());
+    }
+  }
+
+  private static void writePurges(ByteWriter out, List<PurgeRecord> purges) {
+    out.writeVarint(purges.size());
+    for (PurgeRecord purge : purges) {
+      switch (purge) {
+        case PurgeRecord.OfZnodes(long zxid, ZPath root) ->
+            ValueCodec.write(out.writeByte(1).writeSigned(zxid), root);
+        case PurgeRecord.OfKeys(long zxid, KeyRange range) ->
+            out.writeByte(0)
+                .writeSigned(zxid)
+                .writeBytes(range.from())
+                .writeBytes(range.end().orElse(null));
+      }
+    }
   }
 
   /** Puts and removes the differences in {@code sink}, in key order. */
@@ -147,12 +187,46 @@ final class KeptCheckpointCodec {
    * @param header as written by {@link #encodeHeader}
    */
   KeptVersions build(ByteReader header) throws MalformedException {
-    var kept = new KeptVersions(znodes.finish(), keys.finish(), header.readSigned());
-    if (kept.digest() != header.readFixed64()) {
+    long lastPurgeZxid = header.readSigned();
+    long digest = header.readFixed64();
+    KeptVersions kept =
+        header.isAtEnd()
+            ? new KeptVersions(znodes.finish(), keys.finish(), lastPurgeZxid)
+            : new KeptVersions(
+                znodes.finish().withCoverage(new Coverage(readMarks(header), readMarks(header))),
+                keys.finish().withCoverage(new Coverage(readMarks(header), readMarks(header))),
+                lastPurgeZxid,
+                readPurges(header),
+                header.readSigned());
+    if (kept.digest() != digest) {
       throw new MalformedException("the kept versions do not match the digest in the header");
     }
     header.expectEnd();
     return kept;
+  }
+
+  private static List<Coverage.Mark> readMarks(ByteReader in) throws MalformedException {
+    var marks = new ArrayList<Coverage.Mark>();
+    for (int left = in.readCount(); left > 0; left--) {
+      marks.add(
+          new Coverage.Mark(
+              ValueCodec.readRequiredBytes(in), in.readSigned(), in.readSigned(), in.readSigned()));
+    }
+    return marks;
+  }
+
+  private static List<PurgeRecord> readPurges(ByteReader in) throws MalformedException {
+    var purges = new ArrayList<PurgeRecord>();
+    for (int left = in.readCount(); left > 0; left--) {
+      purges.add(
+          in.readBoolean()
+              ? new PurgeRecord.OfZnodes(in.readSigned(), ValueCodec.readPath(in))
+              : new PurgeRecord.OfKeys(
+                  in.readSigned(),
+                  new KeyRange(
+                      ValueCodec.readRequiredBytes(in), Optional.ofNullable(in.readBytes()))));
+    }
+    return purges;
   }
 
   @FunctionalInterface

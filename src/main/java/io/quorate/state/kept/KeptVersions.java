@@ -6,7 +6,9 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,11 +17,37 @@ import org.jspecify.annotations.Nullable;
  *
  * @param lastPurgeZxid the zxid of the latest purge, or 0. A purge rewrites the history, which
  *     invalidates everything that is cached from it.
+ * @param purges the latest purges, oldest first, which standby clusters repeat
+ * @param promotionZxid the zxid at which this cluster was last promoted from a standby, or 0
  */
 public record KeptVersions(
-    VersionStore<Znode> znodes, VersionStore<KeyValue> keys, long lastPurgeZxid) {
+    VersionStore<Znode> znodes,
+    VersionStore<KeyValue> keys,
+    long lastPurgeZxid,
+    List<PurgeRecord> purges,
+    long promotionZxid) {
+  /** The number of purges that a standby can miss and still repeat. */
+  public static final int MAX_PURGES = 1_000;
+
   public static final KeptVersions NONE =
       new KeptVersions(new VersionStore<>(ValueType.ZNODE), new VersionStore<>(ValueType.KEY), 0);
+
+  public KeptVersions {
+    purges = List.copyOf(purges);
+  }
+
+  public KeptVersions(VersionStore<Znode> znodes, VersionStore<KeyValue> keys, long lastPurgeZxid) {
+    this(znodes, keys, lastPurgeZxid, List.of(), 0);
+  }
+
+  /** Returns the prefix of the names of the descendants of a znode. */
+  public static Bytes prefixOf(ZPath path) {
+    return Bytes.utf8(path.isRoot() ? "/" : path + "/");
+  }
+
+  static ZPath pathOf(Bytes name) {
+    return ZPath.of(new String(name.backingArray(), StandardCharsets.UTF_8));
+  }
 
   /** Returns the name of a znode in {@link #znodes}. */
   public static Bytes nameOf(ZPath path) {
@@ -27,24 +55,52 @@ public record KeptVersions(
   }
 
   public KeptVersions withZnodes(VersionStore<Znode> other) {
-    return other == znodes ? this : new KeptVersions(other, keys, lastPurgeZxid);
+    return other == znodes
+        ? this
+        : new KeptVersions(other, keys, lastPurgeZxid, purges, promotionZxid);
   }
 
   public KeptVersions withKeys(VersionStore<KeyValue> other) {
-    return other == keys ? this : new KeptVersions(znodes, other, lastPurgeZxid);
+    return other == keys
+        ? this
+        : new KeptVersions(znodes, other, lastPurgeZxid, purges, promotionZxid);
   }
 
   public KeptVersions withoutZnodes() {
-    return withZnodes(NONE.znodes);
+    List<PurgeRecord> ofKeys =
+        purges.stream().filter(PurgeRecord.OfKeys.class::isInstance).toList();
+    return new KeptVersions(NONE.znodes, keys, lastPurgeZxid, ofKeys, promotionZxid);
   }
 
   public KeptVersions purgedAt(long zxid) {
-    return new KeptVersions(znodes, keys, zxid);
+    return new KeptVersions(znodes, keys, zxid, purges, promotionZxid);
+  }
+
+  public KeptVersions withPurge(PurgeRecord purge) {
+    List<PurgeRecord> latest =
+        Stream.concat(purges.stream().skip(purges.size() < MAX_PURGES ? 0 : 1), Stream.of(purge))
+            .toList();
+    return new KeptVersions(znodes, keys, lastPurgeZxid, latest, promotionZxid);
+  }
+
+  public KeptVersions promotedAt(long zxid) {
+    return new KeptVersions(znodes, keys, lastPurgeZxid, purges, zxid);
+  }
+
+  /** Whether one of the fields that format level 6 added is in use. */
+  public boolean usesLevel6() {
+    return promotionZxid != 0
+        || !purges.isEmpty()
+        || !znodes.coverage().equals(Coverage.NONE)
+        || !keys.coverage().equals(Coverage.NONE);
   }
 
   /** Whether there is nothing to store in a checkpoint. */
   public boolean isUnused() {
-    return lastPurgeZxid == 0 && znodes.timelines().isEmpty() && keys.timelines().isEmpty();
+    return lastPurgeZxid == 0
+        && !usesLevel6()
+        && znodes.timelines().isEmpty()
+        && keys.timelines().isEmpty();
   }
 
   /** A high estimate of the heap usage. */
@@ -54,7 +110,11 @@ public record KeptVersions(
 
   /** A hash for the consistency check; 0 if unused. */
   public long digest() {
-    return znodes.digest() + 31 * keys.digest() + lastPurgeZxid;
+    return znodes.digest()
+        + 31 * keys.digest()
+        + lastPurgeZxid
+        + promotionZxid
+        + purges.stream().mapToLong(PurgeRecord::zxid).sum();
   }
 
   /** Visits the timelines of {@code root} and its descendants, parents first. */
@@ -63,11 +123,7 @@ public record KeptVersions(
     if (own != null) {
       visitor.accept(root, own);
     }
-    znodes.forEach(
-        Bytes.utf8(root.isRoot() ? "/" : root + "/"),
-        (name, timeline) ->
-            visitor.accept(
-                ZPath.of(new String(name.backingArray(), StandardCharsets.UTF_8)), timeline));
+    znodes.forEach(prefixOf(root), (name, timeline) -> visitor.accept(pathOf(name), timeline));
   }
 
   /**

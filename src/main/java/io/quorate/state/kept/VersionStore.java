@@ -23,19 +23,19 @@ public final class VersionStore<V> {
   private final long weightBytes;
   private final RegionPadding padding;
   private final long digest;
+  private final Coverage coverage;
 
   /** When and by whom a change was made. See {@link KeptVersion}. */
   public record Stamp(long position, long zxid, long timeMs, @Nullable ChangedBy changedBy) {}
 
-  /**
-   * What a znode or key was at some position.
-   *
-   * @param value null if it did not exist
-   */
-  public record Past<V>(@Nullable V value) {}
-
   VersionStore(ValueType<V> type) {
-    this(type, ZooVector.empty(Comparator.<Bytes>naturalOrder()), 0, RegionPadding.NONE, 0);
+    this(
+        type,
+        ZooVector.empty(Comparator.<Bytes>naturalOrder()),
+        0,
+        RegionPadding.NONE,
+        0,
+        Coverage.NONE);
   }
 
   private VersionStore(
@@ -43,7 +43,9 @@ public final class VersionStore<V> {
       ZooVector<Bytes, Timeline<V>> timelines,
       long weightBytes,
       RegionPadding padding,
-      long digest) {
+      long digest,
+      Coverage coverage) {
+    this.coverage = coverage;
     this.type = type;
     this.timelines = timelines;
     this.weightBytes = weightBytes;
@@ -76,24 +78,48 @@ public final class VersionStore<V> {
   }
 
   long digest() {
-    return digest;
+    return digest + coverage.digest();
+  }
+
+  public Coverage coverage() {
+    return coverage;
+  }
+
+  public VersionStore<V> withCoverage(Coverage other) {
+    return new VersionStore<>(type, timelines, weightBytes, padding, digest, other);
+  }
+
+  /** Records that {@code name}, or any name below it, may have existed until {@code stamp}. */
+  public VersionStore<V> withGap(Bytes name, Stamp stamp) {
+    return withCoverage(
+        coverage.withGap(
+            new Coverage.Mark(
+                type.prefixOf().apply(name), stamp.position, stamp.zxid, stamp.timeMs)));
   }
 
   /**
-   * Returns what {@code name} was at {@code position}, or null if that is not known.
+   * Returns what {@code name} was at {@code position}.
    *
    * @param current its value now, if it exists
    */
-  public @Nullable Past<V> at(Bytes name, long position, @Nullable V current) {
+  public Past<V> at(Bytes name, long position, @Nullable V current) {
     if (current != null && type.modified().applyAsLong(current) <= position) {
-      return new Past<>(current);
+      return new Past.Present<>(current);
     }
     Timeline<V> timeline = timelines.get(name);
     KeptVersion<V> version = timeline == null ? null : timeline.at(position);
     if (version == null) {
-      return timeline != null && position < timeline.firstCreated() ? new Past<>(null) : null;
+      boolean isAbsent =
+          timeline != null
+              && position < timeline.firstCreated()
+              && coverage.isCompleteAfter(type.prefixOf().apply(name), position);
+      return isAbsent ? new Past.Absent<>() : new Past.Unknown<>();
     }
-    return version.isCurrent() ? null : new Past<>(version.value());
+    V value = version.value();
+    if (value != null) {
+      return new Past.Present<>(value);
+    }
+    return version.isCurrent() ? new Past.Unknown<>() : new Past.Absent<>();
   }
 
   /** Starts the timeline of an existing value, unless it has one or is ephemeral. */
@@ -190,7 +216,8 @@ public final class VersionStore<V> {
         after == null ? timelines.remove(name) : timelines.put(name, after),
         weightBytes - weightBefore + weightAfter,
         padding.minus(paddingOf(before)).plus(paddingOf(after)),
-        digest - hashOf(name, before, weightBefore) + hashOf(name, after, weightAfter));
+        digest - hashOf(name, before, weightBefore) + hashOf(name, after, weightAfter),
+        coverage);
   }
 
   private long weightOf(Bytes name, @Nullable Timeline<V> timeline) {

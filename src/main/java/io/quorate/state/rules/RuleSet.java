@@ -32,4 +32,8 @@ public record RuleSet(RuleScope scope, List<Rule> rules, long version) {
       }
     }
   }
+
+  public boolean keepsVersions() {
+    return rules.stream().anyMatch(rule -> rule.keepVersions() > 0);
+  }
 }

@@ -221,6 +221,17 @@ public final class Rules {
     return max;
   }
 
+  /** Whether a rule on {@code path} or above it keeps versions. Ignores patterns. */
+  public boolean isInKeepingScope(ZPath path) {
+    return keepsVersions && enclosing(path).stream().anyMatch(entry -> entry.set().keepsVersions());
+  }
+
+  /** Like {@link #isInKeepingScope(ZPath)}, for an etcd key or a prefix. */
+  public boolean isInKeepingScope(Bytes key) {
+    return keepsVersions
+        && keyPrefixes.enclosing(key).stream().anyMatch(entry -> entry.set().keepsVersions());
+  }
+
   /** Returns the version of the newest rule with a format or a schema; 0 if there is none. */
   public long validationVersion() {
     return validationVersion;

@@ -5,8 +5,8 @@ import io.quorate.protocol.http.exchange.Json;
 import io.quorate.state.State;
 import io.quorate.state.history.ChangedBy;
 import io.quorate.state.kept.KeptVersion;
+import io.quorate.state.kept.Past;
 import io.quorate.state.kept.Timeline;
-import io.quorate.state.kept.VersionStore.Past;
 import io.quorate.state.mvcc.KeyValue;
 import io.quorate.state.tree.Bytes;
 import java.time.Instant;
@@ -28,10 +28,14 @@ record KeptKeyDocuments(State state) {
             && revision < state.keys().revision()
             && state.kept().keys().get(key) != null;
     Past<KeyValue> past =
-        isKept ? state.kept().keys().at(key, revision, state.keys().keys().get(key)) : null;
-    return past == null
-        ? new KeyDocuments(state.keys()).find(key, revision)
-        : Optional.ofNullable(past.value());
+        isKept
+            ? state.kept().keys().at(key, revision, state.keys().keys().get(key))
+            : new Past.Unknown<>();
+    return switch (past) {
+      case Past.Present<KeyValue>(KeyValue value) -> Optional.of(value);
+      case Past.Absent<KeyValue> absent -> Optional.empty();
+      case Past.Unknown<KeyValue> unknown -> new KeyDocuments(state.keys()).find(key, revision);
+    };
   }
 
   /** Like {@link KeyDocuments#history}. Also adds the authors, which only kept versions record. */

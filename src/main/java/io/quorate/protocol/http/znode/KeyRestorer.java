@@ -194,6 +194,13 @@ final class KeyRestorer {
     if (target < oldestRevision(keys)) {
       return switch (KeptKeys.changedSince(state, prefix, target)) {
         case KeptKeys.Found found -> found.values();
+        case KeptKeys.Incomplete incomplete ->
+            throw gone(
+                "revision "
+                    + target
+                    + " has been compacted, and a key without kept versions may have been"
+                    + " deleted since, so use a narrower prefix, or read single keys at that revision",
+                keys);
         case KeptKeys.Unknown unknown -> {
           Bytes key = unknown.key();
           String detail =
@@ -245,10 +252,10 @@ final class KeyRestorer {
         break;
       }
     }
-    if (found == 0 && KeptKeys.covers(state, prefix)) {
+    if (found == 0 && state.rules().isInKeepingScope(prefix)) {
       found =
-          KeptKeys.latestRevision(
-              state, prefix, version -> (isZxid ? version.zxid() : version.timeMs()) <= limit);
+          KeptKeys.revisionAt(state, prefix, (zxid, timeMs) -> (isZxid ? zxid : timeMs) > limit)
+              .orElse(0);
     }
     if (found == 0) {
       throw gone("no retained revision is known to be at or before " + at, keys);

@@ -57,7 +57,7 @@ final class ReadViews {
       ZPath root,
       Extent extent,
       HttpCaller caller) {
-    if (zxid < state.history().retainedAfter() && KeptTrees.covers(state, root)) {
+    if (zxid < state.history().retainedAfter() && state.rules().isInKeepingScope(root)) {
       return fromKeptVersions(zxid, state, root, extent, caller);
     }
     ReadView view = at(zxid, state, pinnedStates);
@@ -88,6 +88,15 @@ final class ReadViews {
                 () -> KeptTrees.subtreeAt(state, root, zxid));
     return switch (result) {
       case KeptTrees.Found found -> new ReadView(found.tree(), zxid, state);
+      case KeptTrees.Incomplete incomplete ->
+          throw Problem.gone(
+                  "zxid "
+                      + Json.hex(zxid)
+                      + " is older than the retained history, and a znode below "
+                      + root
+                      + " may have been deleted since without kept versions; use a narrower path")
+              .with("oldest", Json.hex(state.history().retainedAfter()))
+              .atZxid(state.zxid());
       case KeptTrees.Unknown(ZPath path) -> {
         boolean isReadable =
             state.find(path) != null && state.isAllowedAt(Acl.READ, caller.identities(), path);

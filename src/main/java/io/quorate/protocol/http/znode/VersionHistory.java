@@ -169,7 +169,7 @@ final class VersionHistory {
   /** Like {@link #zxidAt}, for a time before the history: uses the subtree's kept versions. */
   static Optional<Long> keptZxidAt(Instant time, State state, ZPath root) {
     OptionalLong zxid =
-        KeptTrees.covers(state, root)
+        state.rules().isInKeepingScope(root)
             ? KeptTrees.zxidAt(state, root, KeyRestorer.toEpochMillis(time))
             : OptionalLong.empty();
     return zxid.stream().boxed().findFirst();
