@@ -52,7 +52,23 @@ final class PurgeCommand extends CliCommand {
     String parameter = path != null ? "path" : key != null ? "key" : "prefix";
     String query = parameter + "=" + CliClient.urlEncode(target);
     JsonNode result = client().send(Request.of("DELETE", "/history?" + query)).json();
-    print(result, "purged at " + result.path("zxid").asString(""));
+    int erased = result.path("erased").asInt(-1); // not in replays, or from earlier releases
+    if (erased == 0) {
+      if (cli.isJson()) {
+        printer().json(result);
+      }
+      throw CliException.failed(
+          "nothing was erased: "
+              + target
+              + " has no old values. Check the name"
+              + (path == null ? "" : ", use --key for an etcd key")
+              + ", and replace a current value first");
+    }
+    print(
+        result,
+        "purged at "
+            + result.path("zxid").asString("")
+            + (erased < 0 ? "" : "; old values erased: " + erased));
     warn(result.path("remaining").asString(""));
     return Cli.EXIT_OK;
   }

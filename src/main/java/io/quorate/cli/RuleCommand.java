@@ -10,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -40,6 +42,8 @@ import tools.jackson.databind.node.ObjectNode;
       "quorate rule /config/shop/application.yml --validate application.yml"
     })
 final class RuleCommand extends CliCommand {
+  private static final int MAX_ATTEMPTS = 20;
+
   @Parameters(
       index = "0",
       arity = "0..1",
@@ -118,9 +122,10 @@ final class RuleCommand extends CliCommand {
     } else if (shouldRemove) {
       remove();
     } else if (rulesFile != null) {
-      put(readJson(rulesFile));
+      put(readJson(rulesFile), Map.of());
     } else if (hasFields) {
-      put(withChangedRule(currentRules()));
+      JsonNode schema = schemaFile == null ? null : readJson(schemaFile);
+      update((rules, condition) -> put(withChangedRule(rules, schema), condition));
     } else {
       show(List.of(client().send(Request.of("GET", resource())).json()));
     }
@@ -159,18 +164,33 @@ final class RuleCommand extends CliCommand {
         : "path=" + CliClient.urlEncode(RemoteZnode.normalizePath(path));
   }
 
-  private ArrayNode currentRules() {
-    CliClient.Response response = client().sendUnchecked(Request.of("GET", resource()));
-    return response.status() == 404
-        ? CliJson.MAPPER.createArrayNode()
-        : (ArrayNode) response.requireSuccess().json().path("rules");
+  /** Passes the current rules and the headers of a compare-and-set, and retries on a conflict. */
+  private void update(BiConsumer<ArrayNode, Map<String, String>> change) {
+    for (int attempt = 1; ; attempt++) {
+      CliClient.Response response = client().sendUnchecked(Request.of("GET", resource()));
+      try {
+        if (response.status() == 404) {
+          change.accept(CliJson.MAPPER.createArrayNode(), Map.of("If-None-Match", "*"));
+        } else {
+          JsonNode set = response.requireSuccess().json();
+          change.accept(
+              (ArrayNode) set.path("rules"),
+              Map.of("If-Match", '"' + set.path("version").asString("") + '"'));
+        }
+        return;
+      } catch (CliException e) {
+        if (e.httpStatus() != 412 || attempt == MAX_ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
   }
 
   private boolean hasMatch(JsonNode rule) {
     return rule.path("match").asString("").equals(match == null ? "" : match);
   }
 
-  private ArrayNode withChangedRule(ArrayNode rules) {
+  private ArrayNode withChangedRule(ArrayNode rules, @Nullable JsonNode schema) {
     var rule =
         (ObjectNode)
             rules.valueStream().filter(this::hasMatch).findFirst().orElseGet(rules::addObject);
@@ -180,8 +200,8 @@ final class RuleCommand extends CliCommand {
     if (format != null) {
       rule.put("format", format);
     }
-    if (schemaFile != null) {
-      rule.set("schema", readJson(schemaFile));
+    if (schema != null) {
+      rule.set("schema", schema);
     }
     if (isSecret || isNotSecret) {
       rule.put("secret", isSecret);
@@ -193,23 +213,29 @@ final class RuleCommand extends CliCommand {
   }
 
   private void remove() {
-    if (match != null) {
-      ArrayNode rules = currentRules();
-      List<JsonNode> others = rules.valueStream().filter(rule -> !hasMatch(rule)).toList();
-      if (others.size() == rules.size()) {
-        throw CliException.failed("no rule there has --match " + match + "; nothing was changed");
-      }
-      if (!others.isEmpty()) {
-        client().send(Request.of("PUT", resource()).json(others));
-        return;
-      }
+    if (match == null) {
+      client().send(Request.of("DELETE", resource()));
+    } else {
+      update(this::removeMatching);
     }
-    client().send(Request.of("DELETE", resource()));
   }
 
-  private void put(JsonNode rules) {
+  private void removeMatching(ArrayNode rules, Map<String, String> condition) {
+    List<JsonNode> others = rules.valueStream().filter(rule -> !hasMatch(rule)).toList();
+    if (others.size() == rules.size()) {
+      throw CliException.failed("no rule there has --match " + match + "; nothing was changed");
+    }
+    Request request =
+        others.isEmpty()
+            ? Request.of("DELETE", resource())
+            : Request.of("PUT", resource()).json(others);
+    client().send(request.headers(condition));
+  }
+
+  private void put(JsonNode rules, Map<String, String> condition) {
     String target = resource() + (isDryRun ? "&dryRun=true" : "");
-    JsonNode response = client().send(Request.of("PUT", target).json(rules)).json();
+    JsonNode response =
+        client().send(Request.of("PUT", target).headers(condition).json(rules)).json();
     show(List.of(response));
     JsonNode existing = response.path("existing");
     int invalidCount = existing.path("invalidCount").asInt(0);

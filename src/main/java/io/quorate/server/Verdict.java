@@ -1,9 +1,11 @@
 package io.quorate.server;
 
+import io.quorate.server.rules.Folders;
 import io.quorate.server.rules.InvalidValue;
 import io.quorate.server.rules.ValueValidator;
 import io.quorate.server.rules.Violation;
 import io.quorate.state.ApplyResult;
+import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.Outcome;
@@ -22,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,9 +80,13 @@ record Verdict(long rulesVersion, Map<Integer, InvalidValue> invalid) {
     Rules rules = state.rules();
     List<WrittenValue> values =
         submission.isReplicated() ? List.of() : WrittenValue.of(submission.command(), rules);
+    Set<Command.Op> folders = Folders.createdBy(submission.command());
     var invalid = new LinkedHashMap<Integer, InvalidValue>();
     for (int i = 0; i < values.size(); i++) {
       WrittenValue value = values.get(i);
+      if (folders.contains(value.op())) {
+        continue;
+      }
       boolean skips =
           skipsUnauthorized && !mayWrite(state, submission.author().identities(), value);
       List<Violation> violations = skips ? List.of() : request.validate(value, rules);

@@ -7,6 +7,7 @@ import io.quorate.state.mvcc.Txn;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
+import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Digest;
@@ -393,6 +394,31 @@ public sealed interface Command {
   sealed interface OfRules extends Command {
     RuleScope scope();
 
+    /** A condition on the scope's current rules and their {@link RuleSet#etag}. */
+    Precondition precondition();
+
+    /** Returns the rejection if the precondition does not hold for {@code rules}, else null. */
+    default Outcome.@Nullable Rejected checkPrecondition(Rules rules) {
+      RuleSet current = rules.at(scope());
+      boolean holds =
+          switch (precondition()) {
+            case Precondition.None none -> true;
+            case Precondition.Absent absent -> current == null;
+            case Precondition.Present present -> current != null;
+            case Precondition.OneOf(List<String> etags) ->
+                current != null && etags.contains(current.etag());
+            case Precondition.Version version -> false;
+            case Precondition.Holding holding -> false;
+          };
+      return holds
+          ? null
+          : new Outcome.Rejected(
+              ErrorCode.BADVERSION,
+              path(),
+              "the rules on " + scope() + " have changed; read them again",
+              true);
+    }
+
     @Override
     default @Nullable ZPath path() {
       return scope() instanceof RuleScope.Subtree subtree ? subtree.path() : null;
@@ -400,14 +426,36 @@ public sealed interface Command {
   }
 
   /** Replaces the rules of {@code scope}. The constructor throws like {@link RuleSet#check}. */
-  record SetRules(RuleScope scope, List<Rule> rules) implements OfRules {
+  record SetRules(RuleScope scope, List<Rule> rules, Precondition precondition) implements OfRules {
+    public SetRules(RuleScope scope, List<Rule> rules) {
+      this(scope, rules, Precondition.NONE);
+    }
+
     public SetRules {
       rules = List.copyOf(rules);
       RuleSet.check(scope, rules);
     }
   }
 
-  record RemoveRules(RuleScope scope) implements OfRules {}
+  record RemoveRules(RuleScope scope, Precondition precondition) implements OfRules {
+    public RemoveRules(RuleScope scope) {
+      this(scope, Precondition.NONE);
+    }
+  }
+
+  /**
+   * Promotes a standby. No watch resumes from before this command, since its position may be one of
+   * the source's. Proposed only by the cluster itself.
+   *
+   * @param minZxid the lowest zxid of the promotion; above all zxids of the source
+   * @param removal removes the mirror
+   */
+  record Promote(long minZxid, Command removal) implements Command {
+    @Override
+    public @Nullable ZPath path() {
+      return null;
+    }
+  }
 
   /**
    * Erases old values from the history and from the kept versions; current values stay. The
@@ -551,8 +599,9 @@ public sealed interface Command {
         case Reap reap -> nonGrowing(FormatLevel.FIRST);
         case SetPolicy set -> growing(FormatLevel.POLICIES);
         case RemovePolicy remove -> nonGrowing(FormatLevel.POLICIES);
-        case SetRules set -> growing(FormatLevel.RULES);
-        case RemoveRules remove -> nonGrowing(FormatLevel.RULES);
+        case SetRules set -> growing(levelOf(set));
+        case RemoveRules remove -> nonGrowing(levelOf(remove));
+        case Promote promote -> nonGrowing(FormatLevel.PROMOTION);
         case Purge purge -> nonGrowing(FormatLevel.RULES);
         case Configure configure -> nonGrowing(FormatLevel.FIRST);
         case NewTerm term -> nonGrowing(FormatLevel.FIRST);
@@ -581,6 +630,12 @@ public sealed interface Command {
         case Migrate migrate ->
             new Requirements(migrate.step().requiredLevel(), migrate.step().mayGrow());
       };
+    }
+
+    private static int levelOf(OfRules change) {
+      return change.precondition().equals(Precondition.NONE)
+          ? FormatLevel.RULES
+          : FormatLevel.CONDITIONAL_RULES;
     }
 
     private static Requirements ofAll(List<Op> ops) {

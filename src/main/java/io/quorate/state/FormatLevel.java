@@ -111,6 +111,12 @@ public final class FormatLevel {
   /** The latest purges are recorded, so that standby clusters can repeat them. */
   public static final int MIRRORED_PURGES = 6;
 
+  /** A change of rules may have a precondition. */
+  public static final int CONDITIONAL_RULES = 6;
+
+  /** Adds {@link Command.Promote}. */
+  public static final int PROMOTION = 6;
+
   private FormatLevel() {}
 
   /** Digests use {@link DigestFunction#XXH3}. */

@@ -2,6 +2,7 @@ package io.quorate.state;
 
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.mvcc.KeyCommand;
+import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.ZPath;
@@ -103,6 +104,13 @@ public final class MirroredTree {
   /** Whether {@code path} is mirrored. {@code /zookeeper} never is, even if the root is. */
   public static boolean isMirrored(ZPath root, ZPath path) {
     return path.isWithin(root) && !path.isWithin(ZOOKEEPER);
+  }
+
+  /** Whether the mirror replaces the rules of {@code scope} with those of the source. */
+  public static boolean isMirrored(State state, RuleScope scope) {
+    return scope instanceof RuleScope.Subtree(ZPath path)
+        ? root(state).filter(root -> isMirrored(root, path)).isPresent()
+        : hasKeys(state);
   }
 
   /** Returns the rejection of a client write to the mirrored subtree, or null if allowed. */

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -55,14 +56,40 @@ public final class TransactionBuilder {
     if (onFull != null) {
       int size = CliJson.MAPPER.writeValueAsBytes(operation).length;
       if (size() == MAX_CHUNK_OPERATIONS || !isEmpty() && bytes + size > MAX_CHUNK_BYTES) {
+        List<Map<String, Object>> folders = removeTrailingFoldersOf(operation);
         onFull.accept(this);
         conditions.clear();
         operations.clear();
-        bytes = 0;
+        operations.addAll(folders);
+        bytes = CliJson.MAPPER.writeValueAsBytes(folders).length;
       }
       bytes += size;
     }
     operations.add(operation);
+  }
+
+  /** A rule accepts an empty znode as a folder only in the transaction that gives it a child. */
+  private List<Map<String, Object>> removeTrailingFoldersOf(Map<String, Object> next) {
+    var folders = new ArrayList<Map<String, Object>>();
+    while (size() > 1 && createsFolderOf(operations.getLast(), descendantIn(next))) {
+      folders.addFirst(operations.removeLast());
+    }
+    return folders;
+  }
+
+  /** Returns the path that an operation creates. A sequence counter stands for deleted children. */
+  private static String descendantIn(Map<String, Object> operation) {
+    return operation.containsKey("sequence")
+        ? operation.get("sequence") + "/"
+        : String.valueOf(operation.getOrDefault("create", ""));
+  }
+
+  private static boolean createsFolderOf(
+      Map<String, Object> operation, @Nullable String descendant) {
+    return descendant != null
+        && operation.get("create") instanceof String path
+        && "".equals(operation.get("data"))
+        && descendant.startsWith(path + "/");
   }
 
   /** Adds the precondition that {@code znode} still has the data that was read. */
@@ -102,14 +129,16 @@ public final class TransactionBuilder {
 
   /**
    * Returns the {@code path} and the {@code data} or {@code dataBase64} of every create and set, in
-   * lists that each fit into one request.
+   * lists that each fit into one request. Omits new folders, which rules do not validate.
    */
   public List<List<Map<String, Object>>> valuesInChunks() {
     var chunks = new ArrayList<List<Map<String, Object>>>();
     var chunker = new TransactionBuilder(full -> chunks.add(List.copyOf(full.operations)));
+    var descendants =
+        new TreeSet<>(operations.stream().map(TransactionBuilder::descendantIn).toList());
     for (Map<String, Object> operation : operations) {
       Object path = operation.getOrDefault("create", operation.get("set"));
-      if (path != null) {
+      if (path != null && !createsFolderOf(operation, descendants.ceiling(path + "/"))) {
         var value = new LinkedHashMap<>(operation);
         value.keySet().retainAll(List.of("data", "dataBase64"));
         value.put("path", path);

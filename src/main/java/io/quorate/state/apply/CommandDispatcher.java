@@ -78,6 +78,7 @@ final class CommandDispatcher {
       case Command.Guarded guarded -> execute(guarded);
       case Command.Joint joint -> execute(joint);
       case Command.KeySteps steps -> execute(steps);
+      case Command.Promote promote -> execute(promote);
       case Command.OfKeys keys -> new KeyApplier(context, draft, invalid).apply(keys.change());
       case Command.OfWaitQueue lockCommand ->
           RuleGuard.applyRecipe(
@@ -158,6 +159,15 @@ final class CommandDispatcher {
       holds &= preconditions.check(condition.path(), node, condition.precondition()) == null;
     }
     return executeAll(holds, holds ? transaction.then() : transaction.otherwise());
+  }
+
+  private Outcome execute(Command.Promote promote) {
+    context.assignZxid(Math.max(context.zxid(), promote.minZxid()), context.timeMs());
+    Outcome outcome = apply(promote.removal());
+    if (!outcome.isRejection()) {
+      draft.kept = draft.kept.promotedAt(context.zxid());
+    }
+    return outcome;
   }
 
   private Outcome execute(Command.Guarded guarded) {

@@ -34,6 +34,9 @@ final class RuleApplier {
     if (rejection == null) {
       rejection = authorize(command.scope());
     }
+    if (rejection == null) {
+      rejection = command.checkPrecondition(draft.rules);
+    }
     if (rejection != null) {
       return rejection;
     }

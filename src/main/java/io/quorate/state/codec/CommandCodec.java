@@ -2,6 +2,7 @@ package io.quorate.state.codec;
 
 import io.quorate.state.Command;
 import io.quorate.state.LockNode;
+import io.quorate.state.Precondition;
 import io.quorate.state.Submission;
 import io.quorate.state.bytes.ByteReader;
 import io.quorate.state.bytes.ByteWriter;
@@ -148,10 +149,16 @@ final class CommandCodec {
       }
       case Command.RemovePolicy remove -> ValueCodec.write(out.writeByte(41), remove.path());
       case Command.SetRules set -> {
+        writeCondition(out, set);
         RuleCodec.write(out.writeByte(90), set.scope());
         RuleCodec.write(out, set.rules());
       }
-      case Command.RemoveRules remove -> RuleCodec.write(out.writeByte(91), remove.scope());
+      case Command.RemoveRules remove -> {
+        writeCondition(out, remove);
+        RuleCodec.write(out.writeByte(91), remove.scope());
+      }
+      case Command.Promote promote ->
+          write(out.writeByte(95).writeSigned(promote.minZxid()), promote.removal());
       case Command.PurgeZnodes purge -> ValueCodec.write(out.writeByte(92), purge.root());
       case Command.PurgeKeys(KeyRange range) ->
           out.writeByte(93).writeBytes(range.from()).writeBytes(range.end().orElse(null));
@@ -216,6 +223,12 @@ final class CommandCodec {
                 set.deadLetterQueue() == null ? null : set.deadLetterQueue().toString())
             .writeVarint(set.maxItems());
       }
+    }
+  }
+
+  private static void writeCondition(ByteWriter out, Command.OfRules change) {
+    if (!change.precondition().equals(Precondition.NONE)) {
+      PreconditionCodec.write(out.writeByte(94), change.precondition());
     }
   }
 
@@ -423,6 +436,16 @@ final class CommandCodec {
         yield new Command.SetRules(scope, RuleCodec.readList(scope, in));
       }
       case 91 -> new Command.RemoveRules(RuleCodec.readScope(in));
+      case 94 -> {
+        Precondition precondition = PreconditionCodec.readPrecondition(in);
+        yield switch (readCommand(in)) {
+          case Command.SetRules set -> new Command.SetRules(set.scope(), set.rules(), precondition);
+          case Command.RemoveRules remove -> new Command.RemoveRules(remove.scope(), precondition);
+          default ->
+              throw new MalformedException("a precondition is not followed by a rule change");
+        };
+      }
+      case 95 -> new Command.Promote(in.readSigned(), readCommand(in));
       case 92 -> new Command.PurgeZnodes(ValueCodec.readPath(in));
       case 93 ->
           new Command.PurgeKeys(

@@ -36,4 +36,9 @@ public record RuleSet(RuleScope scope, List<Rule> rules, long version) {
   public boolean keepsVersions() {
     return rules.stream().anyMatch(rule -> rule.keepVersions() > 0);
   }
+
+  /** The entity tag, without the quotes that HTTP adds. */
+  public String etag() {
+    return Long.toString(version);
+  }
 }

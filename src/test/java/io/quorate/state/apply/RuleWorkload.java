@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.IntStream;
 
 /**
  * Generates rule changes, purges and writes that were validated against old or current rules, and
@@ -48,6 +49,7 @@ final class RuleWorkload {
   private final Map<ZPath, List<Znode>> values = new HashMap<>();
   private final Map<List<Object>, KeyValue> keysByRevision = new HashMap<>();
   private final Map<RuleScope, Integer> limits = new HashMap<>();
+  private final Map<RuleScope, String> etags = new HashMap<>();
   private long version;
   private long validatingVersion;
 
@@ -65,18 +67,39 @@ final class RuleWorkload {
   List<Submission> administration() {
     RuleScope scope = random.nextInt(3) == 0 ? KEYS : SUBTREE;
     Command command =
-        switch (random.nextInt(8)) {
-          case 0 -> new Command.RemoveRules(scope);
+        switch (random.nextInt(10)) {
+          case 0 -> new Command.RemoveRules(scope, precondition());
           case 1 ->
               scope == KEYS
                   ? new Command.PurgeKeys(KeyRange.ofPrefix(Bytes.utf8("a/")))
                   : new Command.PurgeZnodes(ROOT);
-          default -> new Command.SetRules(scope, List.of(rule(scope)));
+          case 2 -> new Command.Promote(random.nextInt(10_000), new Command.Multi(List.of()));
+          default -> new Command.SetRules(scope, List.of(rule(scope)), precondition());
         };
     proposedRuleChanges++;
     return List.of(
-        Submission.of(Author.CLUSTER, new Command.RaiseLevel(FormatLevel.RULES)),
+        Submission.of(Author.CLUSTER, new Command.RaiseLevel(FormatLevel.NEWEST)),
         Submission.of(Author.CLUSTER, command));
+  }
+
+  private Precondition precondition() {
+    return switch (random.nextInt(10)) {
+      case 0 -> Precondition.ABSENT;
+      case 1 ->
+          new Precondition.OneOf(
+              IntStream.rangeClosed(1, proposedRuleChanges)
+                  .filter(etag -> random.nextBoolean())
+                  .mapToObj(String::valueOf)
+                  .toList());
+      default -> Precondition.NONE;
+    };
+  }
+
+  private boolean holds(Command.OfRules change) {
+    String etag = etags.get(change.scope());
+    return change.precondition() instanceof Precondition.OneOf oneOf
+        ? etag != null && oneOf.etags().contains(etag)
+        : etag == null || change.precondition().equals(Precondition.NONE);
   }
 
   private Rule rule(RuleScope scope) {
@@ -118,10 +141,22 @@ final class RuleWorkload {
       }
       outdated += isRejectedAsOutdated ? 1 : 0;
     }
+    if (submission.command() instanceof Command.OfRules change
+        && (outcome instanceof Outcome.Rejected failed
+            ? failed.precondition() && holds(change)
+            : !holds(change))) {
+      return Optional.of(change + " with the ETags " + etags + ": " + outcome);
+    }
+    if (submission.command() instanceof Command.Promote promote
+        && !outcome.isRejection()
+        && (after.zxid() < promote.minZxid() || after.kept().promotionZxid() != after.zxid())) {
+      return Optional.of(promote + " led to zxid " + after.zxid());
+    }
     boolean isPurge = submission.command() instanceof Command.PurgeZnodes && !outcome.isRejection();
     if (submission.command() instanceof Command.OfRules change && !outcome.isRejection()) {
       Rule rule = change instanceof Command.SetRules set ? set.rules().getFirst() : null;
       version++;
+      etags.compute(change.scope(), (scope, etag) -> rule == null ? null : String.valueOf(version));
       limits.put(change.scope(), rule == null ? 0 : rule.keepVersions());
       if (change.scope().equals(SUBTREE)) {
         validatingVersion = rule != null && rule.validates() ? version : 0;

@@ -10,9 +10,11 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.server.Coordinator;
+import io.quorate.server.DryRun;
 import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
+import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.Submission.IdempotencyKey;
@@ -84,7 +86,25 @@ public final class CommandSubmitter {
    * @throws Problem if the command was rejected
    */
   public WriteResult submit(WriteOptions options, Command command) {
-    WriteResult result = await(coordinator.submit(options.submission(command)));
+    return unlessRejected(await(coordinator.submit(options.submission(command))), options, command);
+  }
+
+  /** Like {@link #submit}, but only predicts the result in {@code state}. */
+  public WriteResult dryRun(HttpServletRequest request, State state, Command command) {
+    var options =
+        new WriteOptions(
+            httpAuthenticator.authenticate(request),
+            0,
+            null,
+            ConditionalHeaders.fencingConditions(request));
+    return unlessRejected(
+        await(DryRun.of(options.submission(command), state, coordinator.validator())),
+        options,
+        command);
+  }
+
+  private static WriteResult unlessRejected(
+      WriteResult result, WriteOptions options, Command command) {
     if (result.outcome() instanceof Outcome.Rejected rejected) {
       throw Problems.of(rejected, command, options.caller, result.state().settings())
           .markCommitted(result);

@@ -38,6 +38,10 @@ interface PurgeApi {
       String prefix,
       String prefixBase64,
       String zxid,
+      @Schema(
+              description =
+                  "The number of old values that were erased. Omitted in a replayed response.")
+          int erased,
       @Schema(description = "For keys: the oldest revision that is still readable.")
           long oldestRevision,
       @Schema(description = "Where copies of the old values remain, and until when.")

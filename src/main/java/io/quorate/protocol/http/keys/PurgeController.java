@@ -6,8 +6,12 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.CommandSubmitter;
+import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.server.WriteResult;
+import io.quorate.server.history.OldValues;
 import io.quorate.state.Command;
+import io.quorate.state.State;
+import io.quorate.state.history.History;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.tree.ZPath;
@@ -25,13 +29,17 @@ class PurgeController implements PurgeApi {
 
   private static final String REMAINING =
       "The old values remain in each member's write-ahead log and checkpoint files until later"
-          + " checkpoints have replaced them, and in existing backups, the archive and standby"
-          + " clusters until they are deleted or purged there. Rotate a leaked credential.";
+          + " checkpoints have replaced them, and in existing backups and the archive until they"
+          + " are deleted. A standby repeats the purge if its mirror's user is an operator."
+          + " Rotate a leaked credential.";
 
   private final OperatorAuthorizer operatorAuthorizer;
   private final CommandSubmitter submitter;
+  private final StateReader stateReader;
 
-  PurgeController(OperatorAuthorizer operatorAuthorizer, CommandSubmitter submitter) {
+  PurgeController(
+      OperatorAuthorizer operatorAuthorizer, CommandSubmitter submitter, StateReader stateReader) {
+    this.stateReader = stateReader;
     this.operatorAuthorizer = operatorAuthorizer;
     this.submitter = submitter;
   }
@@ -58,15 +66,31 @@ class PurgeController implements PurgeApi {
     } else {
       operatorAuthorizer.requireForControl(request, "purges old values");
     }
+    int erased = countOldValues(command);
     WriteResult result = submitter.submit(request, target, new byte[0], command);
     var document = new LinkedHashMap<String, Object>();
     document.put(name, text);
     document.put("zxid", Json.hex(result.zxid()));
+    if (!result.duplicate()) {
+      document.put("erased", erased);
+    }
     if (command instanceof Command.PurgeKeys) {
       KeySpace keys = result.state().keys();
       document.put("oldestRevision", Math.clamp(keys.compactRevision(), 1, keys.revision()));
     }
     document.put("remaining", REMAINING);
     return Response.of(200, result).json(document);
+  }
+
+  /** Counts outside {@code apply}, whose outcome must not depend on the history. */
+  private int countOldValues(Command.Purge command) {
+    while (true) {
+      State state = stateReader.linearizableState();
+      try (History.Pin pin = state.history().pin(0)) {
+        if (pin != null) { // null if a concurrent write has just trimmed the history
+          return OldValues.count(state, command);
+        }
+      }
+    }
   }
 }

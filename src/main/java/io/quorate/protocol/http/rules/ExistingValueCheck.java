@@ -76,10 +76,12 @@ final class ExistingValueCheck {
   }
 
   private boolean checkZnode(RuleScope scope, ZPath path, Znode node) {
-    return check(
-        scope,
-        values.of(path, node.data().orElse(Bytes.EMPTY)),
-        state.isAllowed(Acl.READ, identities, path, node));
+    boolean isFolder = node.dataLength() == 0 && node.childCreations() > 0;
+    return isFolder
+        || check(
+            scope,
+            values.of(path, node.data().orElse(Bytes.EMPTY)),
+            state.isAllowed(Acl.READ, identities, path, node));
   }
 
   private void checkKeys(RuleScope.KeyPrefix scope) {

@@ -3,6 +3,7 @@ package io.quorate.protocol.http.rules;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
+import io.swagger.v3.oas.annotations.enums.ParameterIn;
 import io.swagger.v3.oas.annotations.media.Content;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.responses.ApiResponse;
@@ -26,6 +27,18 @@ interface RuleApi {
   @Retention(RetentionPolicy.RUNTIME)
   @interface PrefixParams {}
 
+  /** The headers of a conditional change. */
+  @Api.Param(
+      name = "If-Match",
+      in = ParameterIn.HEADER,
+      description = "The ETag of the rules, which is their version in quotes. A mismatch is 412.")
+  @Api.Param(
+      name = "If-None-Match",
+      in = ParameterIn.HEADER,
+      description = "*: the subtree or prefix must have no rules.")
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface ConditionParams {}
+
   @PutMapping("/rules")
   @Operation(
       operationId = "setRules",
@@ -36,6 +49,7 @@ interface RuleApi {
               + " that violate the new rules. Requires the admin permission.")
   @Api.Param(name = "path", description = PATH, example = "/config/shop")
   @PrefixParams
+  @ConditionParams
   @Api.Param(
       name = "dryRun",
       description = "Checks the rules and the existing values, but stores nothing.",
@@ -53,6 +67,7 @@ interface RuleApi {
   @Operation(operationId = "removeRules", summary = "Remove the rules of a subtree or key prefix")
   @Api.Param(name = "path", description = PATH, example = "/config/shop")
   @PrefixParams
+  @ConditionParams
   @ApiResponse(responseCode = "204", description = "The rules were removed.")
   Response remove(HttpServletRequest request);
 

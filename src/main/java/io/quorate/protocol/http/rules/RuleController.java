@@ -3,6 +3,7 @@ package io.quorate.protocol.http.rules;
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.JsonFields;
@@ -16,10 +17,15 @@ import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.server.Coordinator;
 import io.quorate.server.WriteResult;
+import io.quorate.server.rules.Folders;
 import io.quorate.server.rules.InvalidRuleException;
 import io.quorate.server.rules.ValueValidator;
 import io.quorate.server.rules.Violation;
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
+import io.quorate.state.MirroredTree;
+import io.quorate.state.Outcome;
+import io.quorate.state.Precondition;
 import io.quorate.state.RulePermissions;
 import io.quorate.state.State;
 import io.quorate.state.WrittenValue;
@@ -82,16 +88,16 @@ class RuleController implements RuleApi {
     byte[] body = bodyReader.read(request, MAX_RULES_BYTES);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
-    if (!RulePermissions.mayAdminister(state, caller.identities(), scope)) {
-      throw Problems.noAuth("not allowed to administer " + scope, caller).atZxid(state.zxid());
-    }
+    requireChangeable(state, scope, caller);
     List<Rule> rules = RuleDocuments.read(scope, bodyReader.json(request, body));
     List<String> ignoredKeywords = checkSchemas(rules);
+    var command = new Command.SetRules(scope, rules, precondition(request, target, state, caller));
     Map<String, Object> document = RuleDocuments.write(scope);
     Response response = Response.of(200).zxid(state.zxid());
-    if (!isDryRun) {
-      WriteResult result =
-          submitter.submit(request, target, body, new Command.SetRules(scope, rules));
+    if (isDryRun) {
+      submitter.dryRun(request, state, command);
+    } else {
+      WriteResult result = submitter.submit(request, target, body, command);
       state = result.state();
       response = Response.of(200, result);
       RuleSet stored = state.rules().at(scope);
@@ -125,9 +131,44 @@ class RuleController implements RuleApi {
   @Override
   public Response remove(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request, SCOPE);
-    var remove = new Command.RemoveRules(scope(target));
+    RuleScope scope = scope(target);
     byte[] body = bodyReader.read(request, MAX_RULES_BYTES);
+    HttpCaller caller = httpAuthenticator.authenticate(request);
+    State state = stateReader.linearizableState();
+    requireChangeable(state, scope, caller);
+    var remove = new Command.RemoveRules(scope, precondition(request, target, state, caller));
     return Response.of(204, submitter.submit(request, target, body, remove));
+  }
+
+  private static void requireChangeable(State state, RuleScope scope, HttpCaller caller) {
+    if (!RulePermissions.mayAdminister(state, caller.identities(), scope)) {
+      throw Problems.noAuth("not allowed to administer " + scope, caller).atZxid(state.zxid());
+    }
+    if (MirroredTree.isMirrored(state, scope)) {
+      throw new Problem(
+              409,
+              "NOTREADONLY",
+              "the rules on "
+                  + scope
+                  + " are mirrored from another cluster: change them on the source, or set a rule"
+                  + " above the mirrored path")
+          .atZxid(state.zxid());
+    }
+  }
+
+  /** Returns the precondition for the log. Checks it here if an older member could not apply it. */
+  private static Precondition precondition(
+      HttpServletRequest request, RequestTarget target, State state, HttpCaller caller) {
+    Precondition precondition = ConditionalHeaders.writePrecondition(request, target);
+    if (state.level() >= FormatLevel.CONDITIONAL_RULES) {
+      return precondition;
+    }
+    Outcome.Rejected rejection =
+        new Command.RemoveRules(scope(target), precondition).checkPrecondition(state.rules());
+    if (rejection != null) {
+      throw Problems.of(rejection, caller, state.settings());
+    }
+    return Precondition.NONE;
   }
 
   @Override
@@ -156,7 +197,7 @@ class RuleController implements RuleApi {
     if (set == null) {
       throw new Problem(404, "NONODE", "there are no rules at " + scope).atZxid(state.zxid());
     }
-    return response.json(RuleDocuments.write(set));
+    return response.header("ETag", '"' + set.etag() + '"').json(RuleDocuments.write(set));
   }
 
   @Override
@@ -210,8 +251,14 @@ class RuleController implements RuleApi {
             validator.submit(
                 checks -> {
                   var invalid = new InvalidValueList();
+                  var folders = new Folders();
+                  proposed.forEach(entry -> folders.addAncestorsOf(entry.getKey()));
                   for (Map.Entry<ZPath, Bytes> entry : proposed) {
-                    if (access.mayUse(entry.getKey())) {
+                    boolean isNewFolder =
+                        entry.getValue().size() == 0
+                            && folders.contains(entry.getKey())
+                            && state.find(entry.getKey()) == null;
+                    if (!isNewFolder && access.mayUse(entry.getKey())) {
                       WrittenValue value = values.of(entry.getKey(), entry.getValue());
                       invalid.add(value, values.validate(value, checks));
                     }

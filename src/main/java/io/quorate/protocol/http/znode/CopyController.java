@@ -72,6 +72,9 @@ class CopyController implements CopyApi {
       document.put("unmasked", planner.unmasked());
     }
     if (isDryRun) {
+      SubtreeTransaction.requireApplied(
+          submitter.dryRun(request, state, new Command.Multi(operations)),
+          SubtreeTransaction.DRY_RUN_FAILED);
       return Response.of(200).zxid(state.zxid()).json(document);
     }
     WriteResult result = submitter.submit(request, target, body, new Command.Multi(operations));

@@ -134,8 +134,12 @@ final class KeyRestorer {
   }
 
   /** Lists the changes without applying them. */
-  Response preview(State state, HttpCaller caller) {
+  Response preview(State state, HttpCaller caller, Function<Command, WriteResult> dryRun) {
     Plan plan = plan(state, caller);
+    if (!plan.differences.isEmpty()) {
+      SubtreeTransaction.requireApplied(
+          dryRun.apply(command(plan)), SubtreeTransaction.DRY_RUN_FAILED);
+    }
     return Response.of(200).zxid(state.zxid()).json(plan.keyBytes, () -> document(plan));
   }
 

@@ -90,7 +90,7 @@ class RestoreController implements RestoreApi {
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
     if (JsonFields.flag(json, "dryRun", false)) {
-      return restorer.preview(state, caller);
+      return restorer.preview(state, caller, command -> submitter.dryRun(request, state, command));
     }
     if (IdempotencyKeys.isRetry(request, target, body, caller, state)) {
       return restorer.replayResponse(
@@ -138,7 +138,7 @@ class RestoreController implements RestoreApi {
         ReadViews.at(at, state, pinnedStates, path, ReadViews.Extent.SUBTREE, caller);
     if (isDryRun) {
       return dryRunResponse(
-          document, at, state, () -> RestorePlan.of(targetView, state, path, caller));
+          request, document, at, state, () -> RestorePlan.of(targetView, state, path, caller));
     }
     RestorePlan plan =
         LargeResponseLimiter.runLimited(
@@ -151,17 +151,22 @@ class RestoreController implements RestoreApi {
   }
 
   /**
-   * Responds to a dry run. Computes the plan twice: first to measure it, then with its memory
-   * charged to the client's budget.
+   * Responds to a dry run. Computes the plan twice: first to check and measure it, then with its
+   * memory charged to the client's budget.
    */
-  private static Response dryRunResponse(
-      Map<String, Object> document, long at, State state, Supplier<RestorePlan> planner) {
-    long bytes =
-        LargeResponseLimiter.runLimited(
-            state.history().weightBytes(), () -> planner.get().estimatedBytes());
+  private Response dryRunResponse(
+      HttpServletRequest request,
+      Map<String, Object> document,
+      long at,
+      State state,
+      Supplier<RestorePlan> planner) {
+    RestorePlan plan = LargeResponseLimiter.runLimited(state.history().weightBytes(), planner::get);
+    SubtreeTransaction.requireApplied(
+        submitter.dryRun(request, state, new Command.Multi(plan.operations())),
+        SubtreeTransaction.DRY_RUN_FAILED);
     return Response.of(200)
         .zxid(state.zxid())
-        .json(bytes, () -> withPlan(document, at, planner.get()));
+        .json(plan.estimatedBytes(), () -> withPlan(document, at, planner.get()));
   }
 
   /** Resolves {@code at} to a zxid: either the zxid itself, or the latest zxid at that time. */
@@ -215,8 +220,7 @@ class RestoreController implements RestoreApi {
   }
 
   private static Response toResponse(WriteResult result, Map<String, Object> document) {
-    SubtreeTransaction.requireApplied(
-        result, "nothing was restored; preview the changes and retry");
+    SubtreeTransaction.requireApplied(result, "nothing was restored");
     if (result.outcome() instanceof Outcome.MultiResult multi && !multi.results().isEmpty()) {
       document.put("zxid", Json.hex(result.zxid()));
     }

@@ -21,6 +21,8 @@ final class SubtreeTransaction {
    */
   static final Command NO_OP = new Command.Multi(List.of());
 
+  static final String DRY_RUN_FAILED = "the request would be rejected";
+
   private SubtreeTransaction() {}
 
   /**
