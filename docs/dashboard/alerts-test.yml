@@ -175,3 +175,16 @@ tests:
           - exp_labels: {job: quorate, instance: "1", severity: warning}
             exp_annotations: {summary: "Files in the backup archive of 1 are corrupt or missing"}
       - {eval_time: 80m, alertname: QuorateArchiveDamaged}
+  - name: a standby loses its source and catches up again
+    interval: 5s
+    input_series:
+      - {series: 'quorate_mirror_lag_seconds{job="quorate",instance="1"}', values: "0.5x119 0+5x240 0.5x360"}
+      - {series: 'quorate_mirror_lag_seconds{job="quorate",instance="2"}', values: "0x720"}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: QuorateStandbyBehind}
+      - eval_time: 20m
+        alertname: QuorateStandbyBehind
+        exp_alerts:
+          - exp_labels: {job: quorate, severity: warning}
+            exp_annotations: {summary: "The standby cluster lags behind its source by 10m 0s"}
+      - {eval_time: 45m, alertname: QuorateStandbyBehind}

@@ -49,6 +49,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The backup archive of {{ $labels.instance }} lags by {{ $value | humanizeDuration }}"}
+      - alert: QuorateStandbyBehind
+        expr: max by (job) (quorate_mirror_lag_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The standby cluster lags behind its source by {{ $value | humanizeDuration }}"}
       - alert: QuorateArchiveDamaged
         # Damage found during startup is already counted at the first scrape, so increase() alone would miss it.
         expr: increase(quorate_archive_damaged_total[1h]) > 0 or (quorate_archive_damaged_total > 0 unless quorate_archive_damaged_total offset 1h)

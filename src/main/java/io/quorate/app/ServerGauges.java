@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.quorate.app.health.QuorumHealthIndicator;
 import io.quorate.migration.MigrationMonitor;
+import io.quorate.migration.mirror.MirrorFollower;
 import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.server.Coordinator;
 import io.quorate.server.GuardedClock;
@@ -25,6 +26,7 @@ final class ServerGauges implements MeterBinder {
   private final ClientMemoryBudget clientMemory;
   private final PinnedStates pinnedStates;
   private final MigrationMonitor migration;
+  private final MirrorFollower mirror;
   private final QuorumHealthIndicator quorum;
 
   ServerGauges(
@@ -36,9 +38,11 @@ final class ServerGauges implements MeterBinder {
       ClientMemoryBudget clientMemory,
       PinnedStates pinnedStates,
       MigrationService migrations,
+      MirrorFollower mirror,
       QuorumHealthIndicator quorum) {
     this.quorum = quorum;
     this.tls = tls;
+    this.mirror = mirror;
     this.audit = audit;
     this.coordinator = coordinator;
     this.watches = watches;
@@ -87,6 +91,10 @@ final class ServerGauges implements MeterBinder {
         .register(registry);
     Gauge.builder("quorate.migration.lag", migration, MigrationMonitor::lagTransactions)
         .description("Transactions or revisions of the migration's source that are not yet applied")
+        .register(registry);
+    Gauge.builder("quorate.mirror.lag", mirror, MirrorFollower::lagSeconds)
+        .description("Time since this standby was caught up with its source; 0 unless leader")
+        .baseUnit("seconds")
         .register(registry);
     Gauge.builder("quorate.migration.different", coordinator, ServerGauges::migrationMismatch)
         .description("1 if the data differs from that of the migration's source")

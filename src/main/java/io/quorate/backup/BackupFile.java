@@ -18,9 +18,9 @@ import java.util.zip.CRC32C;
  * The backup file format: a magic number with the format version, an {@link Origin} header, and the
  * state as {@link SnapshotCodec} encodes it. The header and the state have checksums.
  *
- * <p>Old key revisions are included, because log entries archived after the backup may read them.
- * The tree's history is omitted: it restarts after a restore, because it would lack the writes
- * acknowledged after the backup.
+ * <p>The state's old key revisions are included, because log entries archived after the backup may
+ * read them. The tree's history is omitted: it restarts after a restore, because it would lack the
+ * writes acknowledged after the backup.
  */
 public final class BackupFile {
   private static final int ETCD_BLOCK_BYTES = 512;

@@ -69,7 +69,11 @@ public final class BackupService {
    * @throws NotAppliedException if another backup is being written, or disk space is low
    */
   public Backup create(State state, String clusterId) throws IOException {
-    Backup backup = create(state, out -> BackupFile.write(state, clusterId, out), false);
+    // Old revisions hold replaced secrets, and only the archive's replay needs them.
+    KeySpace keys = state.keys();
+    State current =
+        keys.eventCount() == 0 ? state : state.withKeys(keys.compactThrough(keys.revision()));
+    Backup backup = create(current, out -> BackupFile.write(current, clusterId, out), false);
     try {
       BackupFile.verify(backup.openPlaintext());
       return backup;

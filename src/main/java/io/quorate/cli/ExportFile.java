@@ -5,19 +5,22 @@ import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.ProcessArguments;
 import io.quorate.cli.client.RemoteZnode;
 import io.quorate.migration.etcd.snapshot.EtcdSnapshot;
+import io.quorate.storage.files.OwnerOnlyFiles;
 import io.quorate.storage.files.TextFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -43,7 +46,7 @@ final class ExportFile implements Closeable {
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .build();
 
-  private static final List<String> DATA_FIELDS = List.of("path", "data", "dataBase64");
+  private static final List<String> DATA_FIELDS = List.of("path", "data", "dataBase64", "secret");
   private static final List<String> MODES = List.of("persistent", "container");
 
   /**
@@ -59,6 +62,7 @@ final class ExportFile implements Closeable {
   private final String rootPath;
 
   private final Map<String, Entry> entries = new HashMap<>();
+  private final Set<String> secrets = new HashSet<>();
   private boolean hasSequences;
   private int lineCount;
 
@@ -146,7 +150,9 @@ final class ExportFile implements Closeable {
   private static Path copyToTempFile(@Nullable Path pipe) throws IOException {
     try (InputStream in = pipe == null ? System.in : Files.newInputStream(pipe)) {
       Path copy = Files.createTempFile("quorate", ".jsonl"); // readable only by its owner
-      Files.copy(in, copy, StandardCopyOption.REPLACE_EXISTING);
+      try (OutputStream out = OwnerOnlyFiles.overwrite(copy)) {
+        in.transferTo(out);
+      }
       return copy;
     }
   }
@@ -171,6 +177,9 @@ final class ExportFile implements Closeable {
             throw invalidLine(lineNumber, "repeats the path of line " + entry.line);
           }
           entry.line = lineNumber;
+          if (line.path("secret").asBoolean(false)) {
+            secrets.add(znode);
+          }
           lineCount++;
           entry.sequence = line.path("sequence").asInt(0);
           depths.add(depth(znode));
@@ -229,7 +238,11 @@ final class ExportFile implements Closeable {
                 lineNumber,
                 "has an incomplete JSON object: use \"jq -c .\" to write one object per line");
           } catch (JacksonException e) {
-            throw invalidLine(lineNumber, "is not a single JSON object: " + e.getOriginalMessage());
+            // The parser's message can quote a value.
+            String reason = String.valueOf(e.getOriginalMessage()).replaceFirst("(?s) *['(].*", "");
+            String column =
+                e.getLocation() == null ? "" : " at column " + e.getLocation().getColumnNr();
+            throw invalidLine(lineNumber, "is not a single JSON object: " + reason + column);
           }
           handler.handle(lineNumber, document);
         }
@@ -262,6 +275,10 @@ final class ExportFile implements Closeable {
       }
     }
     require(lineNumber, line, "contentType", line.path("contentType").isString(), "a string");
+    require(lineNumber, line, "secret", line.path("secret").isBoolean(), "true or false");
+    if (line.path("secret").asBoolean(false) && !line.has("data") && !line.has("dataBase64")) {
+      throw invalidLine(lineNumber, "has a masked secret instead of its value");
+    }
     require(lineNumber, line, "acl", line.path("acl").isArray(), "an array");
     require(
         lineNumber,
@@ -318,6 +335,11 @@ final class ExportFile implements Closeable {
   boolean contains(String znode) {
     Entry entry = entries.get(znode);
     return entry != null && entry.line > 0;
+  }
+
+  /** The znodes that were secret in the exporting cluster. */
+  Set<String> secrets() {
+    return secrets;
   }
 
   int lineCount() {

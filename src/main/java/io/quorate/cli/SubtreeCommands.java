@@ -9,12 +9,15 @@ import io.quorate.cli.client.Secrets;
 import io.quorate.cli.subtree.CurrentSubtree;
 import io.quorate.cli.subtree.SubtreeReader;
 import io.quorate.cli.subtree.TransactionBuilder;
+import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -28,6 +31,9 @@ import tools.jackson.databind.JsonNode;
  * skip ephemeral znodes.
  */
 final class SubtreeCommands {
+  private static final String UNMASKED_WARNING =
+      "secret values that no rule masks at %s: %d; set a rule there with quorate rule";
+
   private SubtreeCommands() {}
 
   /** Base class of {@code copy} and {@code move}. */
@@ -68,9 +74,7 @@ final class SubtreeCommands {
                       "quorate: the policy of %s does not apply at %s; set one there with quorate policy"
                           .formatted(policy.asString(""), target)));
       if (result.has("unmasked")) {
-        warn(
-            "secret values that no rule masks at %s: %d; set a rule there with quorate rule"
-                .formatted(target, result.path("unmasked").asInt(0)));
+        warn(UNMASKED_WARNING.formatted(target, result.path("unmasked").asInt(0)));
       }
       return Cli.EXIT_OK;
     }
@@ -105,6 +109,8 @@ final class SubtreeCommands {
 
     private static final Pattern MASKED_DIGEST = Pattern.compile("\"digest\",\"id\":\"[^\"]*:x\"");
     private static final int BUFFER_BYTES = 1 << 16;
+    private static final int MAX_PENDING_ZNODES = 1_000;
+    private static final int MAX_PENDING_BYTES = 256 << 10;
 
     @Parameters(
         index = "0",
@@ -122,6 +128,10 @@ final class SubtreeCommands {
 
     @Mixin EtcdExportOptions etcd = new EtcdExportOptions();
 
+    /** Znodes that wait for the request that determines which of them are secret. */
+    private final List<RemoteZnode> pending = new ArrayList<>();
+
+    private long pendingBytes;
     private @Nullable OutputStream out;
     private int count;
     private int maskedAclCount;
@@ -141,7 +151,8 @@ final class SubtreeCommands {
             SubtreeReader.UNLIMITED_DEPTH,
             SubtreeReader.Detail.ALL,
             Secrets.REVEALED,
-            this::write);
+            this::add);
+        writePending();
       } catch (CliException e) {
         throw count == 0
             ? e
@@ -165,11 +176,32 @@ final class SubtreeCommands {
       return Cli.EXIT_OK;
     }
 
-    private void write(RemoteZnode node) {
+    private void add(RemoteZnode node) {
+      pending.add(node);
+      pendingBytes += node.path().length() + node.data().length;
+      if (pending.size() == MAX_PENDING_ZNODES || pendingBytes >= MAX_PENDING_BYTES) {
+        writePending();
+      }
+    }
+
+    private void writePending() {
+      Set<String> secrets =
+          Secrets.match(
+              client(),
+              pending.stream()
+                  .filter(node -> node.data().length > 0)
+                  .map(RemoteZnode::path)
+                  .toList());
+      pending.forEach(node -> write(node, secrets));
+      pending.clear();
+      pendingBytes = 0;
+    }
+
+    private void write(RemoteZnode node, Set<String> secrets) {
       if (!node.isReadable()) {
         unreadableCount++;
       } else if (!node.isEphemeral() && file.equals("-") && printer().isStdoutTerminal()) {
-        printer().json(toRecord(node));
+        printer().json(toRecord(node, secrets));
         count++;
       } else if (!node.isEphemeral()) {
         try {
@@ -181,9 +213,9 @@ final class SubtreeCommands {
                   : new BufferedOutputStream(
                       file.equals("-")
                           ? printer().stream()
-                          : Files.newOutputStream(ProcessArguments.path(file)),
+                          : OwnerOnlyFiles.overwrite(ProcessArguments.path(file)),
                       BUFFER_BYTES);
-          out.write(CliJson.MAPPER.writeValueAsBytes(toRecord(node)));
+          out.write(CliJson.MAPPER.writeValueAsBytes(toRecord(node, secrets)));
           out.write('\n');
           count++;
         } catch (IOException e) {
@@ -206,10 +238,13 @@ final class SubtreeCommands {
       return CliException.failed(file + " cannot be written: " + CliException.reason(e));
     }
 
-    private Map<String, Object> toRecord(RemoteZnode node) {
+    private Map<String, Object> toRecord(RemoteZnode node, Set<String> secrets) {
       var fields = new LinkedHashMap<String, Object>();
       fields.put("path", node.path().substring(path.equals("/") ? 0 : path.length()));
       RemoteZnode.withData(fields, node.data());
+      if (secrets.contains(node.path())) {
+        fields.put("secret", true);
+      }
       node.attributes()
           .forEach(
               (name, value) -> {
@@ -275,6 +310,8 @@ final class SubtreeCommands {
                     : SubtreeReader.Detail.VALUES,
                 reveal.secrets(),
                 exportFile::contains);
+        markedSecrets = exportFile.secrets();
+        warnOfUnmaskedSecrets();
         var changes = new TransactionBuilder(this::commit);
         exportFile.forEach(
             (znode, desired) -> {
@@ -290,7 +327,7 @@ final class SubtreeCommands {
               printer().progress(++readCount, exportFile.lineCount(), "znodes");
             });
         printSummary();
-        if (!isDryRun && !changes.isEmpty()) {
+        if (!changes.isEmpty()) {
           commit(changes);
         }
       } catch (IOException e) {
@@ -302,6 +339,14 @@ final class SubtreeCommands {
         print(Map.of("zxid", zxid), "imported, in " + transactionCount + " transactions");
       }
       return Cli.EXIT_OK;
+    }
+
+    private void warnOfUnmaskedSecrets() {
+      int unmasked =
+          markedSecrets.size() - Secrets.match(client(), List.copyOf(markedSecrets)).size();
+      if (unmasked > 0) {
+        warn(UNMASKED_WARNING.formatted(path, unmasked));
+      }
     }
 
     private void commit(TransactionBuilder transaction) {

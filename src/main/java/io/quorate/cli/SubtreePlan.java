@@ -29,6 +29,9 @@ abstract class SubtreePlan extends CliCommand {
   /** Whether existing znodes keep their values. */
   boolean keepsExisting;
 
+  /** The paths that the input marks as secret, whatever the rules of the cluster say. */
+  Set<String> markedSecrets = Set.of();
+
   private int created;
   private int changed;
   private int deleted;
@@ -149,7 +152,8 @@ abstract class SubtreePlan extends CliCommand {
       document.put("path", znode);
       printer().json(document);
     } else if (count() <= MAX_LISTED_CHANGES) {
-      listed.add(new ListedChange(change, znode, text));
+      boolean isMasked = !reveal.isSet && markedSecrets.contains(znode);
+      listed.add(new ListedChange(change, znode, isMasked ? Secrets.PLACEHOLDER : text));
     }
   }
 

@@ -158,11 +158,7 @@ public final class NewClusterDirectory {
    * gap is only the fallback for a clock that is behind the backup.
    */
   static State initialState(State source, long wallMs) {
-    long clockValue = counterFromClock(wallMs);
-    long zxid =
-        clockValue > source.zxid()
-            ? clockValue
-            : ((source.zxid() >>> ZXID_COUNTER_BITS) + 1) << ZXID_COUNTER_BITS;
+    long zxid = zxidAfterLoss(source.zxid(), wallMs);
     KeySpace keys = source.keys();
     if (source.level() >= FormatLevel.KEYS) { // even if empty: keys may postdate the backup
       keys =
@@ -187,6 +183,14 @@ public final class NewClusterDirectory {
         .withKeys(keys)
         .withMigration(source.migration().forRestoredCluster())
         .withRules(source.rules(), source.kept());
+  }
+
+  /** Returns a zxid above any that a lost cluster may have assigned after {@code known}. */
+  public static long zxidAfterLoss(long known, long wallMs) {
+    long clockValue = counterFromClock(wallMs);
+    return clockValue > known
+        ? clockValue
+        : ((known >>> ZXID_COUNTER_BITS) + 1) << ZXID_COUNTER_BITS;
   }
 
   /** Returns a revision above any that a lost cluster may have assigned after {@code known}. */

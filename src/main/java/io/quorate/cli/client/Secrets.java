@@ -17,6 +17,8 @@ public enum Secrets {
   /** Printed after a path or key instead of its value. */
   public static final String PLACEHOLDER = " (secret)";
 
+  private static final int MAX_PATHS_PER_REQUEST = 1_000;
+
   /** Whether the server left the value out of {@code document}. */
   public static boolean isMasked(JsonNode document) {
     return document.path("secret").asBoolean(false);
@@ -48,15 +50,15 @@ public enum Secrets {
 
   /**
    * Returns those of {@code paths} that a rule marks as secret, whether or not the znodes exist.
-   *
-   * @param paths at most 1,000
    */
   public static Set<String> match(CliClient client, List<String> paths) {
     var secret = new HashSet<String>();
-    if (!paths.isEmpty()) {
+    for (int from = 0; from < paths.size(); from += MAX_PATHS_PER_REQUEST) {
+      List<String> chunk =
+          paths.subList(from, Math.min(paths.size(), from + MAX_PATHS_PER_REQUEST));
       Response response =
           client.sendUnchecked(
-              Request.of("POST", "/secrets/match").readOnly().json(Map.of("paths", paths)));
+              Request.of("POST", "/secrets/match").readOnly().json(Map.of("paths", chunk)));
       if (response.status() != 404) { // an earlier release has neither the route nor rules
         response.requireSuccess().json().path("secret").forEach(p -> secret.add(p.asString("")));
       }

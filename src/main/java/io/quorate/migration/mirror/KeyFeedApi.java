@@ -3,11 +3,13 @@ package io.quorate.migration.mirror;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
+import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
+import java.util.List;
 import org.springframework.web.bind.annotation.GetMapping;
 
-/** OpenAPI description of {@code /mirror/keys}. */
+/** OpenAPI description of the resources that a standby reads from its source. */
 @Tag(name = "cluster")
 interface KeyFeedApi {
   @GetMapping("/mirror/keys")
@@ -25,4 +27,24 @@ interface KeyFeedApi {
   @Api.Param(name = "digest", description = "The digest of the standby's keys.")
   @Api.Returns(description = "The key feed.", file = KeyFeed.CONTENT_TYPE, name = "a stream")
   Response keys(HttpServletRequest request);
+
+  @GetMapping("/mirror/purges")
+  @Operation(
+      operationId = "mirrorPurges",
+      summary = "List the latest purges for a standby",
+      description =
+          "Called by a standby cluster on its source. The format is internal. Operators only.")
+  @Api.Param(
+      name = "after",
+      description = "Lists only the purges after this zxid.",
+      type = "integer")
+  @Api.Returns(description = "The purges, oldest first.", json = PurgeList.class)
+  Response purges(HttpServletRequest request);
+
+  @Api.Sample(name = "a znode", value = "{\"purges\":[{\"zxid\":44,\"path\":\"/leaked\"}]}")
+  @Schema(name = "PurgeList")
+  record PurgeList(List<PurgeTarget> purges) {}
+
+  @Schema(name = "PurgeTarget")
+  record PurgeTarget(long zxid, String path, String fromBase64, String endBase64) {}
 }

@@ -65,6 +65,16 @@ class KeyFeedController implements KeyFeedApi, SmartLifecycle {
   }
 
   @Override
+  public Response purges(HttpServletRequest request) {
+    long after = longOption(RequestTarget.of(request, List.of("after")), "after");
+    State state = stateReader.linearizableState();
+    authorize(request, state);
+    return Response.of(200)
+        .zxid(state.zxid())
+        .json(MirroredPurges.write(state.kept().purges(), after));
+  }
+
+  @Override
   public Response keys(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request, List.of("revision", "digest"));
     long revision = longOption(target, "revision");

@@ -27,6 +27,7 @@ import tools.jackson.databind.JsonNode;
  *     otherwise empty
  * @param initialSyncDone whether at least one full snapshot of the znodes has been replicated
  * @param zxid the source zxid up to which everything is replicated; 0 until it is known
+ * @param purgeZxid the source zxid of the last purge that was repeated here, or 0
  */
 record Mirror(
     URI from,
@@ -37,7 +38,8 @@ record Mirror(
     String lastSnapshotPath,
     boolean initialSyncDone,
     KeyPhase keys,
-    long zxid) {
+    long zxid,
+    long purgeZxid) {
 
   /**
    * The replication phase of keys, leases, users and roles. Their position is not stored, because
@@ -50,7 +52,7 @@ record Mirror(
   }
 
   static Mirror initial(URI from, ZPath path, ZPath into, String user) {
-    return new Mirror(from, path, into, user, "", "", false, KeyPhase.NOT_MIRRORED, 0);
+    return new Mirror(from, path, into, user, "", "", false, KeyPhase.NOT_MIRRORED, 0, 0);
   }
 
   static Optional<Mirror> of(State state) {
@@ -81,7 +83,8 @@ record Mirror(
             JsonFields.text(fields, "newest", ""),
             initialSyncDone,
             hasKeys ? keys : KeyPhase.NOT_MIRRORED,
-            fields.path("zxid").asLong(zxid)));
+            fields.path("zxid").asLong(zxid),
+            fields.path("purgeZxid").asLong(0)));
   }
 
   Bytes serialize() {
@@ -94,6 +97,7 @@ record Mirror(
     fields.put("whole", initialSyncDone);
     fields.put("keysWhole", keys == KeyPhase.FOLLOWING);
     fields.put("zxid", zxid);
+    fields.put("purgeZxid", purgeZxid);
     return Bytes.utf8(
         into
             + "\n"
@@ -122,12 +126,13 @@ record Mirror(
 
   /** Returns this mirror advanced past one event of a snapshot. */
   Mirror withSnapshotProgress(String pos, String path) {
-    return new Mirror(from, this.path, into, user, pos, path, initialSyncDone, keys, zxid);
+    return new Mirror(
+        from, this.path, into, user, pos, path, initialSyncDone, keys, zxid, purgeZxid);
   }
 
   /** Returns this mirror with everything up to {@code pos} replicated. */
   Mirror withPosition(String pos) {
-    return new Mirror(from, path, into, user, pos, "", true, keys, zxid);
+    return new Mirror(from, path, into, user, pos, "", true, keys, zxid, purgeZxid);
   }
 
   /**
@@ -135,17 +140,49 @@ record Mirror(
    * history has been compacted past {@code position}.
    */
   Mirror resetForResync() {
-    return new Mirror(from, path, into, user, "", "", initialSyncDone, keys, zxid);
+    return new Mirror(from, path, into, user, "", "", initialSyncDone, keys, zxid, purgeZxid);
   }
 
   Mirror withKeyPhase(KeyPhase phase) {
     return new Mirror(
-        from, path, into, user, position, lastSnapshotPath, initialSyncDone, phase, zxid);
+        from,
+        path,
+        into,
+        user,
+        position,
+        lastSnapshotPath,
+        initialSyncDone,
+        phase,
+        zxid,
+        purgeZxid);
   }
 
   Mirror withZxid(long sourceZxid) {
     return new Mirror(
-        from, path, into, user, position, lastSnapshotPath, initialSyncDone, keys, sourceZxid);
+        from,
+        path,
+        into,
+        user,
+        position,
+        lastSnapshotPath,
+        initialSyncDone,
+        keys,
+        sourceZxid,
+        purgeZxid);
+  }
+
+  Mirror withPurgeZxid(long sourceZxid) {
+    return new Mirror(
+        from,
+        path,
+        into,
+        user,
+        position,
+        lastSnapshotPath,
+        initialSyncDone,
+        keys,
+        zxid,
+        sourceZxid);
   }
 
   /** Maps a path in the mirrored subtree of the source to its path on this cluster. */

@@ -89,6 +89,7 @@ final class MirrorBatch {
     return !ops.isEmpty()
         || !steps.isEmpty()
         || mirror.keys() != initialMirror.keys()
+        || mirror.purgeZxid() != initialMirror.purgeZxid()
         || mirror.initialSyncDone() != initialMirror.initialSyncDone()
         || !mirror.lastSnapshotPath().equals(initialMirror.lastSnapshotPath());
   }
@@ -106,6 +107,10 @@ final class MirrorBatch {
   /** Records that this batch completes {@code zxid}, unless a later zxid is already complete. */
   void markComplete(long zxid) {
     mirror = mirror.withZxid(Math.max(mirror.zxid(), zxid));
+  }
+
+  void markPurged(long sourceZxid) {
+    mirror = mirror.withPurgeZxid(sourceZxid);
   }
 
   /** Discards the batch's changes and requests a new snapshot of the znodes. */

@@ -1,15 +1,18 @@
 package io.quorate.migration.mirror;
 
+import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.server.Clock;
 import io.quorate.server.Coordinator;
 import io.quorate.server.WriteResult;
+import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.history.EventPosition;
+import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.mvcc.KeyStep;
 import io.quorate.state.mvcc.Lease;
@@ -17,6 +20,7 @@ import io.quorate.state.tree.ZooVector;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -184,6 +188,30 @@ final class MirrorConnection implements AutoCloseable {
           arrivals.tryAcquire(isBusy ? LINGER_MS : PING_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
     return true;
+  }
+
+  /** Repeats each purge of the source once the writes before it are committed here. */
+  void repeatPurges() throws IOException {
+    JsonNode purges =
+        source.purges(batch.mirror().purgeZxid()).orElseGet(Json.MAPPER::createArrayNode);
+    if (purges.size() >= KeptVersions.MAX_PURGES) {
+      LOG.warn(
+          "The mirror may have missed purges: listed={}; repeat older ones on this cluster",
+          purges.size());
+    }
+    for (JsonNode purge : purges) {
+      long zxid = purge.path("zxid").asLong();
+      if (zxid > progress.zxid() || !batch.mirror().isFollowing()) {
+        return;
+      }
+      Optional<Command> command = MirroredPurges.toCommand(batch.mirror(), purge);
+      if (command.isPresent()
+          && coordinator.submit(Submission.of(Author.CLUSTER, command.get())).join().outcome()
+              instanceof Outcome.Rejected rejected) {
+        throw new IOException("failed to repeat a purge: " + rejected.detail());
+      }
+      batch.markPurged(zxid);
+    }
   }
 
   /** Fetches the head of each stream, and advances the stream's watermark to the preceding zxid. */

@@ -19,12 +19,14 @@ import io.quorate.server.LeaderRpc;
 import io.quorate.server.WriteResult;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.mvcc.KeyStep;
+import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
@@ -111,6 +113,7 @@ class MirrorController implements MirrorApi {
     Optional<String> keysReason = keysExcludedReason(requested, state);
     Mirror mirror =
         keysReason.isEmpty() ? requested.withKeyPhase(Mirror.KeyPhase.COPYING) : requested;
+    requireNoRuleLoss(mirror, state.rules());
     var ops = new ArrayList<Command.Op>();
     ops.add(
         new Command.Create(
@@ -164,6 +167,27 @@ class MirrorController implements MirrorApi {
       throw conflict(KeyMirroringReasons.NOT_EMPTY);
     }
     return reason;
+  }
+
+  /** Rejects a mirror that would remove a rule of this cluster, and so might unmask a secret. */
+  private void requireNoRuleLoss(Mirror mirror, Rules local) {
+    try {
+      Optional<JsonNode> source =
+          local.isEmpty() ? Optional.empty() : sourceClient.source(mirror).rules();
+      if (source.isEmpty()) {
+        return;
+      }
+      for (Command change : MirroredRules.changes(mirror, source.get(), local)) {
+        if (change instanceof Command.OfRules rules && local.at(rules.scope()) != null) {
+          throw conflict(
+              "the mirror would replace this cluster's rules on "
+                  + rules.scope()
+                  + ": set them on the source too, or delete them here");
+        }
+      }
+    } catch (IOException e) {
+      throw new Problem(502, "CONNECTIONLOSS", mirror.from() + " did not provide usable rules");
+    }
   }
 
   private void requireDifferentCluster(Mirror mirror) {
@@ -304,12 +328,12 @@ class MirrorController implements MirrorApi {
     // A key resync rolls the keys back to an older revision, regardless of the zxid reached before.
     boolean keysIncomplete =
         Mirror.of(coordinator.state()).orElse(mirror).keys() == Mirror.KeyPhase.COPYING;
+    Command removal =
+        shouldBumpRevision
+            ? removeMirrorCommand(mirror, bumpRevision())
+            : removeMirrorCommand(mirror);
     State promoted =
-        submit(
-                shouldBumpRevision
-                    ? removeMirrorCommand(mirror, bumpRevision())
-                    : removeMirrorCommand(mirror))
-            .state();
+        submit(promotion(removal, Math.max(replicatedZxid, sourceZxid.orElse(0)))).state();
     var document = new LinkedHashMap<String, Object>();
     document.put("zxid", Json.hex(replicatedZxid));
     describeKeys(document, mirror, promoted, status);
@@ -321,6 +345,16 @@ class MirrorController implements MirrorApi {
         "missing",
         isUnknown ? null : (Object) Math.max(0, sourceZxid.getAsLong() - replicatedZxid));
     return Response.of(200).zxid(coordinator.state().zxid()).json(document);
+  }
+
+  /** Raises the zxid above the source's. A failover must also work during a rolling upgrade. */
+  private Command promotion(Command removal, long sourceZxid) {
+    State state = coordinator.state();
+    long known = Math.max(state.zxid(), sourceZxid);
+    return state.level() < FormatLevel.PROMOTION
+        ? removal
+        : new Command.Promote(
+            NewClusterDirectory.zxidAfterLoss(known, Clock.SYSTEM.wallMs()), removal);
   }
 
   private OptionalLong fetchSourceZxid(Mirror mirror) {

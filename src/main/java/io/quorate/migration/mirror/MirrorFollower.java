@@ -30,7 +30,7 @@ import tools.jackson.databind.JsonNode;
  * dedicated thread, which reconnects after any failure.
  */
 @Component
-final class MirrorFollower implements SmartLifecycle {
+public final class MirrorFollower implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(MirrorFollower.class);
   private static final long POLL_INTERVAL_MS = 500;
   private static final long RETRY_BACKOFF_MS = 2_000;
@@ -40,7 +40,7 @@ final class MirrorFollower implements SmartLifecycle {
    */
   private static final long KEYS_RETRY_MS = 30_000;
 
-  /** How often the source's rules are copied. They are not part of its event streams. */
+  /** How often the source's rules and purges are copied. They are not part of its event streams. */
   private static final long RULES_INTERVAL_MS = 5_000;
 
   private final Coordinator coordinator;
@@ -49,6 +49,9 @@ final class MirrorFollower implements SmartLifecycle {
   private final SourceHttpClient sourceClient;
   private volatile MirrorProgress progress = new MirrorProgress();
   private volatile @Nullable Thread thread;
+
+  /** When this member was last seen not to run a mirror, on the monotonic clock. */
+  private volatile long lastIdleMs;
 
   // Confined to the mirror thread.
   /** Identifies the mirror that {@link #progress} belongs to, by the zxid that created it. */
@@ -65,7 +68,13 @@ final class MirrorFollower implements SmartLifecycle {
     this.cluster = cluster;
     this.server = server;
     this.sourceClient = sourceClient;
+    lastIdleMs = now();
     server.registerRpcHandler(LeaderRpc.MIRROR_STATUS, request -> progress.toJson(now()));
+  }
+
+  /** Returns the time since this standby was caught up with its source; 0 except on its leader. */
+  public double lagSeconds() {
+    return activeMirrorId() == 0 ? 0 : progress.lagMs(now(), lastIdleMs) / 1000.0;
   }
 
   @Override
@@ -101,6 +110,7 @@ final class MirrorFollower implements SmartLifecycle {
           if (id != 0) {
             replicate();
           } else {
+            lastIdleMs = now();
             Thread.sleep(POLL_INTERVAL_MS);
           }
         } catch (IOException | RuntimeException e) {
@@ -156,6 +166,9 @@ final class MirrorFollower implements SmartLifecycle {
         if (now() - lastRulesCopyMs >= RULES_INTERVAL_MS) {
           lastRulesCopyMs = now();
           copyRules(mirror, source);
+          if (coordinator.state().level() >= FormatLevel.RULES) {
+            connection.repeatPurges();
+          }
         }
         if (now() - lastKeysCheckMs >= KEYS_RETRY_MS) {
           lastKeysCheckMs = now();

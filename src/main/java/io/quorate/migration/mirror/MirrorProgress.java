@@ -41,6 +41,11 @@ final class MirrorProgress {
     keysReason = reason;
   }
 
+  /** Returns the time since the standby was last caught up, or else since {@code startedMs}. */
+  synchronized long lagMs(long nowMs, long startedMs) {
+    return nowMs - (caughtUpAtMs < 0 ? startedMs : caughtUpAtMs);
+  }
+
   synchronized byte[] toJson(long nowMs) {
     var status = new LinkedHashMap<String, Object>();
     status.put("zxid", zxid);

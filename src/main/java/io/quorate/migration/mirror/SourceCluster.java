@@ -90,11 +90,21 @@ final class SourceCluster {
 
   /** Fetches the source's rules; empty if it predates rules or cannot serve them right now. */
   Optional<JsonNode> rules() throws IOException {
-    HttpResponse<InputStream> response = send(request("/rules").build());
+    return fetchList("/rules", "rules");
+  }
+
+  /** Fetches the source's purges after a zxid; empty if it cannot or may not serve them. */
+  Optional<JsonNode> purges(long afterZxid) throws IOException {
+    return fetchList("/mirror/purges?after=" + afterZxid, "purges")
+        .map(document -> document.path("purges"));
+  }
+
+  private Optional<JsonNode> fetchList(String resource, String field) throws IOException {
+    HttpResponse<InputStream> response = send(request(resource).build());
     try (InputStream body = response.body()) {
       return response.statusCode() == 200
           ? Optional.of(Json.parse(body.readNBytes(MAX_RULES_BYTES)))
-              .filter(document -> document.path("rules").isArray())
+              .filter(document -> document.path(field).isArray())
           : Optional.empty();
     } catch (Problem e) {
       throw new IOException("the source's response is not a valid Quorate response", e);
