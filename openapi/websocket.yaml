@@ -30,6 +30,7 @@ channels:
             path: {type: string, description: "Path of the znode. Defaults to the root."}
             depth: {type: string, enum: ["0", "1", "*"]}
             since: {type: string, description: "Starts after this position: a zxid, or the pos field of an event."}
+            cluster: {type: string, description: "The clusterId that since belongs to. Another cluster responds with gone."}
             include: {type: string, enum: [data, node]}
             initial: {type: string, enum: [snapshot]}
         headers:
@@ -50,6 +51,7 @@ channels:
             path: {type: string, description: Path of the znode.}
             depth: {type: [string, integer], description: "0 (default): the znode only. 1: the znode and its children. *: the whole subtree."}
             since: {type: string, description: "Starts after this position: a zxid, or the pos field of an event."}
+            cluster: {type: string, description: "The clusterId that since belongs to. Another cluster responds with gone."}
             include: {type: array, description: "data: adds the znode's data to each event. node: adds all its fields; requires depth *.", maxItems: 1, items: {type: string, enum: [data, node]}}
             initial: {type: string, description: "Starts with one created event for each existing znode.", enum: [snapshot]}
       unsubscribe:
@@ -181,6 +183,8 @@ channels:
           required: [op, id, zxid]
           properties:
             op: {type: string, const: subscribed}
+            clusterId: {type: string, description: "The cluster to which positions belong."}
+            access: {type: string, description: "Differs between 2 subscriptions of a watch if the read access does."}
             id: {$ref: "#/components/schemas/Id"}
             zxid: {type: string, description: "A zxid, such as 0x2a."}
       event:
@@ -198,6 +202,7 @@ channels:
             version: {type: integer}
             etag: {type: string}
             initial: {type: boolean, description: "True for the events of the initial snapshot."}
+            more: {type: boolean, description: "True if further events of the same transaction may follow."}
             data: {type: string, description: "The data, if it is valid UTF-8."}
             dataBase64: {type: string, description: "The data in Base64; replaces the data field."}
             contentType: {type: string}
@@ -213,6 +218,8 @@ channels:
           required: [op, id, pos]
           properties:
             op: {type: string, const: bookmark}
+            reload: {type: boolean, description: "True if the read access has changed, so that a cache needs a new snapshot."}
+            stale: {type: boolean, description: "True if the member has not been caught up for 10 seconds."}
             id: {$ref: "#/components/schemas/Id"}
             pos: {type: string}
       lagging:
@@ -232,6 +239,7 @@ channels:
           required: [op, id, oldest]
           properties:
             op: {type: string, const: gone}
+            clusterId: {type: string}
             id: {$ref: "#/components/schemas/Id"}
             oldest: {type: string, description: "The oldest position that a new watch can start from."}
       unsubscribed:

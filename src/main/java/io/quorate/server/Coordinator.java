@@ -242,6 +242,11 @@ public final class Coordinator {
     return validator;
   }
 
+  /** Returns the ID of this cluster; empty until this member has joined it. */
+  public String clusterId() {
+    return replicator.membership().clusterId();
+  }
+
   public MigrationGate migrationGate() {
     return migrationGate;
   }

@@ -24,6 +24,10 @@ public record HistoryEntry(
    */
   public List<TreeEvent> events() {
     var events = new ArrayList<TreeEvent>(changes.size() * 2);
+    int last = changes.size() - 1;
+    while (last > 0 && changes.get(last).kind() == null) {
+      last--;
+    }
     for (int i = 0; i < changes.size(); i++) {
       Change change = changes.get(i);
       TreeEvent.Kind kind = change.kind();
@@ -37,7 +41,9 @@ public record HistoryEntry(
                 new EventPosition(zxid, 2 * i),
                 node,
                 node.version(),
-                node.acl()));
+                node.acl(),
+                Objects.requireNonNullElse(change.before(), node).acl(),
+                i < last));
       }
       Change.ParentChange parent = change.parent();
       if (parent != null) {

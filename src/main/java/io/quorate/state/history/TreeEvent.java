@@ -14,9 +14,23 @@ import org.jspecify.annotations.Nullable;
  *     Kind#CHILDREN}
  * @param version the data version; for {@link Kind#CHILDREN}, the cversion
  * @param acl the ACL that must grant READ for a watcher to receive the event
+ * @param previousAcl the ACL before the change; differs from {@code acl} only for {@link Kind#ACL}
+ * @param hasMore whether the same transaction has events for further znodes
  */
 public record TreeEvent(
-    Kind kind, ZPath path, EventPosition position, @Nullable Znode node, int version, Acl acl) {
+    Kind kind,
+    ZPath path,
+    EventPosition position,
+    @Nullable Znode node,
+    int version,
+    Acl acl,
+    Acl previousAcl,
+    boolean hasMore) {
+  /** Creates an event that changes no ACL and ends its transaction. */
+  public TreeEvent(
+      Kind kind, ZPath path, EventPosition position, @Nullable Znode node, int version, Acl acl) {
+    this(kind, path, position, node, version, acl, acl, false);
+  }
 
   /** The kinds of events. */
   public enum Kind {

@@ -29,6 +29,12 @@ final class ApiHeaders {
         "Upper bound on the staleness of the response, in milliseconds. Sent by observers, and for"
             + " reads with consistency=local or session.",
         420);
+    defineString(
+        Response.CLUSTER, "ID of the cluster, to which zxids and positions belong.", "5f3a9c1e");
+    defineString(
+        "Quorate-Access",
+        "Differs between 2 streams of a watch if the client's read access does.",
+        "9c41d07be2a6f318");
     defineString("ETag", "Entity tag, for If-Match and If-None-Match.", "\"0x2a\"");
     defineInteger("Quorate-Version", "Data version of the znode.", 3);
     defineString("Last-Modified", "Time of the last write.", "Tue, 01 Dec 2026 10:00:00 GMT");
@@ -101,7 +107,7 @@ final class ApiHeaders {
 
   /** Adds the headers of an error response that all operations share. */
   static void addToError(String status, ApiResponse response) {
-    add(response, Response.ZXID, StateReader.STALENESS, "Idempotency-Replayed");
+    add(response, Response.ZXID, Response.CLUSTER, StateReader.STALENESS, "Idempotency-Replayed");
     switch (status) {
       case "401" -> add(response, "WWW-Authenticate");
       case "404" -> add(response, "ETag", "Preference-Applied");
@@ -116,7 +122,7 @@ final class ApiHeaders {
   /** Adds the headers of a response that {@code operation} declares itself. */
   static void add(Operation operation, String status, ApiResponse response) {
     String id = operation.getOperationId();
-    add(response, Response.ZXID, StateReader.STALENESS);
+    add(response, Response.ZXID, Response.CLUSTER, StateReader.STALENESS);
     if (ZNODE_DATA_OPERATIONS.contains(id)
         || ApiErrors.hasParameter(operation, "If-None-Match", "If-Match")) {
       add(response, "ETag");
@@ -138,6 +144,8 @@ final class ApiHeaders {
     }
     switch (id) {
       case "listChildren", "listChildDetails" -> add(response, "Link");
+      case "watch" -> add(response, "Quorate-Access");
+      case "rules" -> add(response, "ETag");
       case "addOrTake" -> add(response, "Quorate-Item");
       case "backup" -> add(response, "Quorate-Backup-Bytes");
       case "export", "leave" ->

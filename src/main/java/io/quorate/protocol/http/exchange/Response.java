@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Response {
   public static final String ZXID = "Quorate-Zxid";
+  public static final String CLUSTER = "Quorate-Cluster";
   public static final String PROBLEM = "Quorate-Problem";
 
   /**

@@ -125,6 +125,10 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
     if (!response.headers().containsKey(Response.ZXID)) {
       out.setHeader(Response.ZXID, Json.hex(coordinator.state().zxid()));
     }
+    String clusterId = coordinator.clusterId();
+    if (!clusterId.isEmpty()) {
+      out.setHeader(Response.CLUSTER, clusterId);
+    }
     String base = request.getContextPath();
     response
         .headers()

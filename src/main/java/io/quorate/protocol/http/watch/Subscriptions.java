@@ -30,7 +30,7 @@ import tools.jackson.databind.JsonNode;
 final class Subscriptions {
   static final int MAX_SUBSCRIPTIONS = 1_000;
   private static final Set<String> SUBSCRIBE_FIELDS =
-      Set.of("op", "id", "path", "depth", "since", "include", "initial");
+      Set.of("op", "id", "path", "depth", "since", "include", "initial", "cluster");
   private static final Logger LOG = LoggerFactory.getLogger(Subscriptions.class);
 
   private final HttpAuthenticator httpAuthenticator;
@@ -89,14 +89,14 @@ final class Subscriptions {
             detail.scope(WatchMessages.scope(message.path("depth").asString("0"))),
             WatchRequest.position(message.path("since").asString(null)),
             WatchMessages.isSnapshot(message.path("initial").asString(null)));
-    subscribe(id, new WatchRequest(interest, detail));
+    subscribe(id, new WatchRequest(interest, detail, message.path("cluster").asString(null)));
   }
 
   void subscribe(String id, WatchRequest watch) {
     HttpCaller reader = caller.get();
     var sink = new Sink(id, watch.detail(), reader);
     streams
-        .open(watch.interest(), reader, sink)
+        .open(watch.interest(), watch.clusterId(), reader, sink)
         .whenComplete(
             (opened, failure) -> {
               if (failure != null) {
@@ -116,6 +116,8 @@ final class Subscriptions {
       // Queue the response first, so that it precedes events and the response to a later ping.
       var response = SocketMessages.of(id, "subscribed");
       response.put("zxid", Json.hex(subscription.stream.startZxid()));
+      response.put("clusterId", streams.clusterId());
+      response.put("access", subscription.stream.accessToken());
       writer.respond(response);
       executor.execute(() -> run(id, subscription));
     }
@@ -206,6 +208,7 @@ final class Subscriptions {
   private void respondGone(String id) {
     var gone = SocketMessages.of(id, "gone");
     gone.put("oldest", streams.oldest().toString());
+    gone.put("clusterId", streams.clusterId());
     writer.respond(gone);
   }
 
@@ -244,8 +247,13 @@ final class Subscriptions {
 
     @Override
     public void onBookmark(EventPosition position) throws IOException {
-      var bookmark = SocketMessages.of(id, "bookmark");
-      bookmark.put("pos", position.toString());
+      send(() -> streams.bookmark(SocketMessages.of(id, "bookmark"), position));
+    }
+
+    @Override
+    public void onAccessChanged(EventPosition position) throws IOException {
+      Map<String, Object> bookmark = streams.bookmark(SocketMessages.of(id, "bookmark"), position);
+      bookmark.put("reload", true);
       send(() -> bookmark);
     }
 

@@ -42,6 +42,11 @@ interface WatchApi {
       name = "since",
       description = "Starts after this position: a zxid, or the pos field of an event.")
   @Api.Param(
+      name = "cluster",
+      description =
+          "The Quorate-Cluster header of the response that since is from. Another cluster responds"
+              + " with 410.")
+  @Api.Param(
       name = "include",
       description =
           "data: adds the znode's data to each event. node: adds its data, ACL, create mode and"

@@ -58,9 +58,16 @@ class WatchController implements WatchApi {
     var sink =
         new Sink(watch.detail(), caller, () -> httpAuthenticator.requireUnexpiredToken(caller));
     sessionTokens.sessionOf(request);
-    Optional<ZnodeWatchStream> stream = await(streams.open(interest, caller, sink));
+    // A browser repeats initial=snapshot only because it cannot change its URL.
+    ZnodeWatchStream.WatchSpec requested =
+        WatchRequest.isReconnect(request)
+            ? new ZnodeWatchStream.WatchSpec(
+                interest.path(), interest.scope(), interest.since(), false)
+            : interest;
+    Optional<ZnodeWatchStream> stream =
+        await(streams.open(requested, watch.clusterId(), caller, sink));
     if (stream.isEmpty() && interest.snapshot() && WatchRequest.isReconnect(request)) {
-      stream = await(streams.open(sink.resetToSnapshot(interest), caller, sink));
+      stream = await(streams.open(sink.resetToSnapshot(interest), null, caller, sink));
     }
     return response(
         stream.orElseThrow(this::gone),
@@ -95,6 +102,7 @@ class WatchController implements WatchApi {
         .zxid(streams.firedZxid())
         .header("Cache-Control", "no-store")
         .header("X-Accel-Buffering", "no")
+        .header("Quorate-Access", stream.accessToken())
         .stream(
             "text/event-stream",
             out -> {
@@ -119,7 +127,7 @@ class WatchController implements WatchApi {
    * Writes events in the {@code text/event-stream} format. Source: HTML Living Standard §9.2,
    * "Server-sent events".
    */
-  private static final class Sink implements ZnodeWatchStream.Sink {
+  private final class Sink implements ZnodeWatchStream.Sink {
     private final Detail detail;
     private final HttpCaller caller;
     private final Runnable authCheck;
@@ -183,10 +191,15 @@ class WatchController implements WatchApi {
     }
 
     @Override
-    public void onBookmark(EventPosition position) throws IOException {
-      var message = new LinkedHashMap<String, Object>();
-      message.put("pos", position.toString());
+    public void onAccessChanged(EventPosition position) throws IOException {
+      Map<String, Object> message = streams.bookmark(new LinkedHashMap<>(), position);
+      message.put("reload", true);
       send("bookmark", position, Json.bytes(message));
+    }
+
+    @Override
+    public void onBookmark(EventPosition position) throws IOException {
+      send("bookmark", position, Json.bytes(streams.bookmark(new LinkedHashMap<>(), position)));
       ZnodeWatchStream stream = expired;
       if (stream != null) {
         hasEnded = true;

@@ -70,6 +70,9 @@ final class WatchMessages {
     if (isInitial) {
       message.put("initial", true);
     }
+    if (event.hasMore()) {
+      message.put("more", true);
+    }
     if (node == null || event.kind() == TreeEvent.Kind.DELETED) {
       return;
     }

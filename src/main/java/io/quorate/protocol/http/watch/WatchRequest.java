@@ -11,8 +11,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The watch parameters of a URL, for server-sent events or a WebSocket. */
-record WatchRequest(ZnodeWatchStream.WatchSpec interest, Detail detail) {
-  static final List<String> PARAMETERS = List.of("path", "depth", "since", "include", "initial");
+record WatchRequest(
+    ZnodeWatchStream.WatchSpec interest, Detail detail, @Nullable String clusterId) {
+  static final List<String> PARAMETERS =
+      List.of("path", "depth", "since", "include", "initial", "cluster");
 
   static WatchRequest of(HttpServletRequest request, RequestTarget target) {
     String path = target.parameter("path");
@@ -26,7 +28,8 @@ record WatchRequest(ZnodeWatchStream.WatchSpec interest, Detail detail) {
                     ? request.getHeader("Last-Event-ID").trim()
                     : target.parameter("since")),
             WatchMessages.isSnapshot(target.parameter("initial"))),
-        detail);
+        detail,
+        target.parameter("cluster"));
   }
 
   /**

@@ -13,6 +13,7 @@ import io.quorate.server.watch.stream.ZnodeWatchStream.WatchSpec;
 import io.quorate.state.State;
 import io.quorate.state.history.EventPosition;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.stereotype.Component;
 
@@ -32,6 +34,9 @@ import org.springframework.stereotype.Component;
 @Component
 final class WatchStreams implements SmartLifecycle {
   private static final long PROBE_PERIOD_MS = 1_000;
+
+  /** Longer than an election, so that only a partitioned or lagging member reports staleness. */
+  private static final long MAX_STALENESS_MS = 10_000;
 
   private final Coordinator coordinator;
   private final WatchTable watches;
@@ -69,13 +74,23 @@ final class WatchStreams implements SmartLifecycle {
    * Opens a stream, which the caller must run. If the client has seen newer events on another
    * member, waits until this member has caught up.
    *
+   * @param clusterId the cluster that {@code since} belongs to, if the client knows it
    * @return empty if the history does not reach back to {@code since}, or if no member has reached
    *     it. In the latter case the position belongs to another cluster, such as the source that
    *     this cluster mirrors.
    */
   CompletableFuture<Optional<ZnodeWatchStream>> open(
-      WatchSpec interest, HttpCaller caller, ZnodeWatchStream.Sink sink) {
+      WatchSpec interest,
+      @Nullable String clusterId,
+      HttpCaller caller,
+      ZnodeWatchStream.Sink sink) {
     EventPosition since = interest.since();
+    if (since != null
+        && clusterId != null
+        && !clusterId().isEmpty()
+        && !clusterId.equals(clusterId())) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
     long minZxid = since == null ? 0 : since.zxid();
     var reader = new ZnodeWatchStream.Reader(caller.identities(), caller.client());
     if (!account(caller).hasCapacityFor(ZnodeWatchStream.OVERHEAD_BYTES)) {
@@ -96,6 +111,23 @@ final class WatchStreams implements SmartLifecycle {
     return ready.isDone()
         ? ready.thenApply(openStream)
         : ready.thenApplyAsync(openStream, executor);
+  }
+
+  /** Returns the ID of this cluster; empty until this member has joined it. */
+  String clusterId() {
+    return coordinator.clusterId();
+  }
+
+  /** Adds the fields of a bookmark to {@code message}, and returns it. */
+  Map<String, Object> bookmark(Map<String, Object> message, EventPosition position) {
+    message.put("pos", position.toString());
+    if (coordinator
+            .stalenessMs(Long.MAX_VALUE)
+            .orElse(coordinator.isCaughtUp() ? 0 : Long.MAX_VALUE)
+        > MAX_STALENESS_MS) {
+      message.put("stale", true);
+    }
+    return message;
   }
 
   /** Opens an account in the memory budget of {@code caller}. */

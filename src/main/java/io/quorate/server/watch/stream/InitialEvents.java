@@ -80,14 +80,20 @@ final class InitialEvents implements AutoCloseable {
    * @param position the position of the last visited znode
    * @param weightBytes the total data size of {@code events}
    * @param hasMore whether further chunks follow
+   * @param isAccessChanged whether other policies applied than to the previous chunk
    */
-  record Chunk(List<TreeEvent> events, EventPosition position, long weightBytes, boolean hasMore) {}
+  record Chunk(
+      List<TreeEvent> events,
+      EventPosition position,
+      long weightBytes,
+      boolean hasMore,
+      boolean isAccessChanged) {}
 
   /** Returns the next chunk, which may have no events; empty if the pinned state was evicted. */
-  Optional<Chunk> next() {
+  Optional<Chunk> next(AccessMonitor access) {
     previousLastVisited = lastVisited;
     previousVisitedCount = visitedCount;
-    return pin.access().map(this::next);
+    return pin.access().map(view -> next(view, access));
   }
 
   /** Makes the next call of {@link #next} return the latest chunk again. */
@@ -109,7 +115,7 @@ final class InitialEvents implements AutoCloseable {
         : new EventPosition(zxid, POSITION_OFFSET + ordinal);
   }
 
-  private Chunk next(ReadView view) {
+  private Chunk next(ReadView view, AccessMonitor access) {
     var events = new ArrayList<TreeEvent>();
     var progress =
         new Object() {
@@ -144,7 +150,12 @@ final class InitialEvents implements AutoCloseable {
         case SUBTREE, SUBTREE_WITH_ACLS -> view.tree().forEachBelow(rootPath, after, visitor);
       }
     }
-    return new Chunk(events, position(visitedCount - 1), progress.bytes, progress.hasMore);
+    return new Chunk(
+        events,
+        position(visitedCount - 1),
+        progress.bytes,
+        progress.hasMore,
+        access.update(view.currentState().policies()));
   }
 
   private TreeEvent event(ZPath path, Znode node, int ordinal) {

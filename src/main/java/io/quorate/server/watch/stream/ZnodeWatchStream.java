@@ -64,6 +64,13 @@ public final class ZnodeWatchStream {
   private volatile boolean bookmarkRequested;
 
   private final EventQueue queue;
+  private final AccessMonitor access;
+
+  /** Whether the stream subscribes to ACL events only for {@link #access}. */
+  private final boolean hidesAclEvents;
+
+  /** The zxid of the last sent event if that did not end its transaction, else 0. */
+  private long unfinishedZxid;
 
   /** Writes to the client. Any call may block until the client reads. */
   public interface Sink {
@@ -76,6 +83,9 @@ public final class ZnodeWatchStream {
 
     /** Reports that all events up to {@code position} have been sent. */
     void onBookmark(EventPosition position) throws IOException;
+
+    /** Like {@link #onBookmark}, and reports that the client may now read other znodes. */
+    default void onAccessChanged(EventPosition position) throws IOException {}
 
     /**
      * Called last, if the next events are no longer in the history or the snapshot was evicted.
@@ -119,16 +129,20 @@ public final class ZnodeWatchStream {
       Sink sink,
       EventPosition after,
       @Nullable InitialSnapshot initial,
-      long startZxid) {
+      State start) {
     this.sources = sources;
     this.watches = sources.watches;
     this.path = spec.path;
-    this.scope = spec.scope;
+    this.scope = subscribedScope(spec);
     this.reader = reader;
     this.sink = sink;
     this.cursor = new HistoryCursor(path, scope, after);
     this.initial = initial;
-    this.startZxid = startZxid;
+    this.startZxid = start.zxid();
+    this.access = new AccessMonitor(path, reader.identities, start.policies());
+    this.hidesAclEvents = spec.scope == Scope.SUBTREE;
+    // A resumed cache learns from a bookmark that it has caught up.
+    this.bookmarkRequested = spec.snapshot && initial == null;
     this.account = sources.clientMemory.open(reader.client);
     this.queue = new EventQueue(account);
   }
@@ -154,7 +168,10 @@ public final class ZnodeWatchStream {
               sink,
               EventPosition.after(dispatched.zxid()),
               initial,
-              dispatched.zxid()));
+              dispatched));
+    }
+    if (since.zxid() < dispatched.kept().promotionZxid()) {
+      return Optional.empty(); // the position may be one of the former source
     }
     boolean withinSnapshot = InitialEvents.isSnapshotPosition(since);
     if (!HistoryCursor.isRetained(since, dispatched.history())
@@ -175,12 +192,24 @@ public final class ZnodeWatchStream {
     }
     EventPosition after = withinSnapshot ? EventPosition.after(since.zxid()) : since;
     return Optional.of(
-        new ZnodeWatchStream(sources, spec, reader, sink, after, remaining, dispatched.zxid()));
+        new ZnodeWatchStream(sources, spec, reader, sink, after, remaining, dispatched));
+  }
+
+  private static Scope subscribedScope(WatchSpec spec) {
+    return spec.scope == Scope.SUBTREE ? Scope.SUBTREE_WITH_ACLS : spec.scope;
+  }
+
+  /**
+   * Returns a token that differs between 2 streams if their read access does. Call it before {@link
+   * #run}.
+   */
+  public String accessToken() {
+    return Long.toHexString(access.fingerprint());
   }
 
   /** Whether an event after {@code since} has lost its value in a purge. */
   private static boolean replaysPurgedValue(WatchSpec spec, EventPosition since, State state) {
-    var cursor = new HistoryCursor(spec.path, spec.scope, since);
+    var cursor = new HistoryCursor(spec.path, subscribedScope(spec), since);
     Optional<HistoryCursor.Batch> batch;
     do {
       HISTORY_READ_LIMITER.acquire();
@@ -292,11 +321,14 @@ public final class ZnodeWatchStream {
       snapshot = null;
       boolean hasMore = true;
       while (hasMore && !queue.isClosed()) {
-        Optional<InitialEvents.Chunk> chunk = events.next();
+        Optional<InitialEvents.Chunk> chunk = events.next(access);
         if (chunk.isEmpty()) {
           sink.onLagged(events.positionBeforeChunk(), events.positionBeforeChunk());
           sink.flush();
           return false;
+        }
+        if (chunk.get().isAccessChanged()) {
+          sink.onAccessChanged(events.positionBeforeChunk());
         }
         if (!queue.tryBeginWrite(chunk.get().weightBytes())) {
           long weightBytes = chunk.get().weightBytes();
@@ -402,10 +434,37 @@ public final class ZnodeWatchStream {
   }
 
   private void send(TreeEvent event) throws IOException {
-    if (sources.watches.latestState().isEventVisibleTo(reader.identities, event)) {
-      sink.onEvent(event, false);
+    EventPosition position = event.position();
+    if (unfinishedZxid != 0 && position.zxid() > unfinishedZxid) {
+      sink.onBookmark(EventPosition.after(unfinishedZxid));
+      unfinishedZxid = 0;
     }
-    bookmarkIfDue(event.position());
+    Visibility visibility = visibilityOf(event);
+    if (visibility.isAccessChanged) {
+      sink.onAccessChanged(
+          position.n() == 0
+              ? EventPosition.after(position.zxid() - 1)
+              : new EventPosition(position.zxid(), position.n() - 1));
+    }
+    if (visibility.isVisible) {
+      sink.onEvent(event, false);
+      unfinishedZxid = event.hasMore() && hidesAclEvents ? position.zxid() : 0;
+    }
+    bookmarkIfDue(position);
+  }
+
+  private record Visibility(boolean isVisible, boolean isAccessChanged) {}
+
+  /** Separate from sending, so that a blocked write retains no state. */
+  private Visibility visibilityOf(TreeEvent event) {
+    State latest = watches.latestState();
+    boolean isVisible =
+        !(hidesAclEvents && event.kind() == TreeEvent.Kind.ACL)
+            && latest.isEventVisibleTo(reader.identities, event);
+    return new Visibility(
+        isVisible,
+        access.update(latest.policies())
+            || (!isVisible && access.isMissed(event, latest.policies())));
   }
 
   /** Sends live events from the queue until the subscription ends or the stream is closed. */
@@ -426,6 +485,10 @@ public final class ZnodeWatchStream {
         return;
       }
       notifyCaughtUpWaiters();
+      if (unfinishedZxid != 0 && advanceIfCaughtUp()) { // the rest was not for this stream
+        unfinishedZxid = 0;
+        bookmarkRequested = true;
+      }
       if (bookmarkRequested || System.nanoTime() - lastBookmarkNanos >= BOOKMARK_INTERVAL_NANOS) {
         bookmarkRequested = false;
         advanceIfCaughtUp();
@@ -472,6 +535,10 @@ public final class ZnodeWatchStream {
 
   private void sendBookmark() throws IOException {
     lastBookmarkNanos = System.nanoTime();
-    sink.onBookmark(cursor.position());
+    if (access.update(watches.latestState().policies())) {
+      sink.onAccessChanged(cursor.position());
+    } else {
+      sink.onBookmark(cursor.position());
+    }
   }
 }

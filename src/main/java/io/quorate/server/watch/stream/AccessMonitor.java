@@ -1,0 +1,83 @@
+package io.quorate.server.watch.stream;
+
+import io.quorate.state.Policies;
+import io.quorate.state.history.TreeEvent;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Hash64;
+import io.quorate.state.tree.Identity;
+import io.quorate.state.tree.ZPath;
+import java.lang.ref.WeakReference;
+import java.util.List;
+
+/**
+ * Detects when the set of znodes that a stream's client may read changes. No event reports that, so
+ * a cache must load a new snapshot. Not thread-safe.
+ */
+final class AccessMonitor {
+  private final ZPath root;
+  private final List<Identity> identities;
+
+  /** Weak, so that a stalled stream does not retain old policies. */
+  private WeakReference<Policies> checked;
+
+  private long fingerprint;
+
+  AccessMonitor(ZPath root, List<Identity> identities, Policies policies) {
+    this.root = root;
+    this.identities = identities;
+    checked = new WeakReference<>(policies);
+    fingerprint = fingerprintOf(policies);
+  }
+
+  /**
+   * A hash of the client's identities and of the parts of the subtree that policies let it read.
+   */
+  long fingerprint() {
+    return fingerprint;
+  }
+
+  /** Returns whether {@code policies} give the client other access than those checked last. */
+  boolean update(Policies policies) {
+    if (checked.refersTo(policies)) {
+      return false;
+    }
+    long before = fingerprint;
+    checked = new WeakReference<>(policies);
+    fingerprint = fingerprintOf(policies);
+    return fingerprint != before;
+  }
+
+  /** Whether a cache goes wrong because {@code event} is not delivered. */
+  boolean isMissed(TreeEvent event, Policies policies) {
+    boolean isReadable = mayRead(policies, event.path(), event.acl());
+    return event.kind() == TreeEvent.Kind.ACL
+        ? isReadable != mayRead(policies, event.path(), event.previousAcl())
+        : isReadable || (event.kind() == TreeEvent.Kind.CREATED && event.path().equals(root));
+  }
+
+  private long fingerprintOf(Policies policies) {
+    long hash = mayRead(policies, root, Acl.OPEN) ? 1 : 0;
+    for (Policies.Policy policy : policies.all()) {
+      ZPath path = policy.path();
+      if (path.isWithin(root)
+          && !path.equals(root)
+          && mayRead(policies, path, Acl.OPEN) != mayRead(policies, path.parent(), Acl.OPEN)) {
+        hash += Hash64.of(Bytes.utf8(path.toString()));
+      }
+    }
+    for (Identity identity : identities) {
+      // A digest identity ends in the hash of a password, which must not reach a header.
+      String name =
+          identity.scheme().equals("digest")
+              ? identity.id().replaceFirst(":.*", "")
+              : identity.id();
+      hash += Hash64.of(Bytes.utf8(identity.scheme() + ":" + name));
+    }
+    return hash;
+  }
+
+  private boolean mayRead(Policies policies, ZPath path, Acl acl) {
+    return policies.isAllowed(Acl.READ, identities, path, acl);
+  }
+}
