@@ -4,6 +4,7 @@ import io.quorate.server.NotAppliedException.Reason;
 import io.quorate.server.rules.ValueValidator;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
+import io.quorate.state.WrittenValue;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Objects;
@@ -165,6 +166,7 @@ final class ValidationGate {
   private void validate(Write write) {
     validator
         .submit(
+            WrittenValue.sizeBytes(write.submission.command()),
             request -> {
               if (clock.monotonicMs() > write.deadlineMs) {
                 throw overloaded();

@@ -156,7 +156,7 @@ record Verdict(long rulesVersion, Map<Integer, InvalidValue> invalid) {
         : null;
   }
 
-  private static @Nullable Rejected rejectionOf(Outcome outcome) {
+  static @Nullable Rejected rejectionOf(Outcome outcome) {
     return outcome instanceof MultiRejected multi
         ? multi.rejection()
         : outcome instanceof Rejected rejected ? rejected : null;

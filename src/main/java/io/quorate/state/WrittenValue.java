@@ -74,6 +74,13 @@ public record WrittenValue(
     return newest[0];
   }
 
+  /** Returns the total size of the values of {@code command}. */
+  public static long sizeBytes(Command command) {
+    long[] sum = {0};
+    forEach(command, value -> sum[0] += value.data == null ? 0 : value.data.size());
+    return sum[0];
+  }
+
   private List<ScopedRule> matching(Rules all) {
     if (op instanceof Command.Create create && create.naming() == Command.Naming.SEQUENTIAL) {
       return all.matchingSequential(create.parent(), create.name());

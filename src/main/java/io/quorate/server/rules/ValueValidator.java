@@ -27,21 +27,29 @@ import org.slf4j.LoggerFactory;
 public final class ValueValidator implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ValueValidator.class);
   private static final int THREADS = 2;
+  private static final int MAX_SMALL_BYTES = 16 << 10;
   private static final long STACK_BYTES = 4L << 20;
   private static final long IDLE_SECONDS = 10;
 
   private final SchemaCache schemas = new SchemaCache();
-  private final ThreadPoolExecutor executor =
-      new ThreadPoolExecutor(
-          THREADS,
-          THREADS,
-          IDLE_SECONDS,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(),
-          Thread.ofPlatform().name("quorate-validator").daemon().stackSize(STACK_BYTES).factory());
+  private final ThreadPoolExecutor smallRequests = newExecutor();
+  private final ThreadPoolExecutor largeRequests = newExecutor();
 
-  public ValueValidator() {
+  private static ThreadPoolExecutor newExecutor() {
+    var executor =
+        new ThreadPoolExecutor(
+            THREADS,
+            THREADS,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform()
+                .name("quorate-validator")
+                .daemon()
+                .stackSize(STACK_BYTES)
+                .factory());
     executor.allowCoreThreadTimeOut(true);
+    return executor;
   }
 
   /**
@@ -51,6 +59,14 @@ public final class ValueValidator implements AutoCloseable {
    *     RejectedExecutionException} after {@link #close}
    */
   public <T> CompletableFuture<T> submit(Function<Request, T> work) {
+    return submit(0, work);
+  }
+
+  /**
+   * Like {@link #submit(Function)}. Large values have their own threads, so they delay no others.
+   */
+  public <T> CompletableFuture<T> submit(long valueBytes, Function<Request, T> work) {
+    ThreadPoolExecutor executor = valueBytes <= MAX_SMALL_BYTES ? smallRequests : largeRequests;
     try {
       return CompletableFuture.supplyAsync(() -> work.apply(new Request()), executor);
     } catch (RejectedExecutionException e) {
@@ -61,7 +77,8 @@ public final class ValueValidator implements AutoCloseable {
   /** Accepts no more work. Queued work still runs. */
   @Override
   public void close() {
-    executor.shutdown();
+    smallRequests.shutdown();
+    largeRequests.shutdown();
   }
 
   /** Returns a rule's format for a value. Without one, the extension of the name decides. */

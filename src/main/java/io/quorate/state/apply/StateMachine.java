@@ -13,6 +13,7 @@ import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
+import io.quorate.state.history.History;
 import io.quorate.state.history.HistoryEntry;
 import io.quorate.state.mvcc.KeyOutcome;
 import io.quorate.state.tree.ZPath;
@@ -105,6 +106,13 @@ public final class StateMachine {
     AppliedAll applied = applyAll(state, List.of(submission), stamp, new WorkBudget());
     CommandResult first = applied.results.getFirst();
     return new Applied(applied.state, first.result, first.change, first.repeated);
+  }
+
+  /** Returns the outcome that a submission would have, and discards its changes. For any thread. */
+  public static Outcome predict(State state, Submission submission) {
+    // The history appends to shared blocks, which only the applier thread may do.
+    State copy = state.withHistory(History.startingAfter(state.zxid()));
+    return apply(copy, submission, new LeaderStamp(state.timeMs())).result.outcome();
   }
 
   /**

@@ -14,7 +14,9 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -361,5 +363,19 @@ class ValueValidatorTest {
   void longYamlLineIsParsedWithinTheCpuLimit() {
     assertThat(check(YAML, null, "store: " + "A".repeat(16 << 20))).isEmpty();
     assertRejected(YAML, "a: b\u0001", "control characters");
+  }
+
+  @Test
+  void largeValuesDoNotDelayASmallOne() {
+    var release = new CompletableFuture<Boolean>();
+    try {
+      for (int i = 0; i < 12; i++) {
+        assertThat(VALIDATOR.submit(1 << 20, request -> release.join())).isNotDone();
+      }
+
+      assertThat(VALIDATOR.submit(1, request -> true)).succeedsWithin(Duration.ofMinutes(1));
+    } finally {
+      release.complete(true);
+    }
   }
 }

@@ -219,7 +219,8 @@ class RuleController implements RuleApi {
     }
     WrittenValue value =
         path == null ? values.of(bytes(target, "key"), data) : values.of(ZPath.of(path), data);
-    List<Violation> violations = await(validator.submit(checks -> values.validate(value, checks)));
+    List<Violation> violations =
+        await(validator.submit(data.size(), checks -> values.validate(value, checks)));
     var document = new LinkedHashMap<String, Object>();
     document.put("valid", violations.isEmpty());
     document.put("violations", Violations.documents(violations));
@@ -249,6 +250,7 @@ class RuleController implements RuleApi {
     Map<String, Object> document =
         await(
             validator.submit(
+                bytes.length,
                 checks -> {
                   var invalid = new InvalidValueList();
                   var folders = new Folders();
