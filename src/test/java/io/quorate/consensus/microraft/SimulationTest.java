@@ -54,7 +54,7 @@ class SimulationTest {
   void keyWorkloadCoversPermittedAndDeniedWrites() {
     int permitted = 0;
     int denied = 0;
-    for (long seed = 1; seed <= 5; seed++) {
+    for (long seed = 1; seed <= 50; seed++) {
       Simulation simulation = new Simulation(seed);
       errorAppender.current = simulation;
       simulation.run(40);
@@ -62,8 +62,8 @@ class SimulationTest {
       denied += simulation.keyWorkload.denied;
     }
 
-    assertThat(permitted).isGreaterThan(20);
-    assertThat(denied).isGreaterThan(20);
+    assertThat(permitted).isGreaterThan(200);
+    assertThat(denied).isGreaterThan(200);
   }
 
   /**
