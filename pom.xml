@@ -30,6 +30,8 @@
     <!-- C2 and a concurrent GC cost tests more CPU time than they save. The initial sizes avoid full GCs, and without C2
          the code cache would default to 48 MB, whose growth triggers them too. -->
     <testJvmOptions>-Xms1g -Xmx2g -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</testJvmOptions>
+    <!-- Without a locale, as in a container, a JVM cannot encode the non-ASCII file names and arguments of the tests. -->
+    <testLocale>C.UTF-8</testLocale>
     <!-- Ends a test JVM that ignores the interrupt of JUnit's timeout (junit-platform.properties); 0 for no limit. -->
     <testJvmTimeoutSeconds>3600</testJvmTimeoutSeconds>
     <testTimeouts>disabled_on_debug</testTimeouts>
@@ -694,6 +696,9 @@
           <runOrder>alphabetical</runOrder>
           <forkedProcessTimeoutInSeconds>${testJvmTimeoutSeconds}</forkedProcessTimeoutInSeconds>
           <excludedGroups>${skippedTests}</excludedGroups>
+          <environmentVariables>
+            <LC_ALL>${testLocale}</LC_ALL>
+          </environmentVariables>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <quorate.campaigns>${campaigns}</quorate.campaigns>
@@ -718,6 +723,9 @@
             <quorate.prerequisites>${quorate.prerequisites}</quorate.prerequisites>
             <junit.jupiter.execution.timeout.mode>${testTimeouts}</junit.jupiter.execution.timeout.mode>
           </systemPropertyVariables>
+          <environmentVariables>
+            <LC_ALL>${testLocale}</LC_ALL>
+          </environmentVariables>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
         <executions>

@@ -135,11 +135,11 @@ class DeploymentTest {
     Map<String, String> variables = launcher.environment();
     variables.keySet().removeIf(name -> name.endsWith("JAVA_OPTIONS"));
     variables.put("PATH", System.getProperty("java.home") + "/bin:" + System.getenv("PATH"));
-    // The JVM prints its flags and exits before it opens the image's jar.
+    // The JVM prints its flags and exits. The class name keeps JDK 21 from opening the image's jar.
     variables.put("JAVA_TOOL_OPTIONS", "-XX:+IgnoreUnrecognizedVMOptions -XX:+PrintFlagsFinal");
     variables.put(variable, "-XX:MaxRAMPercentage=30");
     variables.merge(
-        "QUORATE_JAVA_OPTIONS", "-version", (existing, added) -> existing + " " + added);
+        "QUORATE_JAVA_OPTIONS", "-version Main", (existing, added) -> existing + " " + added);
 
     assertThat(launcher.start().inputReader().lines())
         .anyMatch(line -> line.matches(".* MaxRAMPercentage +\\= " + percent + "[.,]0+ .*"));

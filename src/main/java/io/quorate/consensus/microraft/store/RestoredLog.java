@@ -164,8 +164,7 @@ public record RestoredLog(
       throw new IllegalStateException("the cluster has not been bootstrapped");
     }
     // The role follows from the configuration, to which MicroRaft applies the log's changes. After
-    // a
-    // crash, the stored role can be ahead of the log or behind the snapshot (workaround 27).
+    // a crash, the stored role can be ahead of the log or behind the snapshot (workaround 27).
     RaftGroupMembersView members = snapshot == null ? initial : snapshot.getGroupMembersView();
     boolean voting = members.getVotingMembers().contains(identity.self());
     return new RestoredRaftState(
