@@ -45,7 +45,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <springdoc.version>3.1.1</springdoc.version>
     <microraft.version>0.9</microraft.version>
-    <!-- The version that the earlier releases in src/test/resources/releases run on. -->
+    <!-- The version that the releases up to 8cef8fb in src/test/resources/releases run on. -->
     <microraft.earlier.version>0.7</microraft.earlier.version>
     <hash4j.version>0.30.0</hash4j.version>
     <tink.version>1.24.0</tink.version>
@@ -865,7 +865,7 @@
             <configuration>
               <oldVersion>
                 <file>
-                  <path>${project.basedir}/src/test/resources/releases/8cef8fb/quorate-classes.jar</path>
+                  <path>${project.basedir}/src/test/resources/releases/d09f558d/quorate-classes.jar</path>
                 </file>
               </oldVersion>
               <newVersion>

@@ -48,6 +48,7 @@ class EarlierReleaseIT {
   private static final String LEVEL_1_RELEASE = "a3920b5";
   private static final String LEVEL_3_RELEASE = "87b010b";
   private static final String LEVEL_4_RELEASE = "8cef8fb";
+  private static final String LEVEL_5_RELEASE = "d09f558d";
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final HttpClient client =
@@ -133,6 +134,20 @@ class EarlierReleaseIT {
     assertThat(member.output()).doesNotContain("ERROR");
   }
 
+  /** The rules are in the checkpoint; a rejected value, a purge and a compaction follow it. */
+  @Test
+  void rulesAndKeptVersionsOfLevelFiveOpen(@TempDir Path dir) throws Exception {
+    MemberProcess member = open(LEVEL_5_RELEASE, dir);
+
+    assertThat(send(1, "PUT", "/znodes/app/size", "true").statusCode()).isEqualTo(422);
+    assertThat(get(1, "/znodes/app/size?at=0xa").body()).isEqualTo("4");
+    assertThat(get(1, "/znodes/vault/password").body()).isEqualTo("second");
+    assertThat(get(1, "/znodes/vault/password?at=0xa").statusCode()).isEqualTo(410);
+    assertThat(get(1, "/keys/entry?key=app/size&revision=5").body()).contains("\"5\"");
+    await().ignoreExceptions().until(() -> etcd(1).get("app/size").equals("6"));
+    assertThat(member.output()).doesNotContain("ERROR");
+  }
+
   /** Old and new members accept each other's tokens, passwords and user changes. */
   @Test
   void etcdUsersWorkThroughoutARollingUpgrade(@TempDir Path dir) throws Exception {
@@ -215,7 +230,8 @@ class EarlierReleaseIT {
     LEVEL_0_RELEASE + ",321",
     LEVEL_1_RELEASE + ",123",
     LEVEL_3_RELEASE + ",231",
-    LEVEL_4_RELEASE + ",312"
+    LEVEL_4_RELEASE + ",312",
+    LEVEL_5_RELEASE + ",213"
   })
   void rollingUpgradeLosesNoWrite(String release, String order, @TempDir Path dir)
       throws Exception {

@@ -56,6 +56,9 @@ public final class MemberProcess implements AutoCloseable {
     }
   }
 
+  private static final List<String> RELEASES_WITH_EARLIER_LIBRARIES =
+      List.of("b1337a1", "a3920b5", "87b010b", "8cef8fb");
+
   private static final String PLAINTEXT_PORT_OPTION = "--quorate.tls.http-port=";
 
   private final Process process;
@@ -124,7 +127,9 @@ public final class MemberProcess implements AutoCloseable {
     String earlierLibraries =
         Path.of("target/release-libraries").toAbsolutePath() + File.separator + "*";
     String classPath =
-        String.join(File.pathSeparator, classes.toString(), earlierLibraries, libraries);
+        RELEASES_WITH_EARLIER_LIBRARIES.contains(release)
+            ? String.join(File.pathSeparator, classes.toString(), earlierLibraries, libraries)
+            : String.join(File.pathSeparator, classes.toString(), libraries);
     program.addAll(List.of("-cp", classPath, "io.quorate.app.Main"));
     return start(List.of(), program, "127.0.0.1", dataDir, httpPort, options, Map.of());
   }
