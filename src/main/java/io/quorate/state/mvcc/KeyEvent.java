@@ -1,6 +1,8 @@
 package io.quorate.state.mvcc;
 
 import io.quorate.state.tree.Bytes;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 
 /** A put or delete of one key in one revision. */
@@ -31,15 +33,50 @@ public sealed interface KeyEvent {
     }
   }
 
-  record Deleted(long revision, KeyValue before) implements KeyEvent {
+  /** A single object, because one delete can create an event for every key. */
+  final class Deleted implements KeyEvent {
+    private final long revision;
+    private final byte[] record;
+
+    public Deleted(long revision, KeyValue before) {
+      this.revision = revision;
+      record = before.record();
+    }
+
+    public KeyValue before() {
+      return new KeyValue(record);
+    }
+
+    @Override
+    public long revision() {
+      return revision;
+    }
+
     @Override
     public KeyValue keyValue() {
-      return before;
+      return before();
     }
 
     @Override
     public Optional<KeyValue> previous() {
-      return Optional.of(before);
+      return Optional.of(before());
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Deleted that
+          && revision == that.revision
+          && Arrays.equals(record, that.record);
+    }
+
+    @Override
+    public int hashCode() {
+      return 31 * before().hashCode() + Long.hashCode(revision);
+    }
+
+    @Override
+    public String toString() {
+      return "Deleted" + List.of(revision, before());
     }
   }
 }

@@ -27,15 +27,15 @@ public final class KeySpaceBuilder {
    * that it turns into, because a revision can delete every key.
    */
   public static final class PreviousValues {
-    private final List<KeyValue> keys = new ArrayList<>(1);
+    private final List<byte[]> records = new ArrayList<>(1);
     private final BitSet existed = new BitSet();
 
     /**
      * @param value null if the key did not exist
      */
     public void add(Bytes key, @Nullable KeyValue value) {
-      existed.set(keys.size(), value != null);
-      keys.add(value != null ? value : new KeyValue(key, Bytes.EMPTY, 0, 0, 0, 0));
+      existed.set(records.size(), value != null);
+      records.add(value != null ? value.record() : KeyRecord.searchKey(key));
     }
   }
 
@@ -156,9 +156,9 @@ public final class KeySpaceBuilder {
 
   private static List<KeyEvent> recoverEvents(UndoRecord undo, KeyMap keys) {
     PreviousValues values = undo.previousValues;
-    var events = new ArrayList<KeyEvent>(values.keys.size());
-    for (int i = 0; i < values.keys.size(); i++) {
-      KeyValue key = values.keys.get(i);
+    var events = new ArrayList<KeyEvent>(values.records.size());
+    for (int i = 0; i < values.records.size(); i++) {
+      var key = new KeyValue(values.records.get(i));
       Optional<KeyValue> previous = values.existed.get(i) ? Optional.of(key) : Optional.empty();
       KeyValue current = keys.get(key.key());
       events.add(
