@@ -1,12 +1,14 @@
 package io.quorate.server.limit;
 
+import java.util.ArrayDeque;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides how much of a history makes way for data. Trimming starts before the budget is used up,
  * so that writes keep succeeding, and spares the newest changes, which watches may still be
- * reading. Those are dropped only while writes are rejected, after a grace period. Not thread-safe.
+ * reading. After a grace period, those are dropped too if they are large or writes are rejected.
+ * Not thread-safe.
  */
 final class TrimPolicy {
   /** Watches that are caught up have read a change within this time. */
@@ -20,12 +22,12 @@ final class TrimPolicy {
 
   private static final int SPARED_POSITIONS = 4;
 
-  private long previousNewest;
+  /** The newest position at each poll within the grace period, oldest first. */
+  private final ArrayDeque<Sample> samples = new ArrayDeque<>();
 
-  /** The newest position at {@link #sampledAtMs}; 0 while the budget is not used up. */
-  private long sampledNewest;
+  private long lastPastGrace;
 
-  private long sampledAtMs;
+  private record Sample(long position, long timeMs) {}
 
   /** The part of a history that ends at a revision or zxid, and the heap that it occupies. */
   record Part(long position, long bytes) {}
@@ -43,12 +45,12 @@ final class TrimPolicy {
    * @param freeBytes the unused budget; negative if it is exceeded
    */
   long poll(Candidate history, HeapSize heap, long freeBytes, long nowMs) {
+    long previousNewest = samples.isEmpty() ? 0 : samples.getLast().position;
     long lastUnspared = Math.min(previousNewest, history.newestPosition - SPARED_POSITIONS);
-    previousNewest = history.newestPosition;
-    long lastPastGrace = pollGrace(freeBytes <= 0, history.newestPosition, nowMs);
+    addSample(history.newestPosition, nowMs);
     long wanted = heap.percent(HEADROOM_PERCENT) - freeBytes;
     long unspared = history.bytes - heap.percent(SPARED_PERCENT);
-    if (lastPastGrace == 0 && Math.min(wanted, unspared) < heap.percent(1)) {
+    if (freeBytes > 0 && Math.min(wanted, unspared) < heap.percent(1)) {
       return 0;
     }
     long freed = 0;
@@ -57,7 +59,8 @@ final class TrimPolicy {
         part != null && freed < wanted;
         part = history.parts.get()) {
       boolean isSpared = part.position > lastUnspared || freed + part.bytes > unspared;
-      if (isSpared && part.position > lastPastGrace) {
+      boolean isNeeded = freeBytes <= 0 || unspared - freed > heap.percent(SPARED_PERCENT);
+      if (isSpared && !(isNeeded && part.position <= lastPastGrace)) {
         break;
       }
       through = part.position;
@@ -66,13 +69,10 @@ final class TrimPolicy {
     return freed >= heap.percent(1) || freeBytes <= 0 && freed > -freeBytes ? through : 0;
   }
 
-  private long pollGrace(boolean isFull, long newest, long nowMs) {
-    if (isFull && sampledNewest != 0 && nowMs - sampledAtMs < GRACE_MS) {
-      return 0;
+  private void addSample(long position, long nowMs) {
+    samples.add(new Sample(position, nowMs));
+    while (nowMs - samples.getFirst().timeMs >= GRACE_MS) {
+      lastPastGrace = samples.removeFirst().position;
     }
-    long pastGrace = isFull ? sampledNewest : 0;
-    sampledNewest = isFull ? newest : 0;
-    sampledAtMs = nowMs;
-    return pastGrace;
   }
 }

@@ -11,6 +11,7 @@ import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.apply.StateMachine;
 import io.quorate.state.mvcc.KeyCommand;
+import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.RevisionRetention;
 import io.quorate.state.mvcc.Txn;
 import io.quorate.state.rules.Rule;
@@ -149,6 +150,18 @@ class ClusterCapacityTest {
           .isTrue();
     }
     assertThat(state.keys().historyBytes()).isGreaterThan(4 << 20);
+  }
+
+  @Test
+  void oldMassDeleteMakesWayBeforeWritesAreRejected() {
+    apply(transact(List.of(new Txn.DeleteRange(KeyRange.ALL, Txn.Previous.OMIT))));
+    assertThat(trimmer.maybeTrim(state, nowMs)).isEmpty();
+    join(new MemberHeap(2, heap(20), true, false));
+    assertThat(budget.hasCapacityFor(PUT, VALUE_BYTES, state)).isTrue();
+
+    apply(trimmer.maybeTrim(state, nowMs + TrimPolicy.GRACE_MS).orElseThrow());
+
+    assertThat(state.keys().historyBytes()).isZero();
   }
 
   private void update(int count) {
