@@ -102,7 +102,7 @@ final class Applier implements LogConsumer {
   /** Receives state changes on the applier thread. */
   interface ChangeListener {
     /**
-     * Called for every entry that changed the tree or the policies, before its state is published.
+     * Called for every entry that changed the data or the policies, before its state is published.
      */
     void onChanges(State after, List<HistoryEntry> changes);
 
@@ -585,7 +585,10 @@ final class Applier implements LogConsumer {
     }
     checkpointer.recordDropped(published.state(), state);
     // A purge replaces the history without a change, and watches must not read the retired one.
+    // Nor may the state that watches hold retain old keys or kept versions.
     if (!changes.isEmpty()
+        || state.keys() != publishedKeys
+        || state.kept() != published.state().kept()
         || state.policies() != publishedPolicies
         || state.history() != publishedHistory) {
       publishedPolicies = state.policies();

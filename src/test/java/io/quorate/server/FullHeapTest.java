@@ -18,6 +18,7 @@ import io.quorate.state.Submission.Author;
 import io.quorate.state.codec.CorruptCheckpointException;
 import io.quorate.state.codec.SnapshotCodec;
 import io.quorate.state.mvcc.KeyCommand;
+import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.RevisionRetention;
 import io.quorate.state.mvcc.Txn;
 import io.quorate.state.tree.Acl;
@@ -108,6 +109,26 @@ class FullHeapTest {
     }
 
     assertThat(HeapUsage.of(coordinator.state(), HEAP).historyBytes()).isLessThan(5 << 20);
+  }
+
+  @Test
+  void deletedKeysAreFreedWithoutAZnodeChange() {
+    putKeys();
+    submit(putZnode("/last")).join();
+    var oldKeys = new WeakReference<>(coordinator.state().keys().keys());
+
+    submit(
+            new Command.OfKeys(
+                new KeyCommand.Transact(
+                    Txn.of(new Txn.DeleteRange(KeyRange.ALL, Txn.Previous.OMIT)))))
+        .join();
+
+    await()
+        .until(
+            () -> {
+              System.gc();
+              return oldKeys.get() == null;
+            });
   }
 
   @Test
