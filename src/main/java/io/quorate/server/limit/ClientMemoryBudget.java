@@ -43,6 +43,8 @@ public final class ClientMemoryBudget {
   /** The current limit for all clients together. */
   private volatile long maxBytes;
 
+  private volatile long freeHeapBytes = Long.MAX_VALUE;
+
   private final AtomicLong totalBytes = new AtomicLong();
 
   /** Reserved bytes by client. Clients without a reservation have no entry. */
@@ -80,6 +82,7 @@ public final class ClientMemoryBudget {
    * limit.
    */
   public void resize(long freeBytes) {
+    freeHeapBytes = freeBytes;
     maxBytes = Math.clamp(freeBytes, configuredMaxBytes / MIN_LIMIT_DIVISOR, configuredMaxBytes);
   }
 
@@ -182,6 +185,13 @@ public final class ClientMemoryBudget {
     public boolean hasCapacityFor(long bytes) {
       return bytesByClient.getOrDefault(client, 0L) + bytes <= maxClientBytes
           && totalBytes.get() + bytes <= maxBytes;
+    }
+
+    /**
+     * Returns whether the heap can hold {@code bytes} beside the state, regardless of the limits.
+     */
+    public boolean fitsInHeap(long bytes) {
+      return bytes <= freeHeapBytes;
     }
 
     /** Releases {@code bytes} of the reservation. */

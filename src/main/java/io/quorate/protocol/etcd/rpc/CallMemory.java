@@ -95,6 +95,11 @@ public final class CallMemory implements AutoCloseable {
     acquire(bytes);
   }
 
+  /** Whether the heap can hold {@code bytes} beside the state, regardless of the budget. */
+  boolean fitsInHeap(long bytes) {
+    return connectionMemory.fitsInHeap(bytes);
+  }
+
   /** Whether a response of this size currently fits in the budget. */
   boolean hasCapacityFor(long responseBytes) {
     return connectionMemory.hasCapacityFor(responseHeapBytes(responseBytes));

@@ -25,6 +25,9 @@ final class ChunkedTransfer {
   /** A client is stalled when it reads less than {@link #MIN_PROGRESS_BYTES} in this time. */
   static final int STALL_TIMEOUT_SECONDS = 10;
 
+  /** The timeout once new data needs the heap that the response may be retaining. */
+  static final int FULL_HEAP_STALL_TIMEOUT_SECONDS = 3;
+
   static final int MIN_PROGRESS_BYTES = 4 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(ChunkedTransfer.class);
@@ -150,10 +153,13 @@ final class ChunkedTransfer {
     if (response == null || encoder == null || chargedBytes > 0) {
       return;
     }
-    if (++stalledSeconds < STALL_TIMEOUT_SECONDS || !response.source().isCompacted()) {
+    if (++stalledSeconds < FULL_HEAP_STALL_TIMEOUT_SECONDS || !response.source().isCompacted()) {
       return;
     }
     long bytes = response.source().sharedBytes();
+    if (stalledSeconds < STALL_TIMEOUT_SECONDS && memory.fitsInHeap(bytes)) {
+      return;
+    }
     if (memory.tryAcquireWithHeadroom(bytes)) {
       chargedBytes = bytes;
     } else {

@@ -71,6 +71,10 @@ public final class ConnectionMemory implements AutoCloseable {
     return shortfall <= 0 || account.hasCapacityFor(shortfall);
   }
 
+  boolean fitsInHeap(long bytes) {
+    return account.fitsInHeap(bytes);
+  }
+
   synchronized void release(long bytes) {
     usedBytes -= bytes;
     long unused = grantedBytes - Math.max(usedBytes, UNCHARGED_BYTES);

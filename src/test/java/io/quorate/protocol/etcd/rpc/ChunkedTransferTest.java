@@ -96,6 +96,17 @@ class ChunkedTransferTest {
   }
 
   @Test
+  void stalledClientIsAbortedSoonerIfNewDataNeedsTheHeap() throws InterruptedException {
+    memoryBudget.resize(2L * BUDGET_BYTES);
+    FakeTransport fitsInHeap = stalled(new Source(true, BUDGET_BYTES));
+    FakeTransport exceedsHeap = stalled(new Source(true, 3L * BUDGET_BYTES));
+
+    runUntil(() -> exceedsHeap.written.contains("abort"));
+
+    assertThat(fitsInHeap.written).containsExactly("chunk");
+  }
+
+  @Test
   void transportWithoutChunkingRejectsMessageOverBudget() {
     var call = new RecordingResponseStream<RangeResponse>();
     var key = KeyValue.newBuilder().setValue(ByteString.copyFrom(new byte[1 << 20])).build();
