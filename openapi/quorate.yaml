@@ -116,6 +116,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -138,6 +140,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -250,6 +254,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -289,6 +295,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -428,6 +436,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -535,6 +545,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -624,6 +636,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -641,6 +655,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -658,6 +674,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -671,6 +689,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -686,6 +706,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -699,6 +721,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -717,6 +741,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -731,6 +757,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -747,6 +775,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -761,6 +791,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -830,6 +862,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -855,6 +889,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -969,6 +1005,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -1008,6 +1046,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -1144,6 +1184,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -1172,6 +1214,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -1271,6 +1315,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Link:
@@ -1371,6 +1417,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -1460,6 +1508,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -1561,6 +1611,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -1681,6 +1733,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -1706,6 +1760,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -1792,6 +1848,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -1890,6 +1948,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -1980,6 +2040,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -2044,6 +2106,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -2126,6 +2190,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -2195,6 +2261,12 @@ paths:
         description: "Starts after this position: a zxid, or the pos field of an event."
         schema:
           type: string
+      - name: cluster
+        in: query
+        description: The Quorate-Cluster header of the response that since is from.
+          Another cluster responds with 410.
+        schema:
+          type: string
       - name: include
         in: query
         description: "data: adds the znode's data to each event. node: adds its data,\
@@ -2224,8 +2296,12 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
+            Quorate-Access:
+              $ref: "#/components/headers/Quorate-Access"
           content:
             text/event-stream:
               schema:
@@ -2306,6 +2382,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -2350,6 +2428,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -2442,6 +2522,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -2512,6 +2594,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -2596,6 +2680,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -2649,6 +2735,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
         "400":
@@ -2698,6 +2786,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
         "400":
@@ -2772,6 +2862,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -2802,6 +2894,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -2864,6 +2958,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Preference-Applied:
@@ -2894,6 +2990,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Preference-Applied:
@@ -2957,6 +3055,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
         "400":
@@ -3040,6 +3140,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -3070,6 +3172,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -3122,6 +3226,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -3181,6 +3287,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
         "400":
@@ -3255,6 +3363,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -3282,6 +3392,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -3333,6 +3445,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -3409,6 +3523,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -3477,6 +3593,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
         "400":
@@ -3534,6 +3652,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -3606,6 +3726,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Preference-Applied:
@@ -3700,6 +3822,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -3720,6 +3844,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
@@ -3774,6 +3900,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -3844,6 +3972,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -3922,6 +4052,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Preference-Applied:
@@ -3944,6 +4076,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Preference-Applied:
@@ -4006,6 +4140,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
         "400":
@@ -4086,6 +4222,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -4175,6 +4313,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -4261,6 +4401,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Idempotency-Replayed:
@@ -4365,6 +4507,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -4460,6 +4604,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Quorate-Truncated:
@@ -4557,6 +4703,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -4649,6 +4797,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -4738,6 +4888,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -4798,6 +4950,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -4866,6 +5020,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -4939,6 +5095,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -5021,6 +5179,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -5083,6 +5243,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content: {}
@@ -5131,6 +5293,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -5186,6 +5350,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -5263,6 +5429,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -5333,8 +5501,12 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
@@ -5396,6 +5568,17 @@ paths:
         description: "The prefix in Base64, if it is not text."
         schema:
           type: string
+      - name: If-Match
+        in: header
+        description: "The ETag of the rules, which is their version in quotes. A mismatch\
+          \ is 412."
+        schema:
+          type: string
+      - name: If-None-Match
+        in: header
+        description: "*: the subtree or prefix must have no rules."
+        schema:
+          type: string
       requestBody:
         description: "One rule, or several in the field rules. A bare list is accepted\
           \ too."
@@ -5421,8 +5604,12 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
@@ -5464,6 +5651,8 @@ paths:
           $ref: "#/components/responses/Conflict"
         "410":
           $ref: "#/components/responses/Gone"
+        "412":
+          $ref: "#/components/responses/PreconditionFailed"
         "413":
           $ref: "#/components/responses/TooLarge"
         "429":
@@ -5494,14 +5683,29 @@ paths:
         description: "The prefix in Base64, if it is not text."
         schema:
           type: string
+      - name: If-Match
+        in: header
+        description: "The ETag of the rules, which is their version in quotes. A mismatch\
+          \ is 412."
+        schema:
+          type: string
+      - name: If-None-Match
+        in: header
+        description: "*: the subtree or prefix must have no rules."
+        schema:
+          type: string
       responses:
         "204":
           description: The rules were removed.
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
           content: {}
         "400":
           $ref: "#/components/responses/BadRequest"
@@ -5515,6 +5719,8 @@ paths:
           $ref: "#/components/responses/Conflict"
         "410":
           $ref: "#/components/responses/Gone"
+        "412":
+          $ref: "#/components/responses/PreconditionFailed"
         "429":
           $ref: "#/components/responses/TooManyRequests"
         "503":
@@ -5559,6 +5765,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -5624,6 +5832,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -5671,6 +5881,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -5698,6 +5910,12 @@ paths:
                       roundTripMs:
                         "2": 0.4
                         "3": 61.2
+                      heap:
+                        used: 3000
+                        budget: 268435456
+                        data: 2000
+                        history: 1000
+                        keptVersions: 0
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -5727,6 +5945,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -5785,6 +6005,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Content-Disposition:
@@ -5834,6 +6056,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -5861,6 +6085,12 @@ paths:
                       roundTripMs:
                         "2": 0.4
                         "3": 61.2
+                      heap:
+                        used: 3000
+                        budget: 268435456
+                        data: 2000
+                        history: 1000
+                        keptVersions: 0
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -5904,6 +6134,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -5931,6 +6163,12 @@ paths:
                       roundTripMs:
                         "2": 0.4
                         "3": 61.2
+                      heap:
+                        used: 3000
+                        budget: 268435456
+                        data: 2000
+                        history: 1000
+                        keptVersions: 0
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -5967,6 +6205,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
         "400":
@@ -5999,6 +6239,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -6049,6 +6291,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -6096,6 +6340,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -6157,6 +6403,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -6208,6 +6456,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
         "400":
@@ -6255,6 +6505,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -6306,6 +6558,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -6338,6 +6592,55 @@ paths:
           $ref: "#/components/responses/Unavailable"
         default:
           $ref: "#/components/responses/OtherError"
+  /mirror/purges:
+    get:
+      tags:
+      - cluster
+      summary: List the latest purges for a standby
+      description: Called by a standby cluster on its source. The format is internal.
+        Operators only.
+      operationId: mirrorPurges
+      parameters:
+      - name: after
+        in: query
+        description: Lists only the purges after this zxid.
+        schema:
+          type: integer
+      responses:
+        "200":
+          description: "The purges, oldest first."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PurgeList"
+              examples:
+                a znode:
+                  description: a znode
+                  value:
+                    purges:
+                    - zxid: 44
+                      path: /leaked
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
   /diagnostics/health:
     get:
       tags:
@@ -6353,6 +6656,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -6394,6 +6699,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -6437,6 +6744,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -6460,6 +6769,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
         "400":
@@ -6503,6 +6814,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -6562,6 +6875,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -6585,6 +6900,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
         "400":
@@ -6632,6 +6949,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Content-Disposition:
@@ -6693,6 +7012,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Content-Disposition:
@@ -6760,6 +7081,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -6780,6 +7103,8 @@ paths:
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
           content:
@@ -7396,6 +7721,27 @@ components:
           type: string
           description: Opens a session with this timeout.
           example: 15s
+    Heap:
+      type: object
+      description: In bytes. Absent if the member has never reported its heap.
+      properties:
+        used:
+          type: integer
+          format: int64
+          description: "The estimated sum of data, history and keptVersions."
+        budget:
+          type: integer
+          format: int64
+          description: "On a voter, the usage at which the cluster rejects new data."
+        data:
+          type: integer
+          format: int64
+        history:
+          type: integer
+          format: int64
+        keptVersions:
+          type: integer
+          format: int64
     HeldLock:
       type: object
       description: The lock is held only if fence is present; the response to a waiter
@@ -7920,6 +8266,8 @@ components:
             format: double
           description: "Round-trip time in ms from this member to the others, by member\
             \ ID."
+        heap:
+          $ref: "#/components/schemas/Heap"
     MemberHealth:
       type: object
       properties:
@@ -8480,6 +8828,25 @@ components:
           - integer
           - "null"
           format: int64
+    PurgeList:
+      type: object
+      properties:
+        purges:
+          type: array
+          items:
+            $ref: "#/components/schemas/PurgeTarget"
+    PurgeTarget:
+      type: object
+      properties:
+        zxid:
+          type: integer
+          format: int64
+        path:
+          type: string
+        fromBase64:
+          type: string
+        endBase64:
+          type: string
     Purged:
       type: object
       properties:
@@ -8495,6 +8862,11 @@ components:
           type: string
         zxid:
           type: string
+        erased:
+          type: integer
+          format: int32
+          description: The number of old values that were erased. Omitted in a replayed
+            response.
         oldestRevision:
           type: integer
           format: int64
@@ -9079,6 +9451,8 @@ components:
       headers:
         Quorate-Zxid:
           $ref: "#/components/headers/Quorate-Zxid"
+        Quorate-Cluster:
+          $ref: "#/components/headers/Quorate-Cluster"
         Quorate-Staleness-Ms:
           $ref: "#/components/headers/Quorate-Staleness-Ms"
         Idempotency-Replayed:
@@ -9101,6 +9475,8 @@ components:
       headers:
         Quorate-Zxid:
           $ref: "#/components/headers/Quorate-Zxid"
+        Quorate-Cluster:
+          $ref: "#/components/headers/Quorate-Cluster"
         Quorate-Staleness-Ms:
           $ref: "#/components/headers/Quorate-Staleness-Ms"
         Idempotency-Replayed:
@@ -9125,6 +9501,8 @@ components:
       headers:
         Quorate-Zxid:
           $ref: "#/components/headers/Quorate-Zxid"
+        Quorate-Cluster:
+          $ref: "#/components/headers/Quorate-Cluster"
         Quorate-Staleness-Ms:
           $ref: "#/components/headers/Quorate-Staleness-Ms"
         Idempotency-Replayed:
@@ -9147,6 +9525,8 @@ components:
       headers:
         Quorate-Zxid:
           $ref: "#/components/headers/Quorate-Zxid"
+        Quorate-Cluster:
+          $ref: "#/components/headers/Quorate-Cluster"
         Quorate-Staleness-Ms:
           $ref: "#/components/headers/Quorate-Staleness-Ms"
         Idempotency-Replayed:
@@ -9173,6 +9553,8 @@ components:
       headers:
         Quorate-Zxid:
           $ref: "#/components/headers/Quorate-Zxid"
+        Quorate-Cluster:
+          $ref: "#/components/headers/Quorate-Cluster"
         Quorate-Staleness-Ms:
           $ref: "#/components/headers/Quorate-Staleness-Ms"
         Idempotency-Replayed:
@@ -9196,6 +9578,8 @@ components:
       headers:
         Quorate-Zxid:
           $ref: "#/components/headers/Quorate-Zxid"
+        Quorate-Cluster:
+          $ref: "#/components/headers/Quorate-Cluster"
         Quorate-Staleness-Ms:
           $ref: "#/components/headers/Quorate-Staleness-Ms"
         Idempotency-Replayed:
@@ -9219,6 +9603,8 @@ components:
       headers:
         Quorate-Zxid:
           $ref: "#/components/headers/Quorate-Zxid"
+        Quorate-Cluster:
+          $ref: "#/components/headers/Quorate-Cluster"
         Quorate-Staleness-Ms:
           $ref: "#/components/headers/Quorate-Staleness-Ms"
         Idempotency-Replayed:
@@ -9241,6 +9627,8 @@ components:
       headers:
         Quorate-Zxid:
           $ref: "#/components/headers/Quorate-Zxid"
+        Quorate-Cluster:
+          $ref: "#/components/headers/Quorate-Cluster"
         Quorate-Staleness-Ms:
           $ref: "#/components/headers/Quorate-Staleness-Ms"
         Idempotency-Replayed:
@@ -9264,6 +9652,8 @@ components:
       headers:
         Quorate-Zxid:
           $ref: "#/components/headers/Quorate-Zxid"
+        Quorate-Cluster:
+          $ref: "#/components/headers/Quorate-Cluster"
         Quorate-Staleness-Ms:
           $ref: "#/components/headers/Quorate-Staleness-Ms"
         Idempotency-Replayed:
@@ -9287,6 +9677,8 @@ components:
       headers:
         Quorate-Zxid:
           $ref: "#/components/headers/Quorate-Zxid"
+        Quorate-Cluster:
+          $ref: "#/components/headers/Quorate-Cluster"
         Quorate-Staleness-Ms:
           $ref: "#/components/headers/Quorate-Staleness-Ms"
         Idempotency-Replayed:
@@ -9312,6 +9704,8 @@ components:
       headers:
         Quorate-Zxid:
           $ref: "#/components/headers/Quorate-Zxid"
+        Quorate-Cluster:
+          $ref: "#/components/headers/Quorate-Cluster"
         Quorate-Staleness-Ms:
           $ref: "#/components/headers/Quorate-Staleness-Ms"
         Idempotency-Replayed:
@@ -9335,6 +9729,8 @@ components:
       headers:
         Quorate-Zxid:
           $ref: "#/components/headers/Quorate-Zxid"
+        Quorate-Cluster:
+          $ref: "#/components/headers/Quorate-Cluster"
         Quorate-Staleness-Ms:
           $ref: "#/components/headers/Quorate-Staleness-Ms"
         Idempotency-Replayed:
@@ -9389,12 +9785,23 @@ components:
       schema:
         type: string
         example: wait=30
+    Quorate-Access:
+      description: Differs between 2 streams of a watch if the client's read access
+        does.
+      schema:
+        type: string
+        example: 9c41d07be2a6f318
     Quorate-Backup-Bytes:
       description: "Size of the backup file, in bytes."
       schema:
         type: integer
         format: int32
         example: 4096
+    Quorate-Cluster:
+      description: "ID of the cluster, to which zxids and positions belong."
+      schema:
+        type: string
+        example: 5f3a9c1e
     Quorate-Ephemeral-Owner:
       description: ID of the session that owns the ephemeral znode.
       schema:
