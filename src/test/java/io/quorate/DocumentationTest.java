@@ -153,8 +153,7 @@ class DocumentationTest {
   @Test
   void citedWorkaroundTestsExist() throws IOException {
     var sources = new StringBuilder();
-    for (Path source :
-        filesUnder("src/test/java/io/quorate/consensus/microraft", "WorkaroundsTest.java")) {
+    for (Path source : filesUnder("src/test/java/io/quorate/consensus/microraft", "Test.java")) {
       sources.append(Files.readString(source));
     }
     String consensus = Files.readString(Path.of("docs/internals/consensus.md"));
