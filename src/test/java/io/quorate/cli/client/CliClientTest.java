@@ -101,8 +101,8 @@ class CliClientTest {
       assertThat(result.out().lines().filter(line -> !line.contains("huge pages")))
           .containsExactly(
               "! member 1 cannot reach a majority: start members until a majority is running",
-              "! member 2 is unreachable from the other members: start it, or check its network",
-              "! member 3 is unreachable from the other members: start it, or check its network",
+              "! member 2 is unreachable from the other members: start it, or check its network and its disk",
+              "! member 3 is unreachable from the other members: start it, or check its network and its disk",
               "! the cluster has no leader: start members until a majority is running",
               "! "
                   + member.url()
@@ -127,7 +127,7 @@ class CliClientTest {
 
       assertThat(result.out().lines().filter(line -> !line.contains("huge pages")))
           .containsExactly(
-              "! member 3 is unreachable from the other members: start it, or check its network");
+              "! member 3 is unreachable from the other members: start it, or check its network and its disk");
     }
   }
 }
