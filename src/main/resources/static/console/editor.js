@@ -246,6 +246,7 @@ export class Editor {
     }
     this.#isWriting = true;
     this.#save.disabled = true;
+    this.#conflict.inert = true;
     this.#say(null);
     try {
       if (hasMarks(this.#area.value) && !hasMarks(toDraft(this.#base.bytes).content)) {
@@ -276,6 +277,7 @@ export class Editor {
     } finally {
       this.#isWriting = false;
       this.#save.disabled = false;
+      this.#conflict.inert = false;
     }
   }
 

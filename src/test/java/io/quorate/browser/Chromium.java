@@ -294,7 +294,7 @@ final class Chromium implements AutoCloseable {
   }
 
   void click(String selector) {
-    await("document.querySelector(" + JSON.writeValueAsString(selector) + ")");
+    await("!document.querySelector(" + JSON.writeValueAsString(selector) + ").closest('[inert]')");
     run("document.querySelector(" + JSON.writeValueAsString(selector) + ").click();");
   }
 
