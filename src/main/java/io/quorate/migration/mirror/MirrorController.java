@@ -40,6 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
@@ -324,6 +325,7 @@ class MirrorController implements MirrorApi {
     }
     OptionalLong sourceZxid = fetchSourceZxid(mirror);
     long replicatedZxid = awaitCatchUp(mirror, sourceZxid);
+    boolean hasRulesAndPurges = sourceZxid.isPresent() && tryCopyRulesAndPurges();
     JsonNode status = status();
     // A key resync rolls the keys back to an older revision, regardless of the zxid reached before.
     boolean keysIncomplete =
@@ -340,11 +342,44 @@ class MirrorController implements MirrorApi {
     if (keysIncomplete) {
       document.put("keys", "incomplete");
     }
-    boolean isUnknown = sourceZxid.isEmpty() || keysIncomplete && replicatedZxid > 0;
+    boolean isUnknown = !hasRulesAndPurges || keysIncomplete && replicatedZxid > 0;
     document.put(
         "missing",
         isUnknown ? null : (Object) Math.max(0, sourceZxid.getAsLong() - replicatedZxid));
     return Response.of(200).zxid(coordinator.state().zxid()).json(document);
+  }
+
+  /** The mirror only polls for these, so they can be behind the replicated zxid. */
+  private boolean tryCopyRulesAndPurges() {
+    State state = stateReader.linearizableState();
+    Mirror mirror = Mirror.of(state).orElse(null);
+    if (mirror == null || state.level() < FormatLevel.RULES) {
+      return true;
+    }
+    var commands = new ArrayList<Command>();
+    try {
+      SourceCluster source = sourceClient.source(mirror);
+      Optional<JsonNode> rules = source.rules();
+      if (rules.isPresent()) {
+        commands.addAll(MirroredRules.changes(mirror, rules.get(), state.rules()));
+      }
+      for (JsonNode purge :
+          source.purges(mirror.purgeZxid()).orElseGet(Json.MAPPER::createArrayNode)) {
+        MirroredPurges.toCommand(mirror, purge).ifPresent(commands::add);
+      }
+      boolean isComplete = true;
+      for (Command command : commands) {
+        isComplete &=
+            !coordinator
+                .submit(Submission.of(Author.CLUSTER, command))
+                .join()
+                .outcome()
+                .isRejection();
+      }
+      return isComplete;
+    } catch (IOException | CompletionException e) {
+      return false; // a failover must not depend on the source
+    }
   }
 
   /** Raises the zxid above the source's. A failover must also work during a rolling upgrade. */

@@ -22,6 +22,33 @@ class MirroredRulesTest {
   }
 
   @Test
+  void promotionCopiesTheLatestRulesAndPurges() {
+    try (WebServer source = WebServer.start();
+        WebServer standby = WebServer.start()) {
+      operator(source).put("/znodes/vault", "leaked");
+      operator(standby)
+          .post(
+              "/mirror",
+              "{\"from\":\"http://127.0.0.1:%d\",\"user\":\"admin:secret\"}"
+                  .formatted(source.port));
+      awaitState(standby, state -> state.find(ZPath.of("/vault")) != null);
+      String leaked =
+          "/znodes/vault?at=0x%x".formatted(standby.member.coordinator().state().zxid());
+      operator(source).put("/znodes/vault", "rotated");
+      await().until(() -> operator(standby).get("/znodes/vault").text(), "rotated"::equals);
+      assertThat(operator(standby).get(leaked).text()).isEqualTo("leaked");
+      operator(source).delete("/history?path=/vault");
+      operator(source).put("/rules?prefix=late/", "{\"secret\":true}");
+
+      operator(standby).post("/mirror/promote", "");
+
+      assertThat(standby.member.coordinator().state().rules().isSecret(Bytes.utf8("late/x")))
+          .isTrue();
+      assertThat(operator(standby).get(leaked).status()).isEqualTo(410);
+    }
+  }
+
+  @Test
   void standbyFollowsTheRulesAndKeepsItsOwnVersions() {
     ZPath path = ZPath.of("/shop/a");
     try (WebServer source = WebServer.start();
