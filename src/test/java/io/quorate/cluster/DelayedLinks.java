@@ -8,6 +8,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -33,6 +34,7 @@ final class DelayedLinks implements AutoCloseable {
 
   private final List<ServerSocket> servers = new CopyOnWriteArrayList<>();
   private final Set<Direction> blocked = ConcurrentHashMap.newKeySet();
+  private final Map<Integer, Long> bytesPerSecondTo = new ConcurrentHashMap<>();
   private volatile double lossRate;
   private volatile double latencyFactor = 1;
 
@@ -95,9 +97,15 @@ final class DelayedLinks implements AutoCloseable {
     this.latencyFactor = latencyFactor;
   }
 
+  /** Limits the throughput of each connection to a member. */
+  void throttle(int to, long bytesPerSecond) {
+    bytesPerSecondTo.put(to, bytesPerSecond);
+  }
+
   /** Restores the original latency and delivers the buffered data. */
   void heal() {
     blocked.clear();
+    bytesPerSecondTo.clear();
     degrade(0, 1);
   }
 
@@ -136,6 +144,9 @@ final class DelayedLinks implements AutoCloseable {
                     LockSupport.parkNanos(BLOCKED_POLL_NANOS);
                   }
                   out.write(next.bytes);
+                  LockSupport.parkNanos(
+                      TimeUnit.SECONDS.toNanos(next.bytes.length)
+                          / bytesPerSecondTo.getOrDefault(direction.to, Long.MAX_VALUE));
                 }
               } catch (IOException | InterruptedException e) {
                 // The opposite direction closes too.
