@@ -49,7 +49,7 @@ final class EtcdLoad implements AutoCloseable {
   /** The events of each member's watcher, in arrival order. */
   final List<List<Write>> watchEvents = new ArrayList<>();
 
-  private final int[] ports;
+  private final List<String> addresses;
   private final AtomicLongArray returnedRevisions;
   private final Map<String, AtomicInteger> successes = new ConcurrentHashMap<>();
   private final List<Thread> clients = new ArrayList<>();
@@ -60,7 +60,7 @@ final class EtcdLoad implements AutoCloseable {
   /** Every key is put once, so its name identifies the write. */
   record Write(String key, long revision) {}
 
-  private interface Step {
+  interface Step {
     void run() throws IOException, InterruptedException;
   }
 
@@ -70,17 +70,27 @@ final class EtcdLoad implements AutoCloseable {
    * @param ports etcd ports of the members; this class identifies a member by its index
    */
   EtcdLoad(int[] ports, long seed) {
-    this.ports = ports.clone();
-    returnedRevisions = new AtomicLongArray(ports.length);
+    this(IntStream.of(ports).mapToObj(port -> "127.0.0.1:" + port).toList(), seed);
+  }
+
+  /** Starts the clients of the members at these addresses, each {@code host:port}. */
+  EtcdLoad(List<String> addresses, long seed) {
+    this.addresses = addresses;
+    returnedRevisions = new AtomicLongArray(addresses.size());
     var seeds = new Random(seed);
-    for (int member = 0; member < ports.length; member++) {
-      writers.add(startClient("writer " + member, writer(member)));
+    for (int member = 0; member < addresses.size(); member++) {
+      startWriter("writer " + member, writer(member));
       startClient("reader " + member, reader(member));
       startClient("watcher " + member, watcher(member, new Random(seeds.nextLong())));
     }
     for (int ttl : TTL_SECONDS) {
       startClient("lease " + ttl, new LeaseKeeper(ttl, new Random(seeds.nextLong())));
     }
+  }
+
+  /** Starts a client that repeats {@code step} until {@link #stopWriters}. */
+  void startWriter(String name, Step step) {
+    writers.add(startClient(name, step));
   }
 
   private Thread startClient(String name, Step step) {
@@ -114,7 +124,10 @@ final class EtcdLoad implements AutoCloseable {
     return () -> {
       String key = "w/" + member + "/" + sequence.incrementAndGet();
       long previousRevision =
-          IntStream.range(0, ports.length).mapToLong(returnedRevisions::get).max().orElseThrow();
+          IntStream.range(0, addresses.size())
+              .mapToLong(returnedRevisions::get)
+              .max()
+              .orElseThrow();
       long revision = revision(call(member, "kv/put", "{\"key\":\"" + base64(key) + "\"}"));
       acknowledged.add(new Write(key, revision));
       if (revision <= previousRevision) {
@@ -170,7 +183,7 @@ final class EtcdLoad implements AutoCloseable {
 
     @Override
     public void run() throws IOException, InterruptedException {
-      int member = random.nextInt(ports.length);
+      int member = random.nextInt(addresses.size());
       long sentNanos = System.nanoTime();
       if (id == 0) {
         id = parseLong(call(member, "lease/grant", "{\"TTL\":" + ttlSeconds + "}").get("ID"));
@@ -211,7 +224,7 @@ final class EtcdLoad implements AutoCloseable {
   }
 
   private HttpRequest request(int member, String path, String body) {
-    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + ports[member] + "/v3/" + path))
+    return HttpRequest.newBuilder(URI.create("http://" + addresses.get(member) + "/v3/" + path))
         .timeout(Duration.ofSeconds(30))
         .POST(HttpRequest.BodyPublishers.ofString(body))
         .build();
@@ -268,7 +281,7 @@ final class EtcdLoad implements AutoCloseable {
     return Long.parseLong(text.asString());
   }
 
-  private static String base64(String text) {
+  static String base64(String text) {
     return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
   }
 }

@@ -30,15 +30,17 @@ class FaultCampaignIT {
         Boolean.parseBoolean(System.getProperty("quorate.campaign.apart", "" + (seed % 2 == 0)));
     System.out.println("FaultCampaignIT, -Dquorate.seed=" + seed);
     try (var run = new FaultInjectionRun(size, multiZone, seed, dir)) {
-      FaultInjectionRun.Report report = run.run(Duration.ofSeconds(seconds));
+      FaultInjectionRun.Report report;
+      try {
+        report = run.run(Duration.ofSeconds(seconds));
+      } finally {
+        run.copyOutputsTo(Path.of("target", "fault-campaign-" + size));
+      }
       System.out.println("FaultCampaignIT:\n" + report.markdown());
       Files.writeString(
           Path.of("target", "fault-campaign-" + size + ".md"),
           report.markdown(),
           StandardCharsets.UTF_8);
-      if (!report.violations().isEmpty()) {
-        run.copyOutputsTo(Path.of("target", "fault-campaign-" + size));
-      }
 
       assertThat(report.violations()).isEmpty();
       assertThat(report.operations()).containsKeys(Operation.Kind.values());

@@ -1,9 +1,12 @@
 package io.quorate.cluster;
 
+import static org.awaitility.Awaitility.await;
+
 import io.quorate.cluster.check.LinearizabilityChecker;
 import io.quorate.cluster.check.Operation;
 import io.quorate.cluster.check.Operation.Kind;
 import io.quorate.cluster.check.RecipeChecker;
+import io.quorate.security.auth.DigestScheme;
 import io.quorate.testing.MemberProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -24,6 +27,8 @@ import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -32,19 +37,23 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.FileSystemUtils;
 
 /**
  * Runs member processes under client load while injecting faults: SIGKILL, SIGSTOP, partitions,
- * slow links, a full disk and clock jumps. Afterwards every key's history must be linearizable,
- * every acknowledged znode must exist, every watch stream must be complete, ephemerals must have
- * lived exactly as long as their sessions, and {@link RecipeChecker} and {@link StaleReadChecker}
- * must report no violation.
+ * slow links, full and hung disks, clock jumps, the replacement of a member, and two faults at
+ * once. Afterwards the history of every znode and etcd key must be linearizable, every acknowledged
+ * znode must exist, every watch stream must be complete, ephemerals must have lived exactly as long
+ * as their sessions, and {@link EtcdLoad}, {@link RecipeChecker} and {@link StaleReadChecker} must
+ * report no violation.
  *
  * <p>The members either run in one network namespace each, or in simulated distant zones that are
  * partitioned as a unit. An instance runs once; {@link #close} stops the members and removes the
@@ -55,13 +64,40 @@ final class FaultInjectionRun implements AutoCloseable {
   private static final int CLIENTS_PER_MEMBER = 2;
   private static final int SESSION_TIMEOUT_MS = 6_000;
   private static final int TICK_MS = 2_000;
-  private static final int ELECTION_TIMEOUT_MS = 1_000;
   private static final int SETTLE_MS = 5_000;
   private static final int SMALL_DISK_MB = 600;
   private static final int CLOCK_TOLERANCE_S = 15;
 
   /** Each key is used only this long, so that its history stays small enough to check. */
   private static final long KEY_LIFETIME_MS = 8_000;
+
+  /** Longer than {@code quorate.log.stall-timeout}. */
+  private static final int LONG_HANG_MS = 13_000;
+
+  private static final String OPERATOR = "operator:fault-injection";
+  private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(2);
+
+  private enum Fault {
+    KILL,
+    PAUSE,
+    PARTITION,
+    ONE_WAY_PARTITION,
+    SLOW_LINK,
+    HUNG_DISK,
+    FULL_DISK,
+    CLOCK_JUMP,
+    REPLACEMENT,
+    TWO_AT_ONCE
+  }
+
+  private static final List<Fault> COMBINABLE_FAULTS =
+      List.of(
+          Fault.KILL,
+          Fault.PAUSE,
+          Fault.PARTITION,
+          Fault.ONE_WAY_PARTITION,
+          Fault.SLOW_LINK,
+          Fault.HUNG_DISK);
 
   private final int size;
   private final long seed;
@@ -74,7 +110,7 @@ final class FaultInjectionRun implements AutoCloseable {
   private final @Nullable SimulatedZones zones;
   private final MemberProcess[] members;
 
-  /** HTTP ports of members 1 to size, then their replication ports. */
+  /** HTTP ports of members 1 to size, then their replication ports, then their etcd ports. */
   private final int[] ports;
 
   private final HttpClient http =
@@ -87,8 +123,14 @@ final class FaultInjectionRun implements AutoCloseable {
   private final AtomicInteger sessions = new AtomicInteger();
   private final AtomicInteger heartbeats = new AtomicInteger();
   private final StaleReadChecker staleReads;
-  private final boolean smallDisk;
-  private final @Nullable SkewedClocks clocks;
+  private final SkewedClocks clocks;
+  private final HungDisks disks;
+
+  /** Every fault occurs once before any is repeated. */
+  private final List<Fault> remainingFaults = new ArrayList<>();
+
+  private boolean hasSecondFault;
+  private long deadlineNs;
   private volatile boolean running = true;
   private volatile long startNs;
   private String currentFault = "no fault yet";
@@ -175,20 +217,21 @@ final class FaultInjectionRun implements AutoCloseable {
   /**
    * Prepares the network, clocks and disk, without starting members.
    *
-   * @param multiZone whether to run the members in distant zones; zones are also used without root,
-   *     which network namespaces require
+   * @param multiZone whether to run the members in distant zones, instead of network namespaces
    */
-  FaultInjectionRun(int size, boolean multiZone, long seed, Path dir) throws IOException {
-    boolean root = System.getProperty("user.name").equals("root");
+  FaultInjectionRun(int size, boolean multiZone, long seed, Path dir)
+      throws IOException, InterruptedException {
     this.size = size;
     this.seed = seed;
     this.random = new Random(seed);
     this.dir = dir;
-    this.namespaces = root && !multiZone ? NetworkNamespaces.create(size) : null;
-    this.ports = new int[2 * size + 1];
-    int[] free = MemberProcess.freePorts(2 * size);
+    this.clocks = new SkewedClocks(dir, size);
+    this.disks = new HungDisks(dir);
+    this.namespaces = multiZone ? null : NetworkNamespaces.create(size);
+    this.ports = new int[3 * size + 1];
+    int[] free = MemberProcess.freePorts(3 * size);
     for (int i = 1; i < ports.length; i++) {
-      ports[i] = namespaces == null ? free[i - 1] : i <= size ? 8080 : 9641;
+      ports[i] = namespaces == null ? free[i - 1] : List.of(8080, 9641, 2379).get((i - 1) / size);
     }
     this.zones =
         namespaces == null
@@ -196,8 +239,6 @@ final class FaultInjectionRun implements AutoCloseable {
                 dir, zonesOf(size), Arrays.copyOfRange(ports, size + 1, 2 * size + 1))
             : null;
     this.members = new MemberProcess[size + 1];
-    this.clocks = SkewedClocks.inDirectory(dir, size);
-    this.smallDisk = root && mountSmallDisk();
     this.staleReads = new StaleReadChecker(this::send, size);
   }
 
@@ -207,24 +248,19 @@ final class FaultInjectionRun implements AutoCloseable {
   }
 
   /** Mounts a tmpfs that can be filled, for the data of the last member. */
-  private boolean mountSmallDisk() {
-    try {
-      Path disk = Files.createDirectory(dir.resolve("disk"));
-      String sizeOption = "size=" + SMALL_DISK_MB + "m";
-      return new ProcessBuilder("mount", "-t", "tmpfs", "-o", sizeOption, "tmpfs", disk.toString())
-              .start()
-              .waitFor()
-          == 0;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
+  private void mountSmallDisk() throws IOException, InterruptedException {
+    Path disk = Files.createDirectory(dir.resolve("disk"));
+    String sizeOption = "size=" + SMALL_DISK_MB + "m";
+    if (new ProcessBuilder("mount", "-t", "tmpfs", "-o", sizeOption, "tmpfs", disk.toString())
+            .start()
+            .waitFor()
+        != 0) {
+      throw new IOException("failed to mount a tmpfs on " + disk);
     }
   }
 
   private Path directory(int id) {
-    return smallDisk && id == size ? dir.resolve("disk/m" + id) : dir.resolve("m" + id);
+    return id == size ? dir.resolve("disk/m" + id) : dir.resolve("m" + id);
   }
 
   private void start(int id) {
@@ -234,8 +270,10 @@ final class FaultInjectionRun implements AutoCloseable {
       memberList.append(
           zones == null ? i + "@" + address(i) + ":" + ports[size + i] : zones.memberEntry(i));
     }
-    var environment =
-        new HashMap<String, String>(clocks == null ? Map.of() : clocks.environment(id));
+    var environment = new HashMap<String, String>(clocks.environment(id));
+    disks
+        .environment(id)
+        .forEach((name, value) -> environment.merge(name, value, (a, b) -> a + " " + b));
     environment.putAll(zones == null ? Map.of() : zones.environment(id));
     members[id] =
         MemberProcess.start(
@@ -245,6 +283,8 @@ final class FaultInjectionRun implements AutoCloseable {
             ports[id],
             List.of(
                 "--quorate.id=" + id,
+                "--quorate.operators=digest:" + DigestScheme.id(OPERATOR),
+                "--quorate.etcd.port=" + ports[2 * size + id],
                 "--quorate.members=" + memberList,
                 "--quorate.members-secret=fault-injection test secret",
                 "--quorate.zone=" + (zones == null ? "" : zones.zone(id)),
@@ -268,12 +308,27 @@ final class FaultInjectionRun implements AutoCloseable {
   }
 
   Report run(Duration length) throws Exception {
+    mountSmallDisk();
     for (int id = 1; id <= size; id++) {
       start(id);
     }
     for (int id = 1; id <= size; id++) {
       members[id].awaitReady();
     }
+    List<String> etcdAddresses =
+        IntStream.rangeClosed(1, size)
+            .mapToObj(id -> address(id) + ":" + ports[2 * size + id])
+            .toList();
+    try (var etcd = new EtcdLoad(etcdAddresses, random.nextLong())) {
+      return runUnderLoad(etcd, length);
+    } finally {
+      running = false;
+    }
+  }
+
+  private Report runUnderLoad(EtcdLoad etcd, Duration length) throws Exception {
+    var registers = new EtcdRegisterLoad(etcd, size, random);
+    await("the etcd clients").atMost(RECOVERY_TIMEOUT).until(() -> etcd.clientsBelow(1).isEmpty());
     send(1, "PUT", "/znodes/faults", "", Map.of());
     send(1, "PUT", "/znodes/faults/nodes", "", Map.of());
     var recipes = new RecipeLoad(this::send, size);
@@ -298,8 +353,8 @@ final class FaultInjectionRun implements AutoCloseable {
     for (int i = 0; i < size; i++) {
       watchers.add(new StreamReader(i + 1, random.nextLong(), random.nextInt(2) == 0));
     }
-    long deadline = startNs + length.toNanos();
-    while (System.nanoTime() < deadline) {
+    deadlineNs = startNs + length.toNanos();
+    while (System.nanoTime() < deadlineNs) {
       injectRandomFault();
     }
     beginFault("");
@@ -308,6 +363,7 @@ final class FaultInjectionRun implements AutoCloseable {
       members[id].awaitReady();
     }
     running = false;
+    etcd.stopWriters();
     for (Thread client : clients) {
       client.join();
     }
@@ -316,44 +372,138 @@ final class FaultInjectionRun implements AutoCloseable {
     TimeUnit.MILLISECONDS.sleep(SESSION_TIMEOUT_MS + TICK_MS + SETTLE_MS);
     var counts = new TreeMap<String, Integer>(recipes.counts());
     counts.putAll(staleReads.counts());
+    counts.put("etcd operations checked for linearizability", registers.completedCount());
+    counts.put("etcd keys acknowledged, all present and watched", etcd.acknowledged.size());
+    verifyEtcd(etcd, registers);
     return verify(watchers, counts, length);
   }
 
   // Faults
 
-  private void injectRandomFault() throws InterruptedException {
+  private void injectRandomFault() throws IOException, InterruptedException {
     TimeUnit.MILLISECONDS.sleep(1_000 + random.nextInt(1_500));
     int leader = leader();
     int victim = random.nextInt(3) > 0 && leader > 0 ? leader : 1 + random.nextInt(size);
     int other = 1 + (victim + random.nextInt(size - 1)) % size;
-    switch (random.nextInt(7)) {
-      case 0 -> {
+    if (remainingFaults.isEmpty()) {
+      Collections.addAll(remainingFaults, Fault.values());
+      Collections.shuffle(remainingFaults, random);
+    }
+    inject(remainingFaults.removeLast(), victim, other, leader);
+  }
+
+  private void inject(Fault fault, int victim, int other, int leader)
+      throws IOException, InterruptedException {
+    switch (fault) {
+      case KILL -> {
         beginFault(victim == leader ? "kill -9 of the leader" : "kill -9 of a follower");
         members[victim].kill();
         TimeUnit.MILLISECONDS.sleep(random.nextInt(1_500));
         start(victim);
         members[victim].awaitReady();
       }
-      case 1 -> {
+      case PAUSE -> {
         beginFault(victim == leader ? "SIGSTOP of the leader" : "SIGSTOP of a follower");
         members[victim].pause();
         TimeUnit.MILLISECONDS.sleep(1_500 + random.nextInt(2_500));
         members[victim].resume();
       }
-      case 2 -> {
+      case PARTITION -> {
         isolate(victim, leader);
         TimeUnit.MILLISECONDS.sleep(1_500 + random.nextInt(3_000));
         heal();
       }
-      case 3 -> {
+      case ONE_WAY_PARTITION -> {
         partitionOneWay(victim, other);
         TimeUnit.MILLISECONDS.sleep(1_500 + random.nextInt(3_000));
         heal();
       }
-      case 4 -> fillDisk(leader);
-      case 5 -> jumpClock(victim, leader);
-      default -> slowLink(victim, leader);
+      case FULL_DISK -> fillDisk(leader);
+      case CLOCK_JUMP -> jumpClock(victim, leader);
+      case SLOW_LINK -> slowLink(victim, leader);
+      case HUNG_DISK -> hangDisk(victim, leader);
+      case REPLACEMENT -> replace(victim, other, leader);
+      case TWO_AT_ONCE -> injectTwo(victim, other, leader);
     }
+  }
+
+  private void hangDisk(int victim, int leader) throws InterruptedException {
+    beginFault(victim == leader ? "disk of the leader hangs" : "disk of a follower hangs");
+    int shortMs = 2_000 + random.nextInt(2_000);
+    boolean isLong =
+        random.nextInt(3) == 0
+            && TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime()) > LONG_HANG_MS;
+    disks.hang(victim);
+    TimeUnit.MILLISECONDS.sleep(isLong ? LONG_HANG_MS : shortMs);
+    disks.resume(victim);
+    members[victim].awaitReady();
+  }
+
+  /** Removes a member, which then returns with an empty disk as a learner and is promoted. */
+  private void replace(int victim, int other, int leader) throws IOException, InterruptedException {
+    beginFault(victim == leader ? "leader removed and added" : "follower removed and added");
+    String credentials =
+        Base64.getEncoder().encodeToString(OPERATOR.getBytes(StandardCharsets.UTF_8));
+    await("the removal of member " + victim)
+        .atMost(RECOVERY_TIMEOUT)
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(
+            () -> {
+              send(
+                  other,
+                  "DELETE",
+                  "/cluster/members/" + victim,
+                  "",
+                  Map.of("Authorization", "Basic " + credentials));
+              // A later write proves that the removal is committed.
+              return countVoters(other) == size - 1 && isWritable(other);
+            });
+    members[victim].kill();
+    FileSystemUtils.deleteRecursively(directory(victim));
+    start(victim);
+    members[victim].awaitReady();
+    await("the promotion of member " + victim)
+        .atMost(RECOVERY_TIMEOUT)
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(() -> countVoters(other) == size && isWritable(other));
+  }
+
+  private long countVoters(int member) throws IOException, InterruptedException {
+    return Pattern.compile("\"role\"\\s*:\\s*\"(leader|follower)\"")
+        .matcher(send(member, "GET", "/cluster", "", Map.of()).body())
+        .results()
+        .count();
+  }
+
+  private boolean isWritable(int member) throws IOException, InterruptedException {
+    return send(member, "PUT", "/znodes/faults/probe", "", Map.of()).statusCode() < 300;
+  }
+
+  /**
+   * Pauses {@code other} or hangs its disk during a fault of {@code victim}. Of 3 members, no
+   * quorum may remain.
+   */
+  private void injectTwo(int victim, int other, int leader)
+      throws IOException, InterruptedException {
+    beginFault("two faults at once");
+    hasSecondFault = true;
+    MemberProcess second = members[other];
+    if (random.nextBoolean()) {
+      second.pause();
+    } else {
+      disks.hang(other);
+    }
+    var recovered =
+        CompletableFuture.runAsync(
+            () -> {
+              second.resume();
+              disks.resume(other);
+            },
+            CompletableFuture.delayedExecutor(
+                1_500 + random.nextInt(3_000), TimeUnit.MILLISECONDS));
+    inject(COMBINABLE_FAULTS.get(random.nextInt(COMBINABLE_FAULTS.size())), victim, other, leader);
+    recovered.join();
+    hasSecondFault = false;
   }
 
   private void isolate(int victim, int leader) {
@@ -402,9 +552,6 @@ final class FaultInjectionRun implements AutoCloseable {
   }
 
   private void fillDisk(int leader) throws InterruptedException {
-    if (!smallDisk) {
-      return;
-    }
     beginFault(size == leader ? "disk of the leader full" : "disk of a follower full");
     Path ballast = dir.resolve("disk/ballast");
     try (var out = Files.newOutputStream(ballast)) {
@@ -429,9 +576,6 @@ final class FaultInjectionRun implements AutoCloseable {
   }
 
   private void jumpClock(int victim, int leader) throws InterruptedException {
-    if (clocks == null) {
-      return;
-    }
     beginFault(victim == leader ? "clock of the leader jumps" : "clock of a follower jumps");
     clocks.setOffset(victim, (random.nextBoolean() ? 1 : -1) * (60 + random.nextInt(3_000)));
     TimeUnit.MILLISECONDS.sleep(2_000 + random.nextInt(2_000));
@@ -458,6 +602,9 @@ final class FaultInjectionRun implements AutoCloseable {
 
   /** Closes the current fault's measurement; later write gaps are attributed to {@code next}. */
   private synchronized void beginFault(String next) {
+    if (hasSecondFault) {
+      return;
+    }
     long now = System.nanoTime();
     maxGapNs = Math.max(maxGapNs, now - lastAcknowledgedNs);
     gapsByFault.computeIfAbsent(currentFault, f -> new ArrayList<>()).add(maxGapNs / 1_000_000);
@@ -713,14 +860,9 @@ final class FaultInjectionRun implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns whether a session with a heartbeat at that time cannot have expired yet. The election
-   * timeout is subtracted because the leader that accepted the heartbeat may already have been
-   * deposed for that long.
-   */
+  /** Returns whether a session with a heartbeat at that time cannot have expired yet. */
   private static boolean mustBeAlive(long heartbeatNs) {
-    return System.nanoTime() - heartbeatNs
-        < TimeUnit.MILLISECONDS.toNanos(SESSION_TIMEOUT_MS - ELECTION_TIMEOUT_MS);
+    return System.nanoTime() - heartbeatNs < TimeUnit.MILLISECONDS.toNanos(SESSION_TIMEOUT_MS);
   }
 
   private static String field(String json, String name) {
@@ -873,6 +1015,24 @@ final class FaultInjectionRun implements AutoCloseable {
         List.copyOf(violations));
   }
 
+  private void verifyEtcd(EtcdLoad etcd, EtcdRegisterLoad registers)
+      throws IOException, InterruptedException {
+    violations.addAll(registers.check());
+    for (int member = 0; member < size; member++) {
+      List<EtcdLoad.Write> stored = etcd.storedWrites(member);
+      if (!new HashSet<>(stored).containsAll(etcd.acknowledged)) {
+        violations.add("member " + (member + 1) + " lacks acknowledged etcd keys");
+      }
+      List<EtcdLoad.Write> events = etcd.watchEvents.get(member);
+      try {
+        await().atMost(RECOVERY_TIMEOUT).until(() -> events.equals(stored));
+      } catch (ConditionTimeoutException e) {
+        violations.add("an etcd watcher saw " + events.size() + " of " + stored.size() + " puts");
+      }
+    }
+    violations.addAll(etcd.violations);
+  }
+
   private List<String> children(int member) throws IOException, InterruptedException {
     var names = new ArrayList<String>();
     var name = Pattern.compile("\"(n-\\d{10}|the-end)\"");
@@ -918,7 +1078,7 @@ final class FaultInjectionRun implements AutoCloseable {
     if (zones != null) {
       zones.close();
     }
-    if (smallDisk) {
+    if (Files.exists(dir.resolve("disk"))) {
       try {
         new ProcessBuilder("umount", dir.resolve("disk").toString()).start().waitFor();
       } catch (IOException e) {
