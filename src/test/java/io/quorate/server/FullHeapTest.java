@@ -87,6 +87,20 @@ class FullHeapTest {
   }
 
   @Test
+  void completedWriteIsNotCountedTwice() {
+    for (int i = 0; i < 30; i++) {
+      submit(putKey("chart/" + i, 530_000)).join();
+    }
+    var unblock = new CompletableFuture<Boolean>();
+    replicator.blockProposalThread(unblock::join);
+
+    var last = submit(putKey("a", 530_000)).thenCompose(result -> submit(putKey("b", 530_000)));
+    unblock.complete(true);
+
+    assertThat(last.join().outcome().isRejection()).isFalse();
+  }
+
+  @Test
   void writesInFlightCountAgainstTheBudget() {
     var unblock = new CompletableFuture<Boolean>();
     replicator.blockProposalThread(unblock::join);

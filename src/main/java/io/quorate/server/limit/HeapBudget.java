@@ -6,7 +6,10 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +48,9 @@ public final class HeapBudget {
 
   /** The size of the large writes that this member has admitted and not yet applied. */
   private final AtomicLong reservedBytes = new AtomicLong();
+
+  /** The parts of {@link #reservedBytes}, by the result of the write. */
+  private final Map<Future<?>, Long> reservations = new ConcurrentHashMap<>();
 
   private volatile List<MemberHeap> members;
 
@@ -132,26 +138,42 @@ public final class HeapBudget {
     HeapUsage usage = usage(state);
     HeapSize heap = usage.heap();
     long impliedBytes = CommandGrowth.impliedBytes(command, state, heap);
-    long extraBytes =
+    long freeBytes = usage.freeBytes() - impliedBytes;
+    boolean fits =
         encodedBytes + impliedBytes <= SMALL_WRITE_BYTES
-            ? heap.percent(SMALL_WRITE_EXTRA_PERCENT)
-            : -reservedBytes.get();
-    return exhaustedVoter == null && impliedBytes < usage.freeBytes() + extraBytes
+            ? freeBytes + heap.percent(SMALL_WRITE_EXTRA_PERCENT) > 0
+            : exceedsReservations(freeBytes);
+    return exhaustedVoter == null && fits
         || CommandGrowth.isInPlaceUpdate(command, state)
         || command instanceof Command.OpenSession
             && HeapUsage.SESSION_BYTES * state.sessions().size()
                 < heap.percent(SESSION_RESERVE_PERCENT);
   }
 
+  /** A client can send its next write before the callback has released the previous one's bytes. */
+  private boolean exceedsReservations(long freeBytes) {
+    return freeBytes > reservedBytes.get()
+        || freeBytes
+            > reservations.entrySet().stream()
+                .filter(reservation -> !reservation.getKey().isDone())
+                .mapToLong(Map.Entry::getValue)
+                .sum();
+  }
+
   /** Counts an admitted command against the budget until {@code result} completes. */
   public void reserveUntil(
-      CompletionStage<?> result, Command command, int encodedBytes, State state) {
+      CompletableFuture<?> result, Command command, int encodedBytes, State state) {
     long bytes =
         HeapUsage.arrayBytes(encodedBytes, local.size())
             + CommandGrowth.impliedBytes(command, state, local.size());
     if (bytes > SMALL_WRITE_BYTES) {
       reservedBytes.addAndGet(bytes);
-      result.whenComplete((applied, failure) -> reservedBytes.addAndGet(-bytes));
+      reservations.put(result, bytes);
+      result.whenComplete(
+          (applied, failure) -> {
+            reservations.remove(result);
+            reservedBytes.addAndGet(-bytes);
+          });
     }
   }
 
