@@ -33,7 +33,7 @@ public final class Check {
     values(new ZnodesApi(client));
     transactions(new TransactionsApi(client));
     locks(new LocksApi(client));
-    String events = new WatchesApi(client).watch(TEXT, "1s", null, null, "data", "snapshot", null);
+    String events = new WatchesApi(client).watch(TEXT, "1s", null, null, null, "data", "snapshot", null);
     expect(true, events.contains("green"));
     expect(List.of(), new QueuesApi(client).takeItems("/java/queue", null, null, null, null));
     expect(1, new ClusterApi(client).cluster().getMembers().size());
