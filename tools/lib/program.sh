@@ -74,4 +74,7 @@ elif [ -n "$modern" ]; then
   [ ! -f "$app/quorate.aot" ] || options+=(-XX:AOTCache="$app/quorate.aot")
   [ ! -f "$app/commands.aot" ] || quick+=(-XX:AOTCache="$app/commands.aot")
 fi
-[ "$(uname)" != Linux ] || options+=(-XX:+UseTransparentHugePages) # fewer page faults: see docs/internals/decisions.md
+# Fewer page faults: see docs/internals/decisions.md. Where they are off, the JVM's warning would break a JSON log.
+if grep -qsE '\[(always|madvise)]' /sys/kernel/mm/transparent_hugepage/enabled; then
+  options+=(-XX:+UseTransparentHugePages)
+fi
