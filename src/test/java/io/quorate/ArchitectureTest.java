@@ -19,7 +19,9 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import io.quorate.server.QuorateServer;
+import io.quorate.server.env.SystemEnvironment;
 import io.quorate.state.apply.StateMachine;
+import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.Comparator;
@@ -31,7 +33,12 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -233,7 +240,7 @@ class ArchitectureTest {
   void serverPackagesAreLayeredAroundRequestPipeline() {
     String server = "io.quorate.server";
     String[] upperPackages = {server + ".session..", server + ".cluster..", server + ".kv.."};
-    for (String lowerPackage : List.of("limit", "history", "monitoring", "watch.stream")) {
+    for (String lowerPackage : List.of("limit", "env", "history", "monitoring", "watch.stream")) {
       assertNoImport("server." + lowerPackage, server);
       assertNoImport("server." + lowerPackage, upperPackages);
     }
@@ -433,6 +440,62 @@ class ArchitectureTest {
                   callMethodWhere(call("Math.random", Math.class, name -> name.equals("random"))));
       check(rule);
     }
+  }
+
+  /** The simulation replaces the environment and the clock, and controls nothing else. */
+  @Test
+  void serverGetsThreadsTimersAndRandomnessFromItsEnvironment() {
+    check(
+        noClasses()
+            .that()
+            .resideInAPackage("io.quorate.server..")
+            .and()
+            .resideOutsideOfPackage("io.quorate.server.monitoring") // affects no response
+            .and()
+            .doNotBelongToAnyOf(SystemEnvironment.class, io.quorate.server.Clock.class)
+            .and()
+            .doNotHaveSimpleName("WorkMeter") // measures real CPU time
+            .and()
+            .doNotHaveSimpleName("ClusterAdmin")
+            .should(
+                dependOnClassesThat(
+                    belongToAnyOf(
+                        Executors.class,
+                        ThreadPoolExecutor.class,
+                        ScheduledThreadPoolExecutor.class,
+                        java.util.concurrent.ForkJoinPool.class,
+                        java.util.Timer.class,
+                        Random.class,
+                        SecureRandom.class,
+                        ThreadLocalRandom.class,
+                        Clock.class)))
+            .orShould(
+                callMethodWhere(
+                    call(
+                        "the system clock",
+                        System.class,
+                        name -> name.matches("nanoTime|currentTimeMillis"))))
+            .orShould(callMethodWhere(call("Instant.now", Instant.class, "now"::equals)))
+            .orShould(
+                callMethodWhere(
+                    call(
+                        "a thread",
+                        Thread.class,
+                        name -> !name.matches("currentThread|interrupt"))))
+            .orShould(
+                callMethodWhere(
+                    call(
+                        "a timer",
+                        CompletableFuture.class,
+                        name -> name.matches("delayedExecutor|.*Timeout"))))
+            .orShould(
+                callMethodWhere(
+                    DescribedPredicate.describe(
+                        "the common pool",
+                        call ->
+                            call.getName().endsWith("Async")
+                                && call.getTarget().getRawParameterTypes().stream()
+                                    .noneMatch(type -> type.isEquivalentTo(Executor.class))))));
   }
 
   /** Their iteration order differs between members, or between runs of the same member. */

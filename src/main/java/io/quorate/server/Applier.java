@@ -1,7 +1,8 @@
 package io.quorate.server;
 
-import io.quorate.consensus.CriticalThreads;
 import io.quorate.consensus.LogConsumer;
+import io.quorate.server.env.Environment;
+import io.quorate.server.env.Loop;
 import io.quorate.server.limit.HeapBudget;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.state.ApplyResult;
@@ -53,7 +54,7 @@ import org.slf4j.LoggerFactory;
  * applier thread never waits for the replicator. An exception during apply is fatal, because the
  * state can no longer be trusted.
  */
-final class Applier implements LogConsumer {
+final class Applier implements LogConsumer, Loop {
   private static final Logger LOG = LoggerFactory.getLogger(Applier.class);
   private static final int MAX_RECENT_DIGESTS = 10_000;
 
@@ -74,7 +75,7 @@ final class Applier implements LogConsumer {
   private final Consumer<Throwable> fatalErrorHandler;
   private final Consumer<String> divergenceHandler;
   private final UnaryOperator<byte[]> leaderRpcHandler;
-  private final Thread thread = CriticalThreads.register(new Thread(this::run, "quorate-applier"));
+  private final Environment environment;
 
   /** Completes when the applier thread ends. */
   private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
@@ -97,7 +98,7 @@ final class Applier implements LogConsumer {
   private final RecentDigests recentDigests = new RecentDigests(MAX_RECENT_DIGESTS);
   private @Nullable Runnable delayedTask;
   private long delayedTaskDueNanos;
-  private long nextWarningNanos = System.nanoTime();
+  private long nextWarningNanos;
 
   /** Receives state changes on the applier thread. */
   interface ChangeListener {
@@ -156,6 +157,7 @@ final class Applier implements LogConsumer {
   }
 
   Applier(
+      Environment environment,
       PublishedState published,
       Batcher batcher,
       Checkpointer checkpointer,
@@ -181,7 +183,8 @@ final class Applier implements LogConsumer {
     this.publishedPolicies = state.policies();
     this.publishedKeys = state.keys();
     this.treeReplacements = state.treeReplacements();
-    this.thread.setDaemon(true);
+    this.environment = environment;
+    this.nextWarningNanos = environment.nanoTime();
   }
 
   void setEntryListener(AppliedEntryListener entryListener) {
@@ -189,13 +192,13 @@ final class Applier implements LogConsumer {
   }
 
   void start() {
-    thread.start();
+    environment.start("quorate-applier", this);
   }
 
   /** Applies the queued entries and stops the thread, waiting up to 5 s. */
   void stop() throws InterruptedException {
     enqueue(new Task.Stop());
-    thread.join(5_000);
+    environment.await(terminated, TimeUnit.SECONDS.toNanos(5));
   }
 
   /** Requests that the znode history is dropped through {@code zxid}. Does not block. */
@@ -252,7 +255,12 @@ final class Applier implements LogConsumer {
     var loaded = new CompletableFuture<Boolean>();
     enqueue(new Task.Install(index, logMeta, snapshot, loaded));
     try {
-      CompletableFuture.anyOf(loaded, terminated).join();
+      CompletableFuture<?> ended = CompletableFuture.anyOf(loaded, terminated);
+      environment.await(ended, Long.MAX_VALUE);
+      ended.getNow(null);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted while loading the snapshot", e);
     } catch (CompletionException e) {
       Throwable cause = Failures.causeOf(e);
       throw new IOException(cause.getMessage(), cause);
@@ -294,41 +302,57 @@ final class Applier implements LogConsumer {
       throw new IllegalStateException("a delayed task is already scheduled");
     }
     delayedTask = task;
-    delayedTaskDueNanos = System.nanoTime() + delayNanos;
+    delayedTaskDueNanos = environment.nanoTime() + delayNanos;
   }
 
-  private Task nextTask() throws InterruptedException {
-    for (Runnable due = delayedTask; due != null; due = delayedTask) {
-      long remainingNanos = delayedTaskDueNanos - System.nanoTime();
-      if (remainingNanos > 0) {
-        Task task = queue.poll(remainingNanos);
-        if (task != null) {
-          return task;
-        }
-      }
-      delayedTask = null;
-      due.run();
+  @Override
+  public long nanosUntilReady() {
+    if (queue.size() > 0) {
+      return 0;
     }
-    return queue.take();
+    return delayedTask == null
+        ? Long.MAX_VALUE
+        : Math.max(0, delayedTaskDueNanos - environment.nanoTime());
   }
 
-  private void run() {
+  @Override
+  public boolean step() {
     try {
-      while (process(nextTask())) {
+      Task task = nextTask();
+      if (task == null) {
+        return true;
+      }
+      if (process(task)) {
         trimHistoryIfRequested();
         metrics.onEntryApplied(state);
         if (heapBudget.mustFreeRetainedData(state)) {
           checkpointer.freeRetainedData();
         }
+        return true;
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (Throwable e) {
       terminated.completeExceptionally(e);
       fatalErrorHandler.accept(e);
-    } finally {
-      terminated.complete(true);
     }
+    terminated.complete(true);
+    return false;
+  }
+
+  /** Waits for a task. If the delayed task is due first, runs it and returns null. */
+  private @Nullable Task nextTask() throws InterruptedException {
+    Runnable delayed = delayedTask;
+    if (delayed == null) {
+      return queue.take();
+    }
+    long remainingNanos = delayedTaskDueNanos - environment.nanoTime();
+    Task task = remainingNanos > 0 ? queue.poll(remainingNanos) : null;
+    if (task == null) {
+      delayedTask = null;
+      delayed.run();
+    }
+    return task;
   }
 
   private void trimHistoryIfRequested() {
@@ -523,8 +547,8 @@ final class Applier implements LogConsumer {
     metrics.onCommand(command, result.outcome());
     if (result.outcome() instanceof Outcome.Rejected rejection
         && rejection.code() == ErrorCode.RUNTIMEINCONSISTENCY
-        && System.nanoTime() - nextWarningNanos >= 0) {
-      nextWarningNanos = System.nanoTime() + WARNING_INTERVAL_NANOS;
+        && environment.nanoTime() - nextWarningNanos >= 0) {
+      nextWarningNanos = environment.nanoTime() + WARNING_INTERVAL_NANOS;
       LOG.error(
           "Rejected an invalid command that should not have reached the Raft log: command={},"
               + " detail={}. Please report this as a bug.",

@@ -3,6 +3,7 @@ package io.quorate.server;
 import io.quorate.consensus.Replicator.ProposalResult;
 import io.quorate.server.NotAppliedException.Reason;
 import io.quorate.server.SubmitOptions.Flush;
+import io.quorate.server.env.Environment;
 import io.quorate.state.Command;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -44,6 +44,7 @@ final class Batcher {
   private static final int MAX_BOOT_OFFSET = 1 << 20;
 
   private final Object lock = new Object();
+  private final Environment environment;
   private final Proposer proposer;
   private final Clock clock;
   private final Scheduler scheduler;
@@ -96,6 +97,7 @@ final class Batcher {
    * @param commitLatencyNanos see {@link io.quorate.consensus.Replicator#commitLatencyNanos}
    */
   Batcher(
+      Environment environment,
       Proposer proposer,
       Clock clock,
       Scheduler scheduler,
@@ -103,6 +105,7 @@ final class Batcher {
       LongSupplier commitLatencyNanos,
       int member,
       long boot) {
+    this.environment = environment;
     this.proposer = proposer;
     this.clock = clock;
     this.scheduler = scheduler;
@@ -211,7 +214,7 @@ final class Batcher {
       if (queue.isEmpty() || !pacer.mayStart(inFlight, queue)) {
         return;
       }
-      delayNanos = pacer.onStart(inFlight, queue, System.nanoTime());
+      delayNanos = pacer.onStart(inFlight, queue, environment.nanoTime());
       batch = new InFlightBatch(boot, nextSequence++);
       inFlight.add(batch);
     }
@@ -528,7 +531,7 @@ final class Batcher {
    * previousBoot + 1} and exited before it was recorded.
    */
   private void advanceBoot(long previousBoot) {
-    boot = previousBoot + 1 + ThreadLocalRandom.current().nextInt(MAX_BOOT_OFFSET);
+    boot = previousBoot + 1 + environment.random().nextInt(MAX_BOOT_OFFSET);
     queue.requeue(takeWritesBefore(Long.MAX_VALUE));
     nextSequence = 0;
   }

@@ -1,5 +1,6 @@
 package io.quorate.server;
 
+import io.quorate.server.env.Environment;
 import io.quorate.server.limit.HeapSize;
 import io.quorate.server.limit.HeapUsage;
 import io.quorate.server.monitoring.ServerMetrics;
@@ -13,8 +14,8 @@ import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.tree.Znode;
 import io.quorate.storage.checkpoint.CheckpointStore;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -33,10 +34,9 @@ final class Checkpointer implements AutoCloseable {
 
   private final CheckpointStore store;
   private final ServerMetrics metrics;
-  private final HeapSize heap = HeapSize.ofThisJvm();
-  private final ScheduledThreadPoolExecutor executor =
-      new ScheduledThreadPoolExecutor(
-          1, task -> Thread.ofPlatform().name("quorate-checkpoint").daemon().unstarted(task));
+  private final Environment environment;
+  private final HeapSize heap;
+  private final ScheduledExecutorService executor;
   private final Object lock = new Object();
   private @Nullable Request pendingRequest;
   private volatile LongConsumer durableListener = index -> {};
@@ -83,9 +83,15 @@ final class Checkpointer implements AutoCloseable {
    * @param maxRetainedBytes see {@link #limitRetainedData}
    */
   Checkpointer(
-      CheckpointStore store, RestoredState restored, ServerMetrics metrics, long maxRetainedBytes) {
+      Environment environment,
+      CheckpointStore store,
+      RestoredState restored,
+      ServerMetrics metrics,
+      long maxRetainedBytes) {
     this.maxRetainedBytes = maxRetainedBytes;
-    executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    this.environment = environment;
+    heap = environment.heap();
+    executor = environment.newScheduler("quorate-checkpoint");
     this.store = store;
     this.metrics = metrics;
     if (restored.incremental()) {
@@ -200,16 +206,16 @@ final class Checkpointer implements AutoCloseable {
     if (executor.isShutdown()) {
       return;
     }
-    var freed = new CountDownLatch(1);
+    var freed = new CompletableFuture<Boolean>();
     isAwaited = true;
     store.setUrgency(100);
     executor.execute(
         () -> {
           saved = Baseline.EMPTY;
           savedBytes = 0;
-          freed.countDown();
+          freed.complete(true);
         });
-    freed.await();
+    environment.await(freed, Long.MAX_VALUE);
     isAwaited = false;
   }
 
@@ -255,7 +261,7 @@ final class Checkpointer implements AutoCloseable {
     if (request == null) {
       return false;
     }
-    long start = System.nanoTime();
+    long start = environment.nanoTime();
     replacedBytesAtWriting = request.replacedBytes;
     writingHistoryBytes = HeapUsage.of(request.state, heap).keyHistoryBytes();
     writingBytes = dataBytes(request.state);
@@ -278,7 +284,7 @@ final class Checkpointer implements AutoCloseable {
       replacedBytesAtSaved = request.replacedBytes;
       savedBytes = writingBytes;
       writingBytes = 0;
-      metrics.onCheckpoint(System.nanoTime() - start);
+      metrics.onCheckpoint(environment.nanoTime() - start);
       durableListener.accept(request.index);
       return true;
     } catch (RuntimeException | OutOfMemoryError e) {

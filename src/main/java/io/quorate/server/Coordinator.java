@@ -3,6 +3,7 @@ package io.quorate.server;
 import io.quorate.consensus.NoQuorumException;
 import io.quorate.consensus.Replicator;
 import io.quorate.server.NotAppliedException.Reason;
+import io.quorate.server.env.Environment;
 import io.quorate.server.limit.HeapBudget;
 import io.quorate.server.monitoring.ActivityTracker;
 import io.quorate.server.monitoring.AuditLog;
@@ -33,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * callbacks must not block.
  */
 public final class Coordinator {
+  private final Environment environment;
+  private final Executor retryExecutor;
   private final Replicator replicator;
   private final PublishedState published;
   private final Batcher batcher;
@@ -44,7 +47,7 @@ public final class Coordinator {
   private final ActivityTracker activity = new ActivityTracker();
   private final StalenessTracker stalenessTracker = new StalenessTracker();
   private final MigrationGate migrationGate = new MigrationGate(this::state);
-  private final ValueValidator validator = new ValueValidator();
+  private final ValueValidator validator;
   private final StallDetector stallDetector;
   private final ValidationGate validationGate;
   private final AtomicBoolean refreshInFlight = new AtomicBoolean();
@@ -56,6 +59,7 @@ public final class Coordinator {
   private volatile boolean caughtUp;
 
   Coordinator(
+      Environment environment,
       Replicator replicator,
       PublishedState published,
       Batcher batcher,
@@ -63,6 +67,9 @@ public final class Coordinator {
       Duration requestTimeout,
       ServerMetrics metrics,
       HeapBudget heapBudget) {
+    this.environment = environment;
+    this.retryExecutor = environment.delayedExecutor(20, TimeUnit.MILLISECONDS);
+    this.validator = new ValueValidator(environment);
     this.replicator = replicator;
     this.published = published;
     this.batcher = batcher;
@@ -196,7 +203,7 @@ public final class Coordinator {
                   + " completes; reads, deletes and writes of up to 1 KB still work. Retry in a few"
                   + " seconds, or raise -Xmx on all members"));
     }
-    long start = System.nanoTime();
+    long start = environment.nanoTime();
     CompletableFuture<WriteResult> future =
         batcher.submit(
             encoded,
@@ -210,7 +217,7 @@ public final class Coordinator {
     metrics.onWriteSubmitted();
     future.whenComplete(
         (r, failure) -> {
-          long nanos = System.nanoTime() - start;
+          long nanos = environment.nanoTime() - start;
           metrics.onWriteCompleted(submission.command(), nanos);
           if (failure != null) {
             metrics.onWriteFailed();
@@ -245,6 +252,10 @@ public final class Coordinator {
   /** Returns the ID of this cluster; empty until this member has joined it. */
   public String clusterId() {
     return replicator.membership().clusterId();
+  }
+
+  public Environment environment() {
+    return environment;
   }
 
   public MigrationGate migrationGate() {
@@ -342,7 +353,7 @@ public final class Coordinator {
               } else if (isNoQuorum(failure)
                   && !ready.isDone()
                   && clock.monotonicMs() < deadlineMs) {
-                RETRY_EXECUTOR.execute(() -> awaitReadIndex(ready, deadlineMs));
+                retryExecutor.execute(() -> awaitReadIndex(ready, deadlineMs));
               } else {
                 ready.completeExceptionally(noQuorum());
               }
@@ -393,9 +404,6 @@ public final class Coordinator {
   public OptionalLong stalenessMs(long zxid) {
     return stalenessTracker.stalenessMs(zxid, clock.monotonicMs());
   }
-
-  private static final Executor RETRY_EXECUTOR =
-      CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS);
 
   private static boolean isNoQuorum(Throwable failure) {
     Throwable cause = Failures.causeOf(failure);

@@ -5,6 +5,7 @@ import io.quorate.consensus.Replicator;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.cluster.LeaderPlacement;
 import io.quorate.server.cluster.MemberStatusTable;
+import io.quorate.server.env.Environment;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.kv.KvStore;
 import io.quorate.server.kv.ReplicatedKvStore;
@@ -37,9 +38,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -81,6 +80,8 @@ public final class QuorateServer implements AutoCloseable {
   private static final long FINAL_CHECKPOINT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   private final Options options;
+  private final Environment environment;
+
   private final Replicator replicator;
   private final PublishedState published;
   private final Batcher batcher;
@@ -96,9 +97,9 @@ public final class QuorateServer implements AutoCloseable {
   private final ReplicatedKvStore keys;
   private final WatchTable watches;
   private final PinnedStates pinnedStates;
-  private final ClientMemoryBudget clientMemory = ClientMemoryBudget.ofHeap();
+  private final ClientMemoryBudget clientMemory;
   private final MemberStatusTable memberStatus;
-  private final Ticker ticker = new Ticker(this::tick, this::isIdle);
+  private final Ticker ticker;
 
   private final AtomicBoolean closed = new AtomicBoolean();
   private final Map<Byte, UnaryOperator<byte[]>> rpcHandlers = new ConcurrentHashMap<>();
@@ -146,30 +147,38 @@ public final class QuorateServer implements AutoCloseable {
    */
   public QuorateServer(
       Options options, Replicator replicator, CheckpointStore store, RestoredState restored) {
-    this(options, replicator, store, restored, HeapSize.ofThisJvm());
+    this(options, replicator, store, restored, Environment.SYSTEM);
   }
 
-  QuorateServer(
+  public QuorateServer(
       Options options,
       Replicator replicator,
       CheckpointStore store,
       RestoredState restored,
-      HeapSize heap) {
-    this.heap = heap;
+      Environment environment) {
+    this.environment = environment;
+    this.heap = environment.heap();
     this.options = options;
     this.replicator = replicator;
+    clientMemory = ClientMemoryBudget.ofHeap(heap.maxBytes());
+    ticker = new Ticker(environment, this::tick, this::isIdle);
     reaper = new Reaper(options.clock(), options.containerDelay());
     checkpointer =
         new Checkpointer(
-            store, restored, options.metrics(), heap.maxBytes() / RETAINED_DATA_HEAP_DIVISOR);
+            environment,
+            store,
+            restored,
+            options.metrics(),
+            heap.maxBytes() / RETAINED_DATA_HEAP_DIVISOR);
     heapBudget = new HeapBudget(options.member(), heap, checkpointer::retainedBytes);
-    liveHeap = new LiveHeapMonitor(heap, options.clock()::monotonicMs);
+    liveHeap = new LiveHeapMonitor(heap, options.clock()::monotonicMs, environment.jvm());
     keyTrimmer = new KeyHistoryTrimmer(heapBudget);
     znodeTrimmer = new ZnodeHistoryTrimmer(heapBudget);
     published = new PublishedState(restored.state());
     watches = new WatchTable(restored.state());
     batcher =
         new Batcher(
+            environment,
             replicator::propose,
             options.clock(),
             this::scheduleOnApplier,
@@ -179,6 +188,7 @@ public final class QuorateServer implements AutoCloseable {
             options.boot());
     coordinator =
         new Coordinator(
+            environment,
             replicator,
             published,
             batcher,
@@ -187,12 +197,13 @@ public final class QuorateServer implements AutoCloseable {
             options.metrics(),
             heapBudget);
     coordinator.setSubmitListener(ticker::wakeUp);
-    pinnedStates = PinnedStates.ofHeap(coordinator::state);
+    pinnedStates = PinnedStates.ofHeap(coordinator::state, heap.maxBytes());
     memberStatus = new MemberStatusTable(options.clock());
     sessions = new SessionService(coordinator, options.clock(), options.member());
     keys = new ReplicatedKvStore(coordinator, options.clock(), LeaderRpc.LEASES.id());
     applier =
         new Applier(
+            environment,
             published,
             batcher,
             checkpointer,
@@ -568,20 +579,18 @@ public final class QuorateServer implements AutoCloseable {
     }
     batcher.stop();
     checkpointer.disableThrottle();
-    long startNanos = System.nanoTime();
+    long startNanos = environment.nanoTime();
     try {
-      while (!batcher.isIdle() && System.nanoTime() - startNanos < DRAIN_TIMEOUT_NANOS) {
-        Thread.sleep(5);
+      while (!batcher.isIdle() && environment.nanoTime() - startNanos < DRAIN_TIMEOUT_NANOS) {
+        environment.sleep(5);
       }
-      long remainingNanos = startNanos + FINAL_CHECKPOINT_TIMEOUT_NANOS - System.nanoTime();
-      replicator
-          .checkpointBeforeShutdown()
-          .toCompletableFuture()
-          .get(remainingNanos, TimeUnit.NANOSECONDS);
-    } catch (TimeoutException | ExecutionException e) {
-      LOG.info(
-          "Shutting down without a final checkpoint; the next start will replay the latest writes"
-              + " from the log");
+      long remainingNanos = startNanos + FINAL_CHECKPOINT_TIMEOUT_NANOS - environment.nanoTime();
+      if (!environment.await(
+          replicator.checkpointBeforeShutdown().toCompletableFuture(), remainingNanos)) {
+        LOG.info(
+            "Shutting down without a final checkpoint; the next start will replay the latest writes"
+                + " from the log");
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -1,8 +1,8 @@
 package io.quorate.server;
 
-import io.quorate.consensus.CriticalThreads;
+import io.quorate.server.env.Environment;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
@@ -22,11 +22,7 @@ public final class Ticker implements AutoCloseable {
    */
   private static final int IDLE_TICKS_THRESHOLD = 50;
 
-  private final ScheduledThreadPoolExecutor executor =
-      new ScheduledThreadPoolExecutor(
-          1,
-          CriticalThreads.registeringFactory(
-              Thread.ofPlatform().name("quorate-tick").daemon().factory()));
+  private final ScheduledExecutorService executor;
 
   private final LongConsumer tick;
   private final BooleanSupplier idle;
@@ -44,10 +40,10 @@ public final class Ticker implements AutoCloseable {
    * @param tick receives the scheduled time since its previous call, in milliseconds
    * @param idle whether no work is pending and none becomes due within an idle period
    */
-  public Ticker(LongConsumer tick, BooleanSupplier idle) {
+  public Ticker(Environment environment, LongConsumer tick, BooleanSupplier idle) {
     this.tick = tick;
     this.idle = idle;
-    executor.setRemoveOnCancelPolicy(true);
+    executor = environment.newCriticalScheduler("quorate-tick");
   }
 
   public void start() {

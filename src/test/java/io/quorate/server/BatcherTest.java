@@ -3,6 +3,7 @@ package io.quorate.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.consensus.Replicator.ProposalResult;
+import io.quorate.server.env.Environment;
 import io.quorate.state.ApplyResult;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
@@ -32,6 +33,7 @@ class BatcherTest {
   private long nowMs;
   private final Batcher batcher =
       new Batcher(
+          Environment.SYSTEM,
           (entry, delayNanos) -> {
             proposed.add(decodeBatch(entry.get()));
             return CompletableFuture.completedFuture(new ProposalResult.Committed(proposed.size()));

@@ -3,6 +3,7 @@ package io.quorate.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.consensus.LogConsumer.RestorePoint;
+import io.quorate.server.env.Environment;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
@@ -189,6 +190,7 @@ class CheckpointerTest {
 
   private static Checkpointer newCheckpointer(CheckpointStore store) {
     return new Checkpointer(
+        Environment.SYSTEM,
         store,
         new RestoredState(State.initial(LIMITS), RestorePoint.NONE, false),
         ServerMetrics.NONE,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.server.env.SystemEnvironment;
 import io.quorate.server.history.ReadView;
 import io.quorate.server.limit.HeapSize;
 import io.quorate.server.limit.HeapTooSmallException;
@@ -65,7 +66,9 @@ class FullHeapTest {
             Optional.empty(),
             divergence -> {},
             fatalError::complete);
-    server = new QuorateServer(options, replicator, store, RestoredState.load(store), HEAP);
+    server =
+        new QuorateServer(
+            options, replicator, store, RestoredState.load(store), new SystemEnvironment(HEAP));
     coordinator = server.coordinator();
     server.start();
     await().until(() -> coordinator.state().level() == FormatLevel.NEWEST);

@@ -3,6 +3,7 @@ package io.quorate.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.consensus.Replicator.ProposalResult;
+import io.quorate.server.env.Environment;
 import io.quorate.state.ApplyResult;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
@@ -50,6 +51,7 @@ class PipelinedBatcherTest {
 
   private final Batcher batcher =
       new Batcher(
+          Environment.SYSTEM,
           (entry, delayNanos) -> {
             untaken.add(new Proposal(entry, new CompletableFuture<>()));
             return untaken.getLast().result;

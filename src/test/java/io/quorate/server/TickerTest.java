@@ -2,6 +2,7 @@ package io.quorate.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.server.env.Environment;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
@@ -10,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class TickerTest {
   private final LinkedBlockingQueue<Long> periods = new LinkedBlockingQueue<>();
   private final AtomicBoolean idle = new AtomicBoolean(true);
-  private final Ticker ticker = new Ticker(periods::add, idle::get);
+  private final Ticker ticker = new Ticker(Environment.SYSTEM, periods::add, idle::get);
 
   @AfterEach
   void stop() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.server.NotAppliedException.Reason;
+import io.quorate.server.env.Environment;
 import io.quorate.server.rules.ValueValidator;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
@@ -44,7 +45,7 @@ class ValidationGateTest {
   private record Proposal(Submission submission, CompletableFuture<WriteResult> future) {}
 
   private final BlockingQueue<Proposal> log = new LinkedBlockingQueue<>();
-  private final ValueValidator validator = new ValueValidator();
+  private final ValueValidator validator = new ValueValidator(Environment.SYSTEM);
   private final CompletableFuture<Void> validatorResumed = new CompletableFuture<>();
   private volatile State state = State.initial(ClusterSettings.DEFAULT);
   private volatile Consumer<Proposal> onProposal = log::add;

@@ -45,8 +45,8 @@ public final class PinnedStates {
   }
 
   /** Creates an instance whose pinned states may retain 1/8 of the heap. */
-  public static PinnedStates ofHeap(Supplier<State> currentState) {
-    return new PinnedStates(currentState, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+  public static PinnedStates ofHeap(Supplier<State> currentState, long heapBytes) {
+    return new PinnedStates(currentState, heapBytes / HEAP_DIVISOR);
   }
 
   /**

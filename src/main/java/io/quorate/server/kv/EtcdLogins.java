@@ -3,6 +3,7 @@ package io.quorate.server.kv;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.security.auth.EtcdPasswords;
 import io.quorate.security.auth.EtcdTokens;
+import io.quorate.server.env.Environment;
 import io.quorate.state.EtcdIdentities;
 import io.quorate.state.mvcc.KeyError;
 import io.quorate.state.mvcc.auth.Accounts;
@@ -20,10 +21,11 @@ import java.util.function.LongSupplier;
 public final class EtcdLogins {
   private final KvStore store;
   private final EtcdTokens tokens;
-  private final PasswordQueue queue =
-      new PasswordQueue(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+  private final PasswordQueue queue;
 
-  public EtcdLogins(KvStore store, LongSupplier wallMs) {
+  public EtcdLogins(Environment environment, KvStore store, LongSupplier wallMs) {
+    this.queue =
+        new PasswordQueue(environment, Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
     this.store = store;
     this.tokens = new EtcdTokens(wallMs);
   }

@@ -1,5 +1,6 @@
 package io.quorate.server.kv;
 
+import io.quorate.server.env.Environment;
 import io.quorate.state.mvcc.KeyEvent;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeySpace;
@@ -12,9 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
@@ -49,13 +48,13 @@ final class KeyWatchNotifier implements AutoCloseable {
   static final long MAX_BATCH_DELAY_MS = 100;
 
   private static final Logger LOG = LoggerFactory.getLogger(KeyWatchNotifier.class);
-  private static final long THREAD_KEEP_ALIVE_SECONDS = 10;
 
   /** Sentinel for the next revision of a watch whose history has been replaced. */
   private static final long REWOUND = -1;
 
   private final Supplier<KeySpace> latestKeys;
-  private final ThreadPoolExecutor executor;
+  private final Environment environment;
+  private final ExecutorService executor;
   private final AtomicBoolean dispatchScheduled = new AtomicBoolean();
 
   /** Written only while holding {@code lock}. */
@@ -72,17 +71,10 @@ final class KeyWatchNotifier implements AutoCloseable {
   /** Number of times the revision has decreased, as when a standby reloads from its source. */
   private long rewinds;
 
-  KeyWatchNotifier(Supplier<KeySpace> latestKeys) {
+  KeyWatchNotifier(Environment environment, Supplier<KeySpace> latestKeys) {
     this.latestKeys = latestKeys;
-    executor =
-        new ThreadPoolExecutor(
-            1,
-            1,
-            THREAD_KEEP_ALIVE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().name("quorate-key-watches").daemon().factory());
-    executor.allowCoreThreadTimeOut(true);
+    this.environment = environment;
+    executor = environment.newPool("quorate-key-watches", 1, 0);
   }
 
   KeyWatch open(KeyRange range, long fromRevision, Runnable ready) {
@@ -218,7 +210,8 @@ final class KeyWatchNotifier implements AutoCloseable {
         isDelaying = true;
         long maxNanos = TimeUnit.MILLISECONDS.toNanos(MAX_BATCH_DELAY_MS);
         long nanos = Math.min(size * BATCH_DELAY_NANOS_PER_WATCH, maxNanos);
-        CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, executor)
+        environment
+            .delayedExecutor(nanos, TimeUnit.NANOSECONDS, executor)
             .execute(this::endBatchDelay);
       }
     }

@@ -18,7 +18,6 @@ import io.quorate.state.mvcc.Lease;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -28,8 +27,7 @@ import java.util.function.Function;
  * Thread-safe.
  */
 final class LeaseLookup {
-  private static final Executor RETRY_EXECUTOR =
-      CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS);
+  private static final long RETRY_DELAY_MS = 20;
 
   private final Coordinator coordinator;
   private final Clock clock;
@@ -86,7 +84,10 @@ final class LeaseLookup {
                 result.complete(ttl.get());
               } else if (clock.monotonicMs() < deadlineMs
                   && (failure == null || isRetryable(failure))) {
-                RETRY_EXECUTOR.execute(() -> execute(request, missingLeaseTtl, deadlineMs, result));
+                coordinator
+                    .environment()
+                    .delayedExecutor(RETRY_DELAY_MS, TimeUnit.MILLISECONDS)
+                    .execute(() -> execute(request, missingLeaseTtl, deadlineMs, result));
               } else {
                 result.completeExceptionally(
                     failure != null

@@ -2,11 +2,13 @@ package io.quorate.server.kv;
 
 import io.quorate.server.NotAppliedException;
 import io.quorate.server.NotAppliedException.Reason;
+import io.quorate.server.env.Environment;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -23,13 +25,15 @@ final class PasswordQueue {
   static final int MAX_WAITING_PER_CLIENT = 2_000;
 
   private final int maxThreads;
+  private final Executor pool;
 
   // Guarded by this.
   private final LinkedHashMap<String, Queue<Runnable>> byClient = new LinkedHashMap<>();
   private int waiting;
   private int threads;
 
-  PasswordQueue(int maxThreads) {
+  PasswordQueue(Environment environment, int maxThreads) {
+    this.pool = environment.newPool("quorate-passwords", maxThreads, 0);
     this.maxThreads = maxThreads;
   }
 
@@ -59,7 +63,7 @@ final class PasswordQueue {
             byClient.computeIfAbsent(client, name -> new ArrayDeque<>())::add);
     if (threads < maxThreads) {
       threads++;
-      Thread.ofPlatform().name("quorate-passwords").daemon().start(this::drain);
+      pool.execute(this::drain);
     }
     return result;
   }

@@ -40,8 +40,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -77,14 +75,14 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
   public ReplicatedKvStore(Coordinator coordinator, Clock clock, byte leaseRpcType) {
     this.coordinator = coordinator;
     this.clock = clock;
-    watchNotifier = new KeyWatchNotifier(this::latestKeys);
+    watchNotifier = new KeyWatchNotifier(coordinator.environment(), this::latestKeys);
     leaseTracker = new LeaseTracker(coordinator, clock);
     leaseRpcBatcher = new LeaseRpcBatcher(coordinator.replicator(), leaseRpcType);
-    readers = Executors.newVirtualThreadPerTaskExecutor();
+    readers = coordinator.environment().newVirtualThreadPerTaskExecutor();
     hasher = new KeyHasher();
     author = Author.ANYONE;
     submitOptions = SubmitOptions.ETCD;
-    logins = new EtcdLogins(this, System::currentTimeMillis);
+    logins = new EtcdLogins(coordinator.environment(), this, Clock.SYSTEM::wallMs);
   }
 
   private ReplicatedKvStore(ReplicatedKvStore parent, Author author, SubmitOptions submitOptions) {
@@ -215,7 +213,7 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
           return toTxnResult(
               new Outcome.OfKeys(state.keys().revision(), state.keys().read(txn).outcome()));
         };
-    long startNanos = System.nanoTime();
+    long startNanos = coordinator.environment().nanoTime();
     CompletableFuture<State> state = coordinator.read(consistency);
     CompletableFuture<Revisioned<TxnResult>> result =
         txn.isPointRead()
@@ -230,7 +228,7 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
                       ActivityTracker.Kind.READ,
                       txn,
                       author.identities(),
-                      System.nanoTime() - startNanos));
+                      coordinator.environment().nanoTime() - startNanos));
     }
     return result;
   }
@@ -439,7 +437,7 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
 
   @Override
   public CompletableFuture<Revisioned<LeaseTtl>> grant(long id, long ttlSeconds) {
-    long leaseId = id == 0 ? ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE) : id;
+    long leaseId = id == 0 ? coordinator.environment().random().nextLong(1, Long.MAX_VALUE) : id;
     return authorizeAndSubmit(new KeyCommand.Grant(leaseId, ttlSeconds))
         .thenApply(
             outcome -> {

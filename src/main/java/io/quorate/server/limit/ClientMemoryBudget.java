@@ -73,7 +73,11 @@ public final class ClientMemoryBudget {
 
   /** Creates a budget of 1/4 of the heap in total, and 1/4 of that per client. */
   public static ClientMemoryBudget ofHeap() {
-    long maxBytes = Runtime.getRuntime().maxMemory() / HEAP_DIVISOR;
+    return ofHeap(Runtime.getRuntime().maxMemory());
+  }
+
+  public static ClientMemoryBudget ofHeap(long heapBytes) {
+    long maxBytes = heapBytes / HEAP_DIVISOR;
     return new ClientMemoryBudget(maxBytes, maxBytes / CLIENT_SHARE_DIVISOR);
   }
 

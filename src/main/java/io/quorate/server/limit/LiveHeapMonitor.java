@@ -33,8 +33,8 @@ public final class LiveHeapMonitor {
   private boolean exhausted;
 
   /** The heap of the running JVM. Tests override it. */
-  static class Jvm {
-    long usedBytes() {
+  public static class Jvm {
+    protected long usedBytes() {
       return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
     }
 
@@ -49,11 +49,7 @@ public final class LiveHeapMonitor {
     }
   }
 
-  public LiveHeapMonitor(HeapSize heap, LongSupplier clockMs) {
-    this(heap, clockMs, new Jvm());
-  }
-
-  LiveHeapMonitor(HeapSize heap, LongSupplier clockMs, Jvm jvm) {
+  public LiveHeapMonitor(HeapSize heap, LongSupplier clockMs, Jvm jvm) {
     this.jvm = jvm;
     this.clockMs = clockMs;
     maxLiveBytes = heap.percent(MAX_LIVE_PERCENT);

@@ -78,10 +78,6 @@ public final class RecipeService {
     public Wait withDisconnectCheck(BooleanSupplier disconnected) {
       return new Wait(client, deadlineNanos, cancellation, disconnected);
     }
-
-    boolean isExpired() {
-      return cancellation.isDone() || deadlineNanos - System.nanoTime() <= 0;
-    }
   }
 
   /** The result of a request to acquire a lock or join a group. */
@@ -127,7 +123,7 @@ public final class RecipeService {
                   case Rejected rejected
                       when rejected.code() == ErrorCode.LOCKED
                           && submission.command() instanceof Command.EnterOnce once
-                          && !wait.isExpired() ->
+                          && !isExpired(wait) ->
                       waiters
                           .awaitEmpty(once.lockPath(), submission.author().sessionId(), wait)
                           .thenCompose(
@@ -151,7 +147,7 @@ public final class RecipeService {
    * A request behind a long wait queue is not urgent, so it shares the next release's log entry.
    */
   private CompletableFuture<WriteResult> submitAcquire(Submission submission, Wait wait) {
-    return !wait.isExpired()
+    return !isExpired(wait)
             && submission.command() instanceof Command.Enter enter
             && enter.mode().equals(LockNode.Mode.LOCK)
             && WaitQueue.of(coordinator.state(), enter.lockPath())
@@ -183,7 +179,7 @@ public final class RecipeService {
     if (queue.isGranted(lockNode)) {
       return CompletableFuture.completedFuture(new AcquireResult.Granted(lockNode, state));
     }
-    if (wait.isExpired()) {
+    if (isExpired(wait)) {
       return CompletableFuture.completedFuture(
           new AcquireResult.Waiting(lockNode, queue.countAhead(lockNode), state));
     }
@@ -258,7 +254,7 @@ public final class RecipeService {
   private CompletableFuture<BarrierResult> awaitBarrier(
       Submission submission, Outcome.Found found, WriteResult writeResult, Wait wait) {
     LockNode lockNode = LockNode.at(found.path(), found.stat().czxid());
-    if (wait.isExpired()) {
+    if (isExpired(wait)) {
       return CompletableFuture.completedFuture(
           new BarrierResult.Waiting(
               WaitQueue.of(writeResult.state(), lockNode.lockPath())
@@ -343,7 +339,7 @@ public final class RecipeService {
           if (!(writeResult.outcome() instanceof Outcome.MultiResult several)) {
             throw unexpected(writeResult);
           }
-          if (!several.results().isEmpty() || wait.isExpired()) {
+          if (!several.results().isEmpty() || isExpired(wait)) {
             return CompletableFuture.completedFuture(
                 toTakeResult(command.queue(), several, writeResult));
           }
@@ -408,13 +404,18 @@ public final class RecipeService {
 
   // Waiting
 
+  private boolean isExpired(Wait wait) {
+    return wait.cancellation.isDone()
+        || wait.deadlineNanos - coordinator.environment().nanoTime() <= 0;
+  }
+
   private interface RejectionMapper<T> {
     T map(Rejected rejection);
   }
 
   private <T> CompletableFuture<T> withWaiterSlot(
       Wait wait, RejectionMapper<T> mapper, Supplier<CompletableFuture<T>> request) {
-    if (wait.isExpired()) {
+    if (isExpired(wait)) {
       return request.get();
     }
     if (!waiters.tryAcquireSlot(wait.client)) {

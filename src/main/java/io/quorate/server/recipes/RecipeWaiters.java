@@ -63,7 +63,9 @@ final class RecipeWaiters {
     this.watches = watches;
     this.executor = executor;
     this.heartbeatExecutor =
-        CompletableFuture.delayedExecutor(HEARTBEAT_INTERVAL_MS, TimeUnit.MILLISECONDS, executor);
+        coordinator
+            .environment()
+            .delayedExecutor(HEARTBEAT_INTERVAL_MS, TimeUnit.MILLISECONDS, executor);
   }
 
   /** Why a waiting request was woken. */
@@ -406,10 +408,12 @@ final class RecipeWaiters {
     if (waiter.woken.isDone()) {
       return waiter.woken;
     }
-    long remainingNanos = wait.deadlineNanos() - System.nanoTime();
+    long remainingNanos = wait.deadlineNanos() - coordinator.environment().nanoTime();
     parked.add(waiter);
-    waiter.woken.completeOnTimeout(
-        WakeReason.TIMEOUT, Math.max(0, remainingNanos), TimeUnit.NANOSECONDS);
+    coordinator
+        .environment()
+        .completeOnTimeout(
+            waiter.woken, WakeReason.TIMEOUT, Math.max(0, remainingNanos), TimeUnit.NANOSECONDS);
     wait.cancellation().thenRun(() -> waiter.woken.complete(WakeReason.TIMEOUT));
     if (stopped) {
       waiter.woken.complete(WakeReason.TIMEOUT);

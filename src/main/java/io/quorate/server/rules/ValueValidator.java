@@ -1,5 +1,6 @@
 package io.quorate.server.rules;
 
+import io.quorate.server.env.Environment;
 import io.quorate.state.WrittenValue;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.Rules;
@@ -12,9 +13,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -29,27 +29,14 @@ public final class ValueValidator implements AutoCloseable {
   private static final int THREADS = 2;
   private static final int MAX_SMALL_BYTES = 16 << 10;
   private static final long STACK_BYTES = 4L << 20;
-  private static final long IDLE_SECONDS = 10;
 
   private final SchemaCache schemas = new SchemaCache();
-  private final ThreadPoolExecutor smallRequests = newExecutor();
-  private final ThreadPoolExecutor largeRequests = newExecutor();
+  private final ExecutorService smallRequests;
+  private final ExecutorService largeRequests;
 
-  private static ThreadPoolExecutor newExecutor() {
-    var executor =
-        new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Thread.ofPlatform()
-                .name("quorate-validator")
-                .daemon()
-                .stackSize(STACK_BYTES)
-                .factory());
-    executor.allowCoreThreadTimeOut(true);
-    return executor;
+  public ValueValidator(Environment environment) {
+    smallRequests = environment.newPool("quorate-validator", THREADS, STACK_BYTES);
+    largeRequests = environment.newPool("quorate-validator", THREADS, STACK_BYTES);
   }
 
   /**
@@ -66,7 +53,7 @@ public final class ValueValidator implements AutoCloseable {
    * Like {@link #submit(Function)}. Large values have their own threads, so they delay no others.
    */
   public <T> CompletableFuture<T> submit(long valueBytes, Function<Request, T> work) {
-    ThreadPoolExecutor executor = valueBytes <= MAX_SMALL_BYTES ? smallRequests : largeRequests;
+    ExecutorService executor = valueBytes <= MAX_SMALL_BYTES ? smallRequests : largeRequests;
     try {
       return CompletableFuture.supplyAsync(() -> work.apply(new Request()), executor);
     } catch (RejectedExecutionException e) {

@@ -14,13 +14,13 @@ import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import java.nio.ByteBuffer;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
 
 /**
  * The client-facing session operations: open, attach, keep alive and close. Expiry is handled by
@@ -34,13 +34,14 @@ public final class SessionService {
   private final Clock clock;
   private final int member;
   private final SessionDiagnostics diagnostics;
-  private final SecureRandom random = new SecureRandom();
+  private final RandomGenerator random;
   private final SessionIds ids;
   private final SessionTracker tracker;
 
   public SessionService(Coordinator coordinator, Clock clock, int member) {
     this.coordinator = coordinator;
     this.clock = clock;
+    this.random = coordinator.environment().random();
     this.member = member;
     this.diagnostics = new SessionDiagnostics(clock);
     this.ids = new SessionIds(member);

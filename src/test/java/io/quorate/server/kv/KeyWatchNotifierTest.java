@@ -2,6 +2,7 @@ package io.quorate.server.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.server.env.Environment;
 import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.KeyEvent;
 import io.quorate.state.mvcc.KeyRange;
@@ -29,7 +30,7 @@ class KeyWatchNotifierTest {
   private static final int GROUP_SIZE = 500;
 
   private volatile KeySpace keys = KeySpace.EMPTY;
-  private final KeyWatchNotifier notifier = new KeyWatchNotifier(() -> keys);
+  private final KeyWatchNotifier notifier = new KeyWatchNotifier(Environment.SYSTEM, () -> keys);
   private final BlockingQueue<Watcher> woken = new LinkedBlockingQueue<>();
 
   @AfterEach

@@ -2,6 +2,7 @@ package io.quorate.server.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.server.env.Environment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -10,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class PasswordQueueTest {
-  private final PasswordQueue queue = new PasswordQueue(1);
+  private final PasswordQueue queue = new PasswordQueue(Environment.SYSTEM, 1);
   private final CompletableFuture<Boolean> release = new CompletableFuture<>();
   private final List<String> order = new ArrayList<>();
 

@@ -16,7 +16,7 @@ class LiveHeapMonitorTest {
           () -> nowMs,
           new LiveHeapMonitor.Jvm() {
             @Override
-            long usedBytes() {
+            protected long usedBytes() {
               return usedBytes;
             }
 

@@ -6,6 +6,7 @@ import static io.quorate.state.rules.Rule.Format.YAML;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.server.env.Environment;
 import io.quorate.state.WrittenValue;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
@@ -26,7 +27,7 @@ import org.springframework.boot.env.PropertiesPropertySourceLoader;
 import org.springframework.core.io.ByteArrayResource;
 
 class ValueValidatorTest {
-  private static final ValueValidator VALIDATOR = new ValueValidator();
+  private static final ValueValidator VALIDATOR = new ValueValidator(Environment.SYSTEM);
 
   private static final String POOL =
       """

@@ -261,15 +261,24 @@ final class EventQueue implements WatchTable.Subscriber {
     lock.lock();
     try {
       long remainingNanos = timeoutNanos;
-      while (events.isEmpty()
-          && subscription != null
-          && !closed
-          && caughtUpWaiters.isEmpty()
-          && !woken
-          && remainingNanos > 0) {
+      while (isIdle() && remainingNanos > 0) {
         remainingNanos = activity.awaitNanos(remainingNanos);
       }
       woken = false;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns whether {@link #awaitActivity} would wait. */
+  boolean isIdle() {
+    lock.lock();
+    try {
+      return events.isEmpty()
+          && subscription != null
+          && !closed
+          && caughtUpWaiters.isEmpty()
+          && !woken;
     } finally {
       lock.unlock();
     }

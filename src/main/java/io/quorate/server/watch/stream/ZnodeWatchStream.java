@@ -1,5 +1,6 @@
 package io.quorate.server.watch.stream;
 
+import io.quorate.server.env.Environment;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
 import io.quorate.server.limit.ClientMemoryBudget;
@@ -15,6 +16,7 @@ import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -60,7 +62,15 @@ public final class ZnodeWatchStream {
   /** The initial snapshot; null if none was requested or once sending has started. */
   private @Nullable InitialSnapshot initial;
 
-  private long lastBookmarkNanos = System.nanoTime();
+  /** The rest of the initial snapshot, while it is being sent. */
+  private @Nullable InitialEvents initialEvents;
+
+  private Phase phase = Phase.NEW;
+
+  /** The memory that the next step waits for; -1 if it waits for none. */
+  private long awaitedBytes = -1;
+
+  private long lastBookmarkNanos;
   private volatile boolean bookmarkRequested;
 
   private final EventQueue queue;
@@ -71,6 +81,16 @@ public final class ZnodeWatchStream {
 
   /** The zxid of the last sent event if that did not end its transaction, else 0. */
   private long unfinishedZxid;
+
+  private enum Phase {
+    NEW,
+    SNAPSHOT,
+    HISTORY,
+    LIVE,
+    /** Subscribed, with all events sent. */
+    IDLE,
+    ENDED
+  }
 
   /** Writes to the client. Any call may block until the client reads. */
   public interface Sink {
@@ -101,7 +121,14 @@ public final class ZnodeWatchStream {
 
   /** The shared components that supply a stream's events and limit its memory. */
   public record Sources(
-      WatchTable watches, PinnedStates pinnedStates, ClientMemoryBudget clientMemory) {}
+      WatchTable watches,
+      PinnedStates pinnedStates,
+      ClientMemoryBudget clientMemory,
+      Environment environment) {
+    public Sources(WatchTable watches, PinnedStates pinnedStates, ClientMemoryBudget clientMemory) {
+      this(watches, pinnedStates, clientMemory, Environment.SYSTEM);
+    }
+  }
 
   /**
    * The client of a stream.
@@ -136,6 +163,7 @@ public final class ZnodeWatchStream {
     this.scope = subscribedScope(spec);
     this.reader = reader;
     this.sink = sink;
+    this.lastBookmarkNanos = sources.environment.nanoTime();
     this.cursor = new HistoryCursor(path, scope, after);
     this.initial = initial;
     this.startZxid = start.zxid();
@@ -273,122 +301,144 @@ public final class ZnodeWatchStream {
    * retained history. Must be called only once.
    */
   public void run() throws IOException, InterruptedException {
+    while (step()) {}
+  }
+
+  /** Does the next part of {@link #run}. Returns false once the stream has ended. */
+  public boolean step() throws IOException, InterruptedException {
+    Phase next = Phase.ENDED;
     try {
-      if (queue.isClosed() || !account.tryReserve(OVERHEAD_BYTES + 2L * path.toString().length())) {
-        return;
+      if (awaitedBytes >= 0) {
+        queue.awaitCapacity(awaitedBytes);
+        awaitedBytes = -1;
       }
-      sink.onStart(startZxid);
-      sink.flush();
-      if (initial != null && !sendInitialSnapshot(initial)) {
-        return;
-      }
-      while (!queue.isClosed()) {
-        if (!catchUp()) {
-          return;
-        }
-        sendLiveEvents();
+      if (!queue.isClosed()) {
+        next =
+            switch (phase) {
+              case NEW -> start();
+              case SNAPSHOT -> sendSnapshotChunk(Objects.requireNonNull(initialEvents));
+              case HISTORY -> sendHistoryBatch();
+              case LIVE -> sendLiveEvent();
+              case IDLE -> {
+                queue.awaitActivity(nanosUntilBookmark());
+                yield Phase.LIVE;
+              }
+              case ENDED -> Phase.ENDED;
+            };
       }
     } finally {
-      cleanUp();
+      phase = next;
+      if (next == Phase.ENDED) {
+        cleanUp();
+      }
+    }
+    return next != Phase.ENDED;
+  }
+
+  /** Returns whether {@link #step} would proceed without waiting, and reserves its memory if so. */
+  public boolean tryPrepareStep() {
+    if (awaitedBytes >= 0) {
+      return queue.isClosed() || queue.tryBeginWrite(awaitedBytes);
+    }
+    return phase != Phase.IDLE || !queue.isIdle() || nanosUntilBookmark() <= 0;
+  }
+
+  private Phase start() throws IOException {
+    if (!account.tryReserve(OVERHEAD_BYTES + 2L * path.toString().length())) {
+      return Phase.ENDED;
+    }
+    sink.onStart(startZxid);
+    sink.flush();
+    if (initial == null) {
+      return Phase.HISTORY;
+    }
+    initialEvents =
+        new InitialEvents(
+            sources.pinnedStates.pin(initial.view),
+            path,
+            scope,
+            reader.identities,
+            initial.view.zxid(),
+            initial.skip);
+    initial = null; // so that only the pin retains the old tree
+    return Phase.SNAPSHOT;
+  }
+
+  private void closeSnapshot() {
+    if (initialEvents != null) {
+      initialEvents.close();
+      initialEvents = null;
     }
   }
 
   private void cleanUp() {
+    closeSnapshot();
     queue.close();
     queue.unsubscribe();
     queue.takeCaughtUpWaiters().forEach(waiter -> waiter.complete(Long.MAX_VALUE));
     account.close();
   }
 
-  /**
-   * Sends the initial snapshot.
-   *
-   * @return false if the pinned state was evicted before the client had read all of it
-   */
-  private boolean sendInitialSnapshot(InitialSnapshot snapshot)
-      throws IOException, InterruptedException {
-    long zxid = snapshot.view.zxid();
-    try (var events =
-        new InitialEvents(
-            sources.pinnedStates.pin(snapshot.view),
-            path,
-            scope,
-            reader.identities,
-            zxid,
-            snapshot.skip)) {
-      // Drop these references, so that only the pin retains the old tree.
-      initial = null;
-      snapshot = null;
-      boolean hasMore = true;
-      while (hasMore && !queue.isClosed()) {
-        Optional<InitialEvents.Chunk> chunk = events.next(access);
-        if (chunk.isEmpty()) {
-          sink.onLagged(events.positionBeforeChunk(), events.positionBeforeChunk());
-          sink.flush();
-          return false;
-        }
-        if (chunk.get().isAccessChanged()) {
-          sink.onAccessChanged(events.positionBeforeChunk());
-        }
-        if (!queue.tryBeginWrite(chunk.get().weightBytes())) {
-          long weightBytes = chunk.get().weightBytes();
-          events.rewind();
-          chunk = Optional.empty();
-          queue.awaitCapacity(weightBytes);
-          continue;
-        }
-        for (TreeEvent event : chunk.get().events()) {
-          sink.onEvent(event, true);
-          bookmarkIfDue(event.position());
-        }
-        queue.endWrite();
-        bookmarkIfDue(chunk.get().position());
-        hasMore = chunk.get().hasMore();
-      }
-      if (!hasMore) { // if closed early, a bookmark would skip the rest of the snapshot
-        sendBookmark();
-      }
-      return true;
+  /** Ends the stream if the pinned state was evicted before the client had read all of it. */
+  private Phase sendSnapshotChunk(InitialEvents events) throws IOException {
+    InitialEvents.Chunk chunk = events.next(access).orElse(null);
+    if (chunk == null) {
+      sink.onLagged(events.positionBeforeChunk(), events.positionBeforeChunk());
+      sink.flush();
+      return Phase.ENDED;
     }
+    if (chunk.isAccessChanged()) {
+      sink.onAccessChanged(events.positionBeforeChunk());
+    }
+    if (!queue.tryBeginWrite(chunk.weightBytes())) {
+      awaitedBytes = chunk.weightBytes();
+      events.rewind();
+      return Phase.SNAPSHOT;
+    }
+    for (TreeEvent event : chunk.events()) {
+      sink.onEvent(event, true);
+      bookmarkIfDue(event.position());
+    }
+    queue.endWrite();
+    bookmarkIfDue(chunk.position());
+    if (chunk.hasMore()) {
+      return Phase.SNAPSHOT;
+    }
+    closeSnapshot();
+    sendBookmark();
+    return Phase.HISTORY;
   }
 
   /**
-   * Sends events from the history up to the point at which the queue takes over.
-   *
-   * @return false if the client has fallen behind the retained history
+   * Sends events from the history, up to the point at which the queue takes over. Ends the stream
+   * if the client has fallen behind the retained history.
    */
-  private boolean catchUp() throws IOException, InterruptedException {
-    while (!queue.isClosed()) {
-      EventPosition sent = cursor.position();
-      Optional<HistoryCursor.Batch> batch = readAndReserve(queue.subscribe(watches, path, scope));
-      if (batch.isEmpty()) {
-        sendLagged();
-        return false;
-      }
-      if (hasPurgedValue(batch.get())) {
-        sink.onLagged(sent, EventPosition.after(watches.dispatchedState().kept().lastPurgeZxid()));
-        sink.flush();
-        return false;
-      }
-      boolean caughtUp = batch.get().caughtUp();
-      if (!caughtUp) {
-        queue.unsubscribe(); // the cursor will read these events from the history
-      }
-      if (caughtUp || !batch.get().events().isEmpty()) {
-        send(batch.get().events());
-      }
-      if (caughtUp) {
-        return true;
-      }
+  private Phase sendHistoryBatch() throws IOException {
+    EventPosition sent = cursor.position();
+    HistoryCursor.Batch batch = readAndReserve(queue.subscribe(watches, path, scope)).orElse(null);
+    if (batch == null) {
+      sendLagged();
+      return Phase.ENDED;
     }
-    return true;
+    if (hasPurgedValue(batch)) {
+      sink.onLagged(sent, EventPosition.after(watches.dispatchedState().kept().lastPurgeZxid()));
+      sink.flush();
+      return Phase.ENDED;
+    }
+    if (!batch.caughtUp()) {
+      queue.unsubscribe(); // the cursor will read these events from the history
+    }
+    if (batch.caughtUp() || !batch.events().isEmpty()) {
+      send(batch.events());
+    }
+    return batch.caughtUp() ? Phase.LIVE : Phase.HISTORY;
   }
 
   /**
    * Reads the next batch from the history and charges it to the client's memory budget. If the
-   * budget is exhausted, discards the batch, waits for capacity and returns a batch without events.
+   * budget is exhausted, returns a batch without events, and the next step waits for capacity.
    */
-  private Optional<HistoryCursor.Batch> readAndReserve(long untilZxid) throws InterruptedException {
+  private Optional<HistoryCursor.Batch> readAndReserve(long untilZxid) {
     EventPosition before = cursor.position();
     Optional<HistoryCursor.Batch> batch = readBatch(untilZxid);
     long weightBytes =
@@ -399,9 +449,7 @@ public final class ZnodeWatchStream {
       return batch;
     }
     cursor = new HistoryCursor(path, scope, before);
-    batch = Optional.empty(); // allow GC of the events during the wait
-    queue.unsubscribe();
-    queue.awaitCapacity(weightBytes);
+    awaitedBytes = weightBytes;
     return Optional.of(new HistoryCursor.Batch(List.of(), false));
   }
 
@@ -467,36 +515,38 @@ public final class ZnodeWatchStream {
             || (!isVisible && access.isMissed(event, latest.policies())));
   }
 
-  /** Sends live events from the queue until the subscription ends or the stream is closed. */
-  private void sendLiveEvents() throws IOException, InterruptedException {
-    while (!queue.isClosed()) {
-      TreeEvent event = queue.poll();
-      if (event != null) {
-        // The client may already have received this event from a member that was further ahead.
-        if (event.position().compareTo(cursor.position()) > 0) {
-          cursor.advanceTo(event.position());
-          send(event);
-        }
-        queue.endWrite();
-        continue;
+  /** Sends the next event from the queue or, if there is none, a bookmark that is due. */
+  private Phase sendLiveEvent() throws IOException {
+    TreeEvent event = queue.poll();
+    if (event != null) {
+      // The client may already have received this event from a member that was further ahead.
+      if (event.position().compareTo(cursor.position()) > 0) {
+        cursor.advanceTo(event.position());
+        send(event);
       }
-      sink.flush();
-      if (!queue.isLive()) {
-        return;
-      }
-      notifyCaughtUpWaiters();
-      if (unfinishedZxid != 0 && advanceIfCaughtUp()) { // the rest was not for this stream
-        unfinishedZxid = 0;
-        bookmarkRequested = true;
-      }
-      if (bookmarkRequested || System.nanoTime() - lastBookmarkNanos >= BOOKMARK_INTERVAL_NANOS) {
-        bookmarkRequested = false;
-        advanceIfCaughtUp();
-        sendBookmark();
-        sink.flush();
-      }
-      queue.awaitActivity(BOOKMARK_INTERVAL_NANOS - (System.nanoTime() - lastBookmarkNanos));
+      queue.endWrite();
+      return Phase.LIVE;
     }
+    sink.flush();
+    if (!queue.isLive()) {
+      return Phase.HISTORY;
+    }
+    notifyCaughtUpWaiters();
+    if (unfinishedZxid != 0 && advanceIfCaughtUp()) { // the rest was not for this stream
+      unfinishedZxid = 0;
+      bookmarkRequested = true;
+    }
+    if (bookmarkRequested || nanosUntilBookmark() <= 0) {
+      bookmarkRequested = false;
+      advanceIfCaughtUp();
+      sendBookmark();
+      sink.flush();
+    }
+    return Phase.IDLE;
+  }
+
+  private long nanosUntilBookmark() {
+    return BOOKMARK_INTERVAL_NANOS - (sources.environment.nanoTime() - lastBookmarkNanos);
   }
 
   private void notifyCaughtUpWaiters() {
@@ -527,14 +577,14 @@ public final class ZnodeWatchStream {
   }
 
   private void bookmarkIfDue(EventPosition position) throws IOException {
-    if (System.nanoTime() - lastBookmarkNanos >= BOOKMARK_INTERVAL_NANOS) {
-      lastBookmarkNanos = System.nanoTime();
+    if (nanosUntilBookmark() <= 0) {
+      lastBookmarkNanos = sources.environment.nanoTime();
       sink.onBookmark(position);
     }
   }
 
   private void sendBookmark() throws IOException {
-    lastBookmarkNanos = System.nanoTime();
+    lastBookmarkNanos = sources.environment.nanoTime();
     if (access.update(watches.latestState().policies())) {
       sink.onAccessChanged(cursor.position());
     } else {

@@ -78,7 +78,7 @@ final class EncryptedChannel extends FileBaseDefault {
 
     @Override
     public FileChannel open(String mode) throws IOException {
-      return new EncryptedChannel(super.open(mode), cipher);
+      return new EncryptedChannel(FilePath.get(name).open(mode), cipher);
     }
   }
 

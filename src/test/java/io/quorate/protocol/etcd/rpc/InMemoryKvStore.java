@@ -3,6 +3,7 @@ package io.quorate.protocol.etcd.rpc;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.server.Consistency;
+import io.quorate.server.env.Environment;
 import io.quorate.server.kv.EtcdLogins;
 import io.quorate.server.kv.KeyErrorException;
 import io.quorate.server.kv.KeyWatch;
@@ -51,7 +52,8 @@ public final class InMemoryKvStore implements KvStore {
   private long compactRevision;
   private int deliveredEvents;
   private KeySpace accountState = KeySpace.EMPTY;
-  private final EtcdLogins logins = new EtcdLogins(this, System::currentTimeMillis);
+  private final EtcdLogins logins =
+      new EtcdLogins(Environment.SYSTEM, this, System::currentTimeMillis);
   private long nextLease = 1_000;
 
   public InMemoryKvStore() {
