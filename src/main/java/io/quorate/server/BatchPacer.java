@@ -61,12 +61,12 @@ final class BatchPacer {
     if (inFlight.isEmpty()) {
       return isLingerOver(queue);
     }
-    if (!pipelined || !inFlight.getLast().filled || inFlight.size() >= MAX_BATCHES_IN_FLIGHT) {
+    if (!pipelined || inFlight.size() >= MAX_BATCHES_IN_FLIGHT) {
       return false;
     }
     long bytes = 0;
     for (InFlightBatch batch : inFlight) {
-      if (batch.failed || batch.retried) {
+      if (!batch.allowsPipelining()) {
         return false;
       }
       bytes += batch.bytes;

@@ -239,6 +239,9 @@ final class Batcher {
   private byte[] encodeEntry(InFlightBatch batch) {
     List<PendingWrite> writes;
     synchronized (lock) {
+      if (batch.fence != null) {
+        return batch.fence;
+      }
       if (batch.entry != null) {
         return batch.entry;
       }
@@ -265,9 +268,7 @@ final class Batcher {
 
   private void onProposalResult(InFlightBatch batch, @Nullable ProposalResult proposal) {
     synchronized (lock) {
-      batch.proposing = false;
-      batch.maybeLogged |= !(proposal instanceof ProposalResult.Rejected);
-      batch.failed |= !(proposal instanceof ProposalResult.Committed);
+      batch.onProposalResult(proposal);
       while (!inFlight.isEmpty() && inFlight.getLast().isNotLogged() && !followsTimedOutWrite()) {
         InFlightBatch last = inFlight.removeLast();
         queue.requeue(last.writes);
@@ -329,29 +330,27 @@ final class Batcher {
    * batch carries the fence, if there is one. The caller must hold the lock.
    */
   private List<InFlightBatch> takeRetries(long nowMs) {
-    if (inFlight.isEmpty() || inFlight.stream().anyMatch(batch -> batch.proposing)) {
+    if (inFlight.isEmpty() || inFlight.stream().anyMatch(InFlightBatch::isProposing)) {
       return List.of();
     }
     InFlightBatch last = inFlight.getLast();
-    if (!last.fencing
-        && inFlight.stream().anyMatch(batch -> batch.failed && !batch.hasWaitingClient(nowMs))) {
-      last.fencing = true;
-      last.failed = true;
+    if (last.fence == null
+        && inFlight.stream()
+            .anyMatch(batch -> batch.needsRetry() && !batch.hasWaitingClient(nowMs))) {
+
       var fence = new Command.Fence(member, boot, last.sequence + 1);
-      last.entry =
+      last.fence =
           EntryCodec.encodeUnsequenced(
               List.of(
                   EntryCodec.encodeSubmission(Submission.of(Submission.Author.CLUSTER, fence))));
+      last.onRetry();
+      return List.of(last);
     }
     List<InFlightBatch> retries =
         inFlight.stream()
-            .filter(batch -> batch.failed && (batch == last || !last.fencing))
+            .filter(batch -> batch.needsRetry() && (batch == last || last.fence == null))
             .toList();
-    for (InFlightBatch batch : retries) {
-      batch.failed = false;
-      batch.proposing = true;
-      batch.retried = true;
-    }
+    retries.forEach(InFlightBatch::onRetry);
     return retries;
   }
 
@@ -503,7 +502,7 @@ final class Batcher {
       if (nextBatch != null && nextBatch.boot() > boot) {
         advanceBoot(nextBatch.boot());
       } else if (nextBatch != null && nextBatch.boot() == boot) {
-        boolean mayBeFenced = inFlight.getLast().fencing;
+        boolean mayBeFenced = inFlight.getLast().fence != null;
         indeterminate = takeWritesBefore(nextBatch.next());
         if (mayBeFenced) {
           notApplied =
@@ -511,7 +510,7 @@ final class Batcher {
                   indeterminate.stream().filter(pending -> !pending.future.isDone()).toList());
         }
       }
-      inFlight.stream().filter(mayBeSkipped).forEach(batch -> batch.failed = true);
+      inFlight.stream().filter(mayBeSkipped).forEach(InFlightBatch::onSkipped);
       markFailing(notApplied, indeterminate);
     }
     fail(
