@@ -23,12 +23,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point for the reads and writes of every protocol. Has a write's values validated by the
- * {@link ValidationGate}, checks that it can be admitted and passes it to the {@link Batcher};
- * provides the state for a read at the requested {@link Consistency}.
+ * {@link ValidationGate}, checks it with {@link RequestAdmission} and passes it to the {@link
+ * Batcher}; provides the state for a read at the requested {@link Consistency}.
  *
  * <p>Thread-safe and non-blocking. Futures usually complete on the applier thread, so their
  * callbacks must not block.
@@ -49,13 +48,12 @@ public final class Coordinator {
   private final MigrationGate migrationGate = new MigrationGate(this::state);
   private final ValueValidator validator;
   private final StallDetector stallDetector;
+  private final RequestAdmission admission;
   private final ValidationGate validationGate;
   private final AtomicBoolean refreshInFlight = new AtomicBoolean();
   private volatile AuditLog auditLog = AuditLog.OFF;
   private volatile Runnable submitListener = () -> {};
-  private volatile @Nullable String divergence;
 
-  private volatile boolean quorumLowOnDisk;
   private volatile boolean caughtUp;
 
   Coordinator(
@@ -78,6 +76,7 @@ public final class Coordinator {
     this.metrics = metrics;
     this.heapBudget = heapBudget;
     this.stallDetector = new StallDetector(replicator::probe);
+    this.admission = new RequestAdmission(replicator, stallDetector, heapBudget);
     this.validationGate =
         new ValidationGate(this::state, this::admitAndSubmit, validator, clock, requestTimeout);
   }
@@ -147,61 +146,21 @@ public final class Coordinator {
       Submission submission, SubmitOptions options) {
     Duration customTimeout = options.timeout();
     Duration timeout = customTimeout == null ? requestTimeout : customTimeout;
-    String divergenceDetail = divergence;
-    if (divergenceDetail != null) {
-      return CompletableFuture.failedFuture(
-          new NotAppliedException(Reason.DIVERGED, divergenceDetail));
-    }
-    if (!stallDetector.canServe()) {
-      return CompletableFuture.failedFuture(StallDetector.rejection());
-    }
-    if (submission.command().requiredLevel() > state().level()) {
-      return CompletableFuture.failedFuture(
-          new NotAppliedException(
-              Reason.UPGRADING,
-              "this request is not supported until all members are upgraded; nothing was applied"));
+
+    NotAppliedException rejection = admission.checkCommand(submission.command(), state());
+    if (rejection != null) {
+      return CompletableFuture.failedFuture(rejection);
     }
     CompletableFuture<WriteResult> intercepted = migrationGate.intercept(submission, timeout);
     if (intercepted != null) {
       return intercepted;
     }
     byte[] encoded = EntryCodec.encodeSubmission(submission);
-    boolean grows = submission.command().mayGrow();
-    Replicator.DiskHeadroom disk = replicator.headroom();
-    if (!disk.canAppend()) {
-      return CompletableFuture.failedFuture(
-          new NotAppliedException(
-              Reason.DISK_FULL,
-              disk.logMissing()
-                  ? "this member's data directory is missing, so it rejects all writes; reads still"
-                      + " work. Use another member"
-                  : "the disk is full, so all writes are rejected, including deletes; reads still"
-                      + " work. Free disk space, or wait for the next checkpoint to compact the"
-                      + " log"));
-    }
-    // Opening a session needs no more log space than a delete, and a ZooKeeper client cannot delete
-    // without a session.
-    boolean needsDisk = grows && !(submission.command() instanceof Command.OpenSession);
-    if (needsDisk && lacksDiskSpace(disk)) {
-      return CompletableFuture.failedFuture(
-          new NotAppliedException(
-              Reason.DISK_FULL,
-              (disk.hasReserve() ? "a majority of the members are" : "this member is")
-                  + " low on disk space; reads and deletes still work. Delete data or free disk"
-                  + " space"));
-    }
+
     State admittedIn = state();
-    if (grows && !heapBudget.hasCapacityFor(submission.command(), encoded.length, admittedIn)) {
-      return CompletableFuture.failedFuture(
-          new NotAppliedException(Reason.HEAP_FULL, heapBudget.rejectionDetail(admittedIn)));
-    }
-    if (grows && !heapBudget.hasCapacityWithRetainedData(encoded.length, admittedIn)) {
-      return CompletableFuture.failedFuture(
-          new NotAppliedException(
-              Reason.HEAP_FULL,
-              "this member's heap is full of replaced or deleted data until the next checkpoint"
-                  + " completes; reads, deletes and writes of up to 1 KB still work. Retry in a few"
-                  + " seconds, or raise -Xmx on all members"));
+    rejection = admission.checkCapacity(submission.command(), encoded.length, admittedIn);
+    if (rejection != null) {
+      return CompletableFuture.failedFuture(rejection);
     }
     long start = environment.nanoTime();
     CompletableFuture<WriteResult> future =
@@ -210,7 +169,7 @@ public final class Coordinator {
             sessionOf(submission, options),
             options,
             clock.monotonicMs() + timeout.toMillis());
-    if (grows) {
+    if (submission.command().mayGrow()) {
       heapBudget.reserveUntil(future, submission.command(), encoded.length, admittedIn);
     }
     submitListener.run();
@@ -268,19 +227,12 @@ public final class Coordinator {
 
   /** Whether this member rejects writes that add data, for lack of disk space. */
   public boolean lacksDiskSpace() {
-    return lacksDiskSpace(replicator.headroom());
-  }
-
-  /** A follower below its reserve still forwards: it appends every member's writes in any case. */
-  private boolean lacksDiskSpace(Replicator.DiskHeadroom disk) {
-    Replicator.Leadership leadership = replicator.leadership();
-    boolean forwards = disk.canAppend() && leadership.hasLeader() && !leadership.localLeader();
-    return quorumLowOnDisk || !(disk.hasReserve() || forwards);
+    return admission.lacksDiskSpace(replicator.headroom());
   }
 
   /** Sets whether too few members have enough free disk space to form a quorum. */
   void setQuorumLowOnDisk(boolean lowOnDisk) {
-    quorumLowOnDisk = lowOnDisk;
+    admission.setQuorumLowOnDisk(lowOnDisk);
   }
 
   /** Calls {@link #read(Consistency, Duration)} with the configured request timeout. */
@@ -295,13 +247,9 @@ public final class Coordinator {
    *     within {@code timeout}
    */
   public CompletableFuture<State> read(Consistency consistency, Duration timeout) {
-    String divergenceDetail = divergence;
-    if (divergenceDetail != null) {
-      return CompletableFuture.failedFuture(
-          new NotAppliedException(Reason.DIVERGED, divergenceDetail));
-    }
-    if (!stallDetector.canServe()) {
-      return CompletableFuture.failedFuture(StallDetector.rejection());
+    NotAppliedException rejection = admission.checkServing();
+    if (rejection != null) {
+      return CompletableFuture.failedFuture(rejection);
     }
     if (published.isReleased()) {
       return CompletableFuture.failedFuture(loadingSnapshot());
@@ -458,7 +406,7 @@ public final class Coordinator {
    * rejected.
    */
   void markDiverged(String detail) {
-    divergence = detail;
+    admission.markDiverged(detail);
   }
 
   /**
@@ -466,7 +414,7 @@ public final class Coordinator {
    * known.
    */
   public Optional<String> divergence() {
-    return Optional.ofNullable(divergence);
+    return admission.divergence();
   }
 
   /**
