@@ -74,6 +74,7 @@ class ArchitectureTest {
       List.of(
           "client",
           "config",
+          "security.logging",
           "security.tls",
           "storage.files",
           "storage.encryption",

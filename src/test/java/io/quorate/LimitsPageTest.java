@@ -86,7 +86,7 @@ class LimitsPageTest {
       unread watch events | protocol/zookeeper/RequestProcessor MAX_EVENT_BYTES
       unread watch events | protocol/zookeeper/Outbox GUARANTEED_BYTES
       identities per connection | protocol/zookeeper/ZooKeeperCaller MAX_IDENTITIES MAX_IDENTITY_CHARS
-      log lines about rejected clients | server/monitoring/RejectionLog MAX_LINES_PER_REASON
+      log lines about rejected clients | security/logging/RejectionLog MAX_LINES_PER_REASON
       queued four-letter words | protocol/zookeeper/ZooKeeperPort MAX_QUEUED_WORDS
       queued four-letter words | protocol/zookeeper/FourLetterWords MAX_LINES
       write queue per member | server/FairWriteQueue MAX_COUNT MAX_BYTES EXEMPT_BYTES

@@ -19,7 +19,7 @@ interface ConnectionControl {
   /**
    * Closes the connection immediately, like {@link #abort()}, and logs the reason.
    *
-   * @param reason a format for {@link io.quorate.server.monitoring.RejectionLog#log} whose only
+   * @param reason a format for {@link io.quorate.security.logging.RejectionLog#log} whose only
    *     argument is the client's address
    */
   void abort(String reason);

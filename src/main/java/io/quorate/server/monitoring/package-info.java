@@ -1,7 +1,4 @@
-/**
- * Request observability: the audit log, the busiest paths and clients, rejected clients, and
- * metrics.
- */
+/** Request observability: the audit log, the busiest paths and clients, and metrics. */
 @NullMarked
 package io.quorate.server.monitoring;
 

@@ -1,9 +1,9 @@
 package io.quorate.protocol.http.connection;
 
 import io.quorate.security.auth.ClientName;
+import io.quorate.security.logging.RejectionLog;
 import io.quorate.server.limit.ConnectionLimiter;
 import io.quorate.server.limit.RateLimiter;
-import io.quorate.server.monitoring.RejectionLog;
 import io.quorate.storage.files.FileDescriptorBudget;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.WebServer;
-import io.quorate.server.monitoring.RejectionLogCapture;
+import io.quorate.security.logging.RejectionLogCapture;
 import io.quorate.testing.Prerequisite;
 import java.io.IOException;
 import java.net.InetAddress;

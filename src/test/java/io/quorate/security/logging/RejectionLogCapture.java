@@ -1,4 +1,4 @@
-package io.quorate.server.monitoring;
+package io.quorate.security.logging;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;

@@ -1,4 +1,4 @@
-package io.quorate.server.monitoring;
+package io.quorate.security.logging;
 
 import java.util.Arrays;
 import java.util.HashMap;
