@@ -66,7 +66,6 @@ class LimitsPageTest {
       unauthenticated peer connections | consensus/transport/NettyTransport MAX_UNAUTHENTICATED_CONNECTIONS
       peer frame | consensus/transport/FrameReader MAX_FRAME_BYTES
       send queue per peer | consensus/transport/OutgoingConnection HIGH_WATER_MARK_BYTES
-      log lines about rejected peer | consensus/transport/RejectedConnectionLog LOG_INTERVAL_NANOS
       all users, roles and permissions | state/mvcc/auth/Accounts MAX_BYTES ENTRY_BYTES
       name of a new user or role | state/mvcc/auth/Accounts MAX_NAME_CHARS
       bcrypt cost | security/auth/EtcdPasswords MAX_COST

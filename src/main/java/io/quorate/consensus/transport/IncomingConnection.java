@@ -6,6 +6,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
+import io.quorate.security.logging.RejectionLog;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
@@ -38,7 +39,7 @@ final class IncomingConnection extends ByteToMessageDecoder {
   private final int id;
   private final PeerAuthentication authentication;
   private final Supplier<Collection<String>> memberHosts;
-  private final RejectedConnectionLog rejectionLog;
+  private final RejectionLog rejectionLog;
   private final Consumer<byte[]> onFrame;
   private final Consumer<Channel> onAuthenticated;
   private @Nullable PeerHandshake handshake;
@@ -55,7 +56,7 @@ final class IncomingConnection extends ByteToMessageDecoder {
       int id,
       PeerAuthentication authentication,
       Supplier<Collection<String>> memberHosts,
-      RejectedConnectionLog rejectionLog,
+      RejectionLog rejectionLog,
       Consumer<byte[]> onFrame,
       Consumer<Channel> onAuthenticated) {
     this.id = id;
@@ -209,7 +210,10 @@ final class IncomingConnection extends ByteToMessageDecoder {
   }
 
   private void reject(ChannelHandlerContext context, String reason) {
-    rejectionLog.logRejection(context.channel().remoteAddress(), reason);
+    rejectionLog.log(
+        "Rejected a connection to the replication port from {}: {}",
+        context.channel().remoteAddress(),
+        reason);
     context.close();
   }
 

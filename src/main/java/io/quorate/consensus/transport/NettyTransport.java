@@ -17,6 +17,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 import io.quorate.consensus.CriticalThreads;
 import io.quorate.consensus.ReplicatorStartupException;
+import io.quorate.security.logging.RejectionLog;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -81,8 +82,7 @@ public final class NettyTransport implements Transport {
    */
   private final Set<Channel> unauthenticated = new LinkedHashSet<>();
 
-  private final RejectedConnectionLog rejectionLog =
-      new RejectedConnectionLog("a connection to the replication port");
+  private final RejectionLog rejectionLog = new RejectionLog();
   private final Map<Integer, OutgoingConnection> outgoing = new ConcurrentHashMap<>();
   private final int id;
   private final String address;
@@ -260,7 +260,10 @@ public final class NettyTransport implements Transport {
       Iterator<Channel> oldest = unauthenticated.iterator();
       Channel dropped = oldest.next();
       oldest.remove();
-      rejectionLog.logRejection(dropped.remoteAddress(), "too many unauthenticated connections");
+      rejectionLog.log(
+          "Rejected a connection to the replication port from {}: too many unauthenticated"
+              + " connections",
+          dropped.remoteAddress());
       dropped.close();
     }
     if (serverSslContext != null) {

@@ -1,12 +1,12 @@
 package io.quorate.protocol.zookeeper;
 
 import io.netty.buffer.ByteBuf;
-import io.quorate.consensus.transport.RejectedConnectionLog;
 import io.quorate.protocol.zookeeper.jute.JuteReader;
 import io.quorate.protocol.zookeeper.jute.JuteWriter;
 import io.quorate.protocol.zookeeper.jute.MalformedRequestException;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.security.auth.SaslAuthenticator;
+import io.quorate.security.logging.RejectionLog;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
@@ -27,8 +27,7 @@ import org.jspecify.annotations.Nullable;
  * in flight, and a failure closes the connection.
  */
 final class ZooKeeperCaller {
-  private static final RejectedConnectionLog SASL_FAILURES =
-      new RejectedConnectionLog("a SASL login");
+  private static final RejectionLog SASL_FAILURES = new RejectionLog();
 
   /**
    * Limited because every ACL check visits each identity, and every write stores them in the log.
@@ -138,8 +137,10 @@ final class ZooKeeperCaller {
       login = null;
     }
     if (!accepted) {
-      SASL_FAILURES.logRejection(
-          address, failure == null ? "too many identities" : String.valueOf(failure.getMessage()));
+      SASL_FAILURES.log(
+          "Rejected a SASL login from {}: {}",
+          address,
+          failure == null ? "too many identities" : String.valueOf(failure.getMessage()));
     }
     int start = JuteWriter.beginReply(out, xid, 0);
     JuteWriter.writeData(

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs why clients were rejected, since a client itself sees only a closed connection.
+ * Logs why clients and peers were rejected, since they see only a closed connection.
  *
  * <p>The log is rate-limited so that a retrying client cannot fill the disk: at most {@link
  * #MAX_LINES_PER_REASON} lines per reason and minute, followed by the number of suppressed lines.
@@ -25,7 +25,7 @@ public final class RejectionLog {
   public static final int MAX_LINES_PER_REASON = 10;
 
   /** Longer details are truncated. */
-  private static final int MAX_DETAIL_CHARS = 200;
+  private static final int MAX_DETAIL_CHARS = 300;
 
   private static final Logger LOG = LoggerFactory.getLogger(RejectionLog.class);
 
@@ -56,7 +56,7 @@ public final class RejectionLog {
 
   /** Removes control characters and truncates, because a detail may contain client input. */
   private static String sanitize(Object detail) {
-    String text = String.valueOf(detail).replaceAll("\\p{Cntrl}", " ");
+    String text = String.valueOf(detail).replaceAll("\\p{Cc}", " ");
     return text.length() <= MAX_DETAIL_CHARS ? text : text.substring(0, MAX_DETAIL_CHARS) + "…";
   }
 

@@ -99,9 +99,9 @@ class RejectedClientLogTest {
 
   @Test
   void clientInputIsSanitizedAndTruncated() {
-    new RejectionLog().log("Dropped client {}: {}", "10.0.0.7", "a\nb" + "x".repeat(10_000));
+    new RejectionLog().log("Dropped client {}: {}", "10.0.0.7", "a\n\u0085b" + "x".repeat(10_000));
 
-    assertThat(logged()).singleElement().asString().contains("10.0.0.7: a bxxx").hasSize(226);
+    assertThat(logged()).singleElement().asString().contains("10.0.0.7: a  bxxx").hasSize(326);
   }
 
   @Test
