@@ -7,8 +7,7 @@ import io.quorate.storage.encryption.EncryptedLines;
 import io.quorate.storage.encryption.Encryption;
 import io.quorate.storage.encryption.EncryptionKey;
 import io.quorate.storage.encryption.KeyException;
-import io.quorate.storage.files.DirectorySync;
-import io.quorate.storage.files.OwnerOnlyFiles;
+import io.quorate.storage.files.AtomicFiles;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -16,12 +15,9 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.Writer;
 import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -112,29 +108,26 @@ final class AuditFiles {
   private void rewrite(Path file, Encryption encryption, @Nullable EncryptionKey key)
       throws IOException {
     Path tempFile = directory.resolve(TEMP_FILE);
-    try {
-      try (var in = new BufferedReader(new InputStreamReader(Files.newInputStream(file), UTF_8));
-          FileChannel channel =
-              OwnerOnlyFiles.open(
-                  tempFile, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-        Writer out = new BufferedWriter(Channels.newWriter(channel, UTF_8));
-        for (String line = in.readLine(); line != null; line = in.readLine()) {
-          try {
-            String plaintext = EncryptedLines.decrypt(line, encryption, file.toString());
-            out.write(EncryptedLines.encrypt(plaintext, key) + "\n");
-          } catch (DecryptionException e) {
-            LOG.warn(
-                "Dropping an unreadable audit log line: file={}, error={}", file, e.getMessage());
-          }
-        }
-        out.flush();
-        channel.force(false);
-      }
-      Files.setLastModifiedTime(tempFile, Files.getLastModifiedTime(file));
-      Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
-      DirectorySync.force(directory);
-    } finally {
-      Files.deleteIfExists(tempFile);
+    try (var in = new BufferedReader(new InputStreamReader(Files.newInputStream(file), UTF_8))) {
+      AtomicFiles.replace(
+          file,
+          tempFile,
+          channel -> {
+            Writer out = new BufferedWriter(Channels.newWriter(channel, UTF_8));
+            for (String line = in.readLine(); line != null; line = in.readLine()) {
+              try {
+                String plaintext = EncryptedLines.decrypt(line, encryption, file.toString());
+                out.write(EncryptedLines.encrypt(plaintext, key) + "\n");
+              } catch (DecryptionException e) {
+                LOG.warn(
+                    "Dropping an unreadable audit log line: file={}, error={}",
+                    file,
+                    e.getMessage());
+              }
+            }
+            out.flush();
+            Files.setLastModifiedTime(tempFile, Files.getLastModifiedTime(file));
+          });
     }
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.backup;
 
+import io.quorate.storage.files.AtomicFiles;
 import io.quorate.storage.files.DirectorySync;
 import io.quorate.storage.files.DiskSpace;
 import io.quorate.storage.files.LockedFile;
@@ -15,7 +16,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Collections;
 import java.util.List;
@@ -141,23 +141,14 @@ final class DirectoryArchiveStore implements ArchiveStore {
   public void write(ArchiveFileName file, Contents contents) throws IOException {
     prepare(archive, directory);
     Path partial = directory.resolve(file.name() + PARTIAL_SUFFIX);
-    try {
-      try (FileChannel channel = create(partial);
-          OutputStream out = new BufferedOutputStream(syncingStream(channel), BUFFER_BYTES)) {
-        contents.writeTo(out);
-        out.flush();
-        channel.force(true);
-      }
-      Files.move(partial, path(file), StandardCopyOption.ATOMIC_MOVE);
-      DirectorySync.force(directory);
-    } catch (IOException | RuntimeException e) {
-      try {
-        Files.deleteIfExists(partial);
-      } catch (IOException deleteFailure) {
-        e.addSuppressed(deleteFailure); // the next startup deletes the file
-      }
-      throw e;
-    }
+    AtomicFiles.replace(
+        path(file),
+        partial,
+        channel -> {
+          var out = new BufferedOutputStream(syncingStream(channel), BUFFER_BYTES);
+          contents.writeTo(out);
+          out.flush();
+        });
   }
 
   private static OutputStream syncingStream(FileChannel channel) {

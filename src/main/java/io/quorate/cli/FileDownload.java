@@ -3,6 +3,7 @@ package io.quorate.cli;
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.Printer;
+import io.quorate.storage.files.AtomicFiles;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,8 +11,8 @@ import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
@@ -60,7 +61,14 @@ final class FileDownload {
       channel.force(true);
     }
     T result = verifier.verify(partFile);
-    Files.move(partFile, file, StandardCopyOption.REPLACE_EXISTING);
+    try {
+      AtomicFiles.rename(partFile, file);
+    } catch (IOException e) {
+      // Windows and some network file systems rename the file but cannot sync its directory.
+      if (!Files.notExists(partFile) || e instanceof NoSuchFileException) {
+        throw e;
+      }
+    }
     return result;
   }
 

@@ -1,6 +1,7 @@
 package io.quorate.member;
 
 import io.quorate.consensus.ReplicatorStartupException;
+import io.quorate.storage.files.AtomicFiles;
 import io.quorate.storage.files.DirectorySync;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.IOException;
@@ -8,7 +9,6 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
@@ -32,13 +32,7 @@ public final class BootCounter {
     Path file = dataDir.resolve("boot");
     long boot = Math.max(Files.exists(file) ? read(file) + 1 : 1, nowMs);
     Path tempFile = dataDir.resolve("boot.new");
-    try (FileChannel channel =
-        OwnerOnlyFiles.open(tempFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-      int length = channel.write(StandardCharsets.US_ASCII.encode(boot + "\n"));
-      channel.truncate(length);
-      channel.force(true);
-    }
-    Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
+    AtomicFiles.replace(file, tempFile, (boot + "\n").getBytes(StandardCharsets.US_ASCII));
     // Preallocate the temporary file for the next start, when the disk may be full.
     try (FileChannel preallocated =
         OwnerOnlyFiles.open(tempFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {

@@ -17,16 +17,14 @@ import io.quorate.state.tree.ZooVector;
 import io.quorate.storage.checkpoint.CheckpointFailedException;
 import io.quorate.storage.checkpoint.CheckpointStore;
 import io.quorate.storage.encryption.Encryption;
+import io.quorate.storage.files.AtomicFiles;
 import io.quorate.storage.files.DirectorySync;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
@@ -110,13 +108,8 @@ public final class NewClusterDirectory {
   /** Durably writes the {@link #UNFINISHED} marker, with the remedy for an interrupted run. */
   static void markUnfinished(Path dataDir, String remedy) throws IOException {
     Path tempFile = dataDir.resolve(UNFINISHED + ".new"); // never an empty marker on a full disk
-    try (FileChannel file =
-        FileChannel.open(tempFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-      file.write(StandardCharsets.UTF_8.encode(remedy));
-      file.force(true);
-    }
-    Files.move(tempFile, dataDir.resolve(UNFINISHED), StandardCopyOption.ATOMIC_MOVE);
-    DirectorySync.force(dataDir);
+    AtomicFiles.replace(
+        dataDir.resolve(UNFINISHED), tempFile, remedy.getBytes(StandardCharsets.UTF_8));
   }
 
   /** Throws, with a user-facing message, if the directory holds data. */

@@ -84,7 +84,7 @@ abstract class LastReportedValues {
     }
   }
 
-  /** Replaces the file if a value has changed. */
+  /** Replaces the file if a value has changed. No fsync: a hung disk must not delay reports. */
   void save() {
     Path target;
     var lines = new StringBuilder();

@@ -9,6 +9,7 @@ import com.google.crypto.tink.RegistryConfiguration;
 import com.google.crypto.tink.TinkJsonProtoKeysetFormat;
 import com.google.crypto.tink.aead.AeadConfig;
 import com.google.crypto.tink.aead.PredefinedAeadParameters;
+import io.quorate.storage.files.AtomicFiles;
 import io.quorate.storage.files.DirectorySync;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import io.quorate.storage.files.TextFile;
@@ -20,7 +21,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
@@ -207,10 +207,9 @@ public final class KeyFile {
         copy.setGroup(original.group());
         copy.setPermissions(original.permissions());
       }
-      Files.move(tempFile, target, StandardCopyOption.ATOMIC_MOVE);
+      AtomicFiles.rename(tempFile, target);
     } finally {
       Files.deleteIfExists(tempFile);
     }
-    DirectorySync.force(Objects.requireNonNull(target.getParent()));
   }
 }

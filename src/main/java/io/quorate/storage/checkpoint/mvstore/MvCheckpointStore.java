@@ -5,20 +5,18 @@ import io.quorate.storage.checkpoint.CheckpointStore;
 import io.quorate.storage.checkpoint.CheckpointUnreadableException;
 import io.quorate.storage.encryption.Encryption;
 import io.quorate.storage.encryption.KeyException;
+import io.quorate.storage.files.AtomicFiles;
 import io.quorate.storage.files.DirectorySync;
 import io.quorate.storage.files.LockedFile;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
@@ -385,23 +383,11 @@ public final class MvCheckpointStore implements CheckpointStore {
   private void writeMarker(Marker next) throws IOException {
     var out = ByteBuffer.allocate(MARKER_BYTES);
     out.putLong(MAGIC).putLong(next.generation).putLong(next.lengthBytes).putLong(next.index);
-    out.putLong(crc(out.array())).flip();
-    Path tempFile = directory.resolve(MARKER_TEMP_FILE);
-    try (FileChannel file =
-        OwnerOnlyFiles.open(
-            tempFile,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
-      while (out.hasRemaining()) {
-        file.write(out);
-      }
-      file.force(true);
-    }
-    DirectorySync.force(
-        directory); // a new file's directory entry must be durable before the marker
-    Files.move(tempFile, directory.resolve(MARKER_FILE), StandardCopyOption.ATOMIC_MOVE);
+    out.putLong(crc(out.array()));
+    // A new file's directory entry must be durable before the marker that names it.
     DirectorySync.force(directory);
+    AtomicFiles.replace(
+        directory.resolve(MARKER_FILE), directory.resolve(MARKER_TEMP_FILE), out.array());
   }
 
   private static long crc(byte[] marker) {
