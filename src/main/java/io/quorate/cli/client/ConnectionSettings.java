@@ -2,6 +2,7 @@ package io.quorate.cli.client;
 
 import io.quorate.security.tls.CertificateChainAndKey;
 import io.quorate.security.tls.Pem;
+import io.quorate.security.tls.TlsManagers;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLDecoder;
@@ -10,8 +11,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -22,10 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +39,6 @@ import org.jspecify.annotations.Nullable;
 public record ConnectionSettings(
     List<URI> servers, Map<String, String> credentials, Optional<SSLContext> tls) {
   private static final String DEFAULT_SERVER = "http://localhost:8080";
-  private static final char[] NO_PASSWORD = new char[0];
 
   /**
    * Leading and trailing whitespace and invisible characters, common in text pasted from a web page
@@ -196,14 +192,7 @@ public record ConnectionSettings(
 
   private static TrustManager[] trustManagers(String file)
       throws IOException, GeneralSecurityException {
-    KeyStore trustStore = emptyStore();
-    int count = 0;
-    for (Certificate caCertificate : readPem(file, Pem::certificates)) {
-      trustStore.setCertificateEntry("trusted" + count++, caCertificate);
-    }
-    TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-    trust.init(trustStore);
-    return trust.getTrustManagers();
+    return new TrustManager[] {TlsManagers.trustManager(readPem(file, Pem::certificates))};
   }
 
   private static KeyManager[] keyManagers(String certificate, String key)
@@ -213,12 +202,7 @@ public record ConnectionSettings(
         readPem(key, pem -> CertificateChainAndKey.find(certificates, pem))
             .orElseThrow(
                 () -> CliException.failed(key + " is not the private key of " + certificate));
-    KeyStore store = emptyStore();
-    store.setKeyEntry(
-        "own", chainAndKey.key(), NO_PASSWORD, chainAndKey.chain().toArray(Certificate[]::new));
-    KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
-    keys.init(store, NO_PASSWORD);
-    return keys.getKeyManagers();
+    return new KeyManager[] {TlsManagers.keyManager(chainAndKey, "client")};
   }
 
   private interface PemParser<T> {
@@ -244,11 +228,5 @@ public record ConnectionSettings(
     } catch (IOException e) {
       throw CliException.failed(file + " " + e.getMessage());
     }
-  }
-
-  private static KeyStore emptyStore() throws IOException, GeneralSecurityException {
-    KeyStore store = KeyStore.getInstance("PKCS12");
-    store.load(null, null);
-    return store;
   }
 }

@@ -5,6 +5,7 @@ import io.quorate.protocol.etcd.client.GrpcEtcdCluster;
 import io.quorate.security.tls.CertificateChainAndKey;
 import io.quorate.security.tls.Pem;
 import io.quorate.security.tls.ReloadingCredentials;
+import io.quorate.security.tls.TlsManagers;
 import io.quorate.state.EtcdMigration.TlsPaths;
 import io.quorate.state.Migration;
 import java.io.IOException;
@@ -13,13 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.X509Certificate;
 import java.util.Optional;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509KeyManager;
 
 /**
@@ -42,7 +38,7 @@ public final class GrpcConnector implements EtcdConnector {
       Optional<TrustManager> trust =
           tls.cacert().isEmpty()
               ? credentials.map(ReloadingCredentials::trustManager)
-              : Optional.of(trustManager(tls.cacert()));
+              : Optional.of(TlsManagers.trustManager(Pem.certificates(read(tls.cacert()))));
       Optional<X509KeyManager> identity =
           tls.cert().isEmpty()
               ? credentials.map(ReloadingCredentials::keyManager)
@@ -58,20 +54,6 @@ public final class GrpcConnector implements EtcdConnector {
     }
   }
 
-  private static TrustManager trustManager(String path)
-      throws IOException, GeneralSecurityException {
-    KeyStore store = emptyStore();
-    for (X509Certificate certificate : Pem.certificates(read(path))) {
-      store.setCertificateEntry("ca" + store.size(), certificate);
-    }
-    if (store.size() == 0) {
-      throw new IOException(path + " has no certificate");
-    }
-    var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    factory.init(store);
-    return factory.getTrustManagers()[0];
-  }
-
   private static X509KeyManager keyManager(TlsPaths tls)
       throws IOException, GeneralSecurityException {
     var certificates = Pem.certificates(read(tls.cert()));
@@ -81,18 +63,7 @@ public final class GrpcConnector implements EtcdConnector {
     CertificateChainAndKey pair =
         CertificateChainAndKey.find(certificates, read(tls.key()))
             .orElseThrow(() -> new IOException(tls.key() + " is not the key of " + tls.cert()));
-    KeyStore store = emptyStore();
-    var noPassword = new char[0];
-    store.setKeyEntry("client", pair.key(), noPassword, pair.chain().toArray(Certificate[]::new));
-    var factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-    factory.init(store, noPassword);
-    return (X509KeyManager) factory.getKeyManagers()[0];
-  }
-
-  private static KeyStore emptyStore() throws IOException, GeneralSecurityException {
-    KeyStore store = KeyStore.getInstance("PKCS12");
-    store.load(null, null);
-    return store;
+    return TlsManagers.keyManager(pair, "client");
   }
 
   private static byte[] read(String path) throws IOException {

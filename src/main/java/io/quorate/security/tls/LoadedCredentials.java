@@ -4,7 +4,6 @@ import io.quorate.config.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -12,9 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -32,8 +29,6 @@ record LoadedCredentials(
     X509ExtendedTrustManager trust) {
   /** The extended key usages clientAuth and anyExtendedKeyUsage (RFC 5280, 4.2.1.12). */
   private static final Set<String> CLIENT_AUTH_USAGES = Set.of("1.3.6.1.5.5.7.3.2", "2.5.29.37.0");
-
-  private static final char[] NO_PASSWORD = new char[0];
 
   /**
    * @param alias the key's alias; must differ from that of the credentials in use
@@ -55,27 +50,13 @@ record LoadedCredentials(
                           files.key()
                               + " does not match any certificate in "
                               + files.certificates()));
-      KeyStore keyStore = emptyStore();
-      keyStore.setKeyEntry(
-          alias,
-          chainAndKey.key(),
-          NO_PASSWORD,
-          chainAndKey.chain().toArray(X509Certificate[]::new));
-      KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
-      keys.init(keyStore, NO_PASSWORD);
-      KeyStore trustStore = emptyStore();
-      for (int i = 0; i < trusted.size(); i++) {
-        trustStore.setCertificateEntry("trusted" + i, trusted.get(i));
-      }
-      TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-      trust.init(trustStore);
       return new LoadedCredentials(
           contents,
           alias,
           chainAndKey.chain().getFirst(),
           earliestExpiry(chainAndKey.chain(), trusted),
-          (X509ExtendedKeyManager) keys.getKeyManagers()[0],
-          (X509ExtendedTrustManager) trust.getTrustManagers()[0]);
+          TlsManagers.keyManager(chainAndKey, alias),
+          TlsManagers.trustManager(trusted));
     } catch (GeneralSecurityException e) {
       throw new IOException(files.certificates() + " cannot be used: " + e.getMessage(), e);
     }
@@ -112,12 +93,6 @@ record LoadedCredentials(
     } catch (IOException e) {
       throw new IOException(file + " " + e.getMessage(), e);
     }
-  }
-
-  private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
-    KeyStore store = KeyStore.getInstance("PKCS12");
-    store.load(null, NO_PASSWORD);
-    return store;
   }
 
   /**
