@@ -114,6 +114,9 @@ public final class FormatLevel {
   /** A change of rules may have a precondition. */
   public static final int CONDITIONAL_RULES = 6;
 
+  /** The weight of a cached rejection does not depend on its wording. */
+  public static final int FIXED_LENGTH_DETAILS = 6;
+
   /** Adds {@link Command.Promote}. */
   public static final int PROMOTION = 6;
 

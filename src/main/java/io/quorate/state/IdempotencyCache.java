@@ -98,8 +98,7 @@ public final class IdempotencyCache {
 
     /**
      * Includes the path, which can be 1 MB long and which a rejection quotes. A rejection's detail
-     * counts too, so changing its text needs a new {@link FormatLevel} (see {@code
-     * LegacyRejectionTexts}). Otherwise members could disagree on whether the cache is full.
+     * counts too, so its length must be the same in all builds: see {@code CachedResults}.
      */
     private static long weightBytes(Outcome outcome) {
       return switch (outcome) {

@@ -10,9 +10,10 @@ import org.jspecify.annotations.Nullable;
  * Translates rejection details into the wording of the format levels below {@link
  * FormatLevel#REJECTION_TEXTS}. Stateless.
  *
- * <p>The length of a detail counts towards the weight of the idempotency cache, which is replicated
- * state. Members on different builds, and a replay of an old log, must therefore produce the same
- * text at the same level. Never change a legacy text.
+ * <p>Below {@link FormatLevel#FIXED_LENGTH_DETAILS}, the length of a detail counts towards the
+ * weight of the idempotency cache, which is replicated state. Members on different builds, and a
+ * replay of an old log, must therefore produce the same text at the same level. Never change a
+ * legacy text.
  *
  * <p>In a template, <code>{}</code> stands for a value. Paths can contain any wording, so two rules
  * keep the matching unambiguous: a current template differs from every other detail in its leading
@@ -160,23 +161,17 @@ final class LegacyRejectionTexts {
     if (level >= FormatLevel.REJECTION_TEXTS) {
       return outcome;
     }
-    return switch (outcome) {
-      case Rejected rejected -> translate(rejected);
-      case Outcome.MultiRejected multi ->
-          new Outcome.MultiRejected(
-              multi.succeeded(), multi.failedIndex(), multi.count(), translate(multi.rejection()));
-      default -> outcome;
-    };
+    return CachedResults.withDetail(outcome, LegacyRejectionTexts::translate);
   }
 
-  private static Rejected translate(Rejected rejected) {
+  private static String translate(Rejected rejected) {
     for (Translation translation : TRANSLATIONS) {
       String detail = translation.toLegacy(rejected.detail());
       if (detail != null) {
-        return new Rejected(rejected.code(), rejected.path(), detail, rejected.precondition());
+        return detail;
       }
     }
-    return rejected;
+    return rejected.detail();
   }
 
   /** The literal parts of two templates that have the same values in the same order. */

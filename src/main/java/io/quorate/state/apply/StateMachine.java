@@ -15,7 +15,6 @@ import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.history.History;
 import io.quorate.state.history.HistoryEntry;
-import io.quorate.state.mvcc.KeyOutcome;
 import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
 import java.util.List;
@@ -237,7 +236,10 @@ public final class StateMachine {
     if (!retriable && isFinal(submission.command(), commandResult.result.outcome())) {
       draft.idempotencyCache =
           draft.idempotencyCache.with(
-              key, toCachedForm(commandResult.result), settings, draft.timeMs);
+              key,
+              CachedResults.toCachedForm(commandResult.result, draft.level),
+              settings,
+              draft.timeMs);
     }
     return commandResult;
   }
@@ -245,7 +247,7 @@ public final class StateMachine {
   private static ApplyResult replayCached(
       IdempotencyCache.CachedResult cached, Submission.IdempotencyKey key, long zxid) {
     return cached.key().fingerprint().equals(key.fingerprint())
-        ? cached.result()
+        ? CachedResults.fromCachedForm(cached.result())
         : new ApplyResult(
             Rejected.of(
                 ErrorCode.KEYREUSED, null, "this Idempotency-Key was used for another request"),
@@ -297,23 +299,5 @@ public final class StateMachine {
       case Command.Guarded guarded -> isFinal(guarded.command(), outcome);
       default -> true;
     };
-  }
-
-  /** Returns the form of a result that is cached, without the data that a transaction read. */
-  private static ApplyResult toCachedForm(ApplyResult result) {
-    if (!(result.outcome() instanceof Outcome.MultiResult multiResult)) {
-      return result;
-    }
-    var results = new ArrayList<Outcome>(multiResult.results().size());
-    for (Outcome outcome : multiResult.results()) {
-      results.add(
-          outcome instanceof Outcome.Found found
-              ? new Outcome.Found(found.path(), null, found.contentType(), found.stat())
-              : outcome instanceof Outcome.OfKeys keys
-                  ? new Outcome.OfKeys(keys.revision(), KeyOutcome.DONE)
-                  : outcome);
-    }
-    return new ApplyResult(
-        new Outcome.MultiResult(multiResult.succeeded(), results), result.zxid());
   }
 }

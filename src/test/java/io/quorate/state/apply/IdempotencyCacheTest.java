@@ -10,6 +10,7 @@ import io.quorate.state.FormatLevel;
 import io.quorate.state.IdempotencyCache;
 import io.quorate.state.LeaderStamp;
 import io.quorate.state.Outcome;
+import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.tree.ZPath;
@@ -69,6 +70,33 @@ class IdempotencyCacheTest {
         IdempotencyCache.NONE.with(key("k"), longRejection, limits(9, 1 << 20), 0);
 
     assertThat(cache.weightBytes()).isGreaterThan(10_000);
+  }
+
+  @Test
+  void wordingAffectsTheWeightOnlyBelowLevel6() {
+    for (String detail : List.of("reworded", "x".repeat(257), "😀".repeat(200), "x😀".repeat(99))) {
+      assertThat(cachedWeight(detail, 6)).isEqualTo(cachedWeight("", 6));
+      assertThat(cachedWeight(detail, 5)).isEqualTo(cachedWeight("", 5) + detail.length());
+    }
+  }
+
+  @Test
+  void retryGetsTheOriginalDetail() {
+    var machine = new StateMachineFixture();
+    var delete = new Command.Delete(ZPath.ROOT.child("x".repeat(1_000)), Precondition.NONE);
+    var keyed =
+        new Submission(Submission.Author.ANYONE, key("k"), new Command.Multi(List.of(delete)));
+    Outcome first = machine.apply(keyed);
+
+    assertThat(machine.state.idempotencyCache().size()).isOne();
+    assertThat(machine.apply(keyed)).isInstanceOf(Outcome.MultiRejected.class).isEqualTo(first);
+  }
+
+  private static long cachedWeight(String detail, int level) {
+    var result = new ApplyResult(Outcome.Rejected.of(ErrorCode.NONODE, null, detail), 1);
+    return IdempotencyCache.NONE
+        .with(key("k"), CachedResults.toCachedForm(result, level), limits(9, 1 << 20), 0)
+        .weightBytes();
   }
 
   @Test
