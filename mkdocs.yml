@@ -47,6 +47,7 @@ not_in_nav: |
 nav:
   - Overview:
       - Quorate: README.md
+      - Concepts: docs/concepts.md
       - Guarantees: docs/guarantees.md
       - Comparison: docs/comparison.md
       - Performance: docs/performance.md
@@ -77,6 +78,7 @@ nav:
       - Client rules: clients/RULES.md
       - Test scenarios: clients/scenarios/README.md
   - Operating:
+      - Production checklist: docs/operating/production.md
       - Deploying: docs/operating/deploying.md
       - Helm chart: deploy/helm/quorate/README.md
       - Configuration: docs/operating/configuration.md
