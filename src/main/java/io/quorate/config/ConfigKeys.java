@@ -146,7 +146,12 @@ public final class ConfigKeys {
           "Time after which a container znode without children is deleted");
 
   static final ConfigKey<Long> MAX_DATA_SIZE =
-      define("quorate.max-data-size", "1MB", size("1KB", "64MB"), "Maximum data size of a znode");
+      define(
+          "quorate.max-data-size",
+          "1MB",
+          size("1KB", "64MB"),
+          "Maximum data size of a znode. Only for a new cluster: see"
+              + " [cluster-wide settings](#cluster-wide-settings)");
 
   static final ConfigKey<RetentionLimit> HISTORY_RETENTION =
       define(
@@ -158,7 +163,8 @@ public final class ConfigKeys {
               size("0B", "1TB"),
               "a count and a size, such as \"100000 events, 64MB\""),
           "Retention of the change history, which limits how far back a watch can resume and a"
-              + " historical read can go");
+              + " historical read can go."
+              + " Only for a new cluster: see [cluster-wide settings](#cluster-wide-settings)");
 
   static final ConfigKey<Duration> QUERY_TIMEOUT =
       define(
@@ -269,7 +275,8 @@ public final class ConfigKeys {
           "quorate.limits.connections",
           "",
           number(1, 1_000_000_000).orEmpty(),
-          "Maximum connections per client, counted separately for HTTP and for the ZooKeeper ports."
+          "Maximum connections per client, counted separately for each of the 3 protocols."
+              + ""
               + " Empty: only the [built-in limits](limits.md#connections) apply");
 
   static final ConfigKey<List<String>> ALLOWED_ORIGINS =

@@ -481,7 +481,7 @@ final class ZooKeeperConnection extends ByteToMessageDecoder implements Connecti
           .rejections()
           .log(
               "Disconnected ZooKeeper client {}: request of {} bytes exceeds the size limit (see"
-                  + " quorate.max-data-size)",
+                  + " maxDataSize in /cluster/settings)",
               client,
               Integer.toUnsignedString(length));
     } else if (length >>> 16 == TLS_HANDSHAKE) {
