@@ -1,11 +1,15 @@
 package io.quorate.protocol.http.exchange;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.ALWAYS;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.config.HashedPassword;
-import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Stat;
 import io.quorate.state.tree.Znode;
+import io.swagger.v3.oas.annotations.media.Schema;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -21,16 +25,22 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** JSON parsing and serialization shared by the HTTP resources. */
+/**
+ * JSON parsing and serialization shared by the HTTP resources. The fields of a record are written
+ * in declaration order; a null field is omitted unless it has {@code @JsonInclude(ALWAYS)}.
+ */
 public final class Json {
   public static final JsonMapper MAPPER =
       JsonMapper.builder()
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          .changeDefaultPropertyInclusion(
+              inclusion -> JsonInclude.Value.construct(NON_NULL, ALWAYS))
           .build();
 
   private Json() {}
@@ -53,6 +63,11 @@ public final class Json {
       }
       throw e;
     }
+  }
+
+  /** Returns the JSON fields of a record, to merge them into another document. */
+  public static Map<String, Object> fields(Record document) {
+    return MAPPER.convertValue(document, new TypeReference<>() {});
   }
 
   public static JsonNode parse(byte[] text) {
@@ -124,16 +139,17 @@ public final class Json {
     }
   }
 
-  public static List<Map<String, Object>> acl(Acl acl) {
-    var entries = new ArrayList<Map<String, Object>>();
-    for (Acl.Entry entry : acl.entries()) {
-      var document = new LinkedHashMap<String, Object>();
-      document.put("scheme", entry.scheme());
-      document.put("id", entry.id());
-      document.put("perms", permissions(entry.perms()));
-      entries.add(document);
-    }
-    return entries;
+  @Schema(name = "AclEntry")
+  public record AclEntry(
+      @Schema(description = "world, auth, digest, ip, x509, jwt, group or sasl.", example = "world")
+          String scheme,
+      String id,
+      @Schema(example = "[\"read\",\"write\"]") List<String> perms) {}
+
+  public static List<AclEntry> acl(Acl acl) {
+    return acl.entries().stream()
+        .map(entry -> new AclEntry(entry.scheme(), entry.id(), permissions(entry.perms())))
+        .toList();
   }
 
   /** Returns the names of the permissions in the bit mask {@code perms}. */
@@ -231,12 +247,5 @@ public final class Json {
     }
     throw Problem.badArguments(
         "unknown permission \"" + name + "\"; expected read, write, create, delete, admin or all");
-  }
-
-  /** Returns a new document that contains the zxid of {@code state}. */
-  static Map<String, Object> documentWithZxid(State state) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("zxid", hex(state.zxid()));
-    return document;
   }
 }

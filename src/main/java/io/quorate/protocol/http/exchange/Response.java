@@ -154,11 +154,11 @@ public final class Response {
     return this;
   }
 
-  public Response json(Map<String, Object> document) {
+  public Response json(Object document) {
     return json(document, "application/json");
   }
 
-  public Response json(Map<String, Object> document, String type) {
+  public Response json(Object document, String type) {
     return bytes(Bytes.wrap(Json.bytes(document)), type);
   }
 
@@ -168,7 +168,7 @@ public final class Response {
    *
    * @param dataBytes the amount of data in the document
    */
-  public Response json(long dataBytes, Supplier<Map<String, Object>> document) {
+  public Response json(long dataBytes, Supplier<?> document) {
     if (!LargeResponseLimiter.isLarge(dataBytes)) {
       return json(document.get());
     }
