@@ -9,7 +9,6 @@ import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.state.tree.Identity;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
@@ -45,9 +44,6 @@ class DigestController implements DigestApi {
           "\"user\" and \"password\" must not be empty, and \"user\" must not contain a colon");
     }
     Identity identity = authenticator.basic(user, password).getLast();
-    var document = new LinkedHashMap<String, Object>();
-    document.put("scheme", identity.scheme());
-    document.put("id", identity.id());
-    return Response.of(200).json(document);
+    return Response.of(200).json(new Digest(identity.scheme(), identity.id()));
   }
 }

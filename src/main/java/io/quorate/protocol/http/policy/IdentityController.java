@@ -13,7 +13,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.Identity;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 import org.springframework.stereotype.Controller;
 
@@ -57,7 +56,7 @@ class IdentityController implements IdentityApi {
             .toList();
     return Response.of(200)
         .zxid(state.zxid())
-        .json(Map.of("identities", identities, "operator", operatorAuthorizer.isOperator(request)));
+        .json(new Identified(identities, operatorAuthorizer.isOperator(request)));
   }
 
   /**

@@ -12,6 +12,7 @@ import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.protocol.http.handler.LockoutGuard;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.protocol.http.policy.PolicySchemas.Grant;
 import io.quorate.security.auth.AclView;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.server.WriteResult;
@@ -24,9 +25,7 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import org.springframework.stereotype.Controller;
@@ -168,12 +167,12 @@ class PolicyController implements PolicyApi {
     }
     return Response.of(200)
         .zxid(state.zxid())
-        .json(bytes, () -> Map.of("policies", documents(state, caller)));
+        .json(bytes, () -> new PolicySchemas.PolicyList(documents(state, caller)));
   }
 
   /** Returns the policies at paths where the caller has the read or admin permission. */
-  private static List<Map<String, Object>> documents(State state, HttpCaller caller) {
-    var policies = new ArrayList<Map<String, Object>>();
+  private static List<PolicySchemas.Policy> documents(State state, HttpCaller caller) {
+    var policies = new ArrayList<PolicySchemas.Policy>();
     for (Policy policy : state.policies().all()) {
       boolean isAdmin = state.isAllowedAt(Acl.ADMIN, caller.identities(), policy.path());
       if (isAdmin || state.isAllowedAt(Acl.READ, caller.identities(), policy.path())) {
@@ -183,19 +182,13 @@ class PolicyController implements PolicyApi {
     return policies;
   }
 
-  private static Map<String, Object> document(Policy policy, boolean isAdmin) {
-    var grants = new ArrayList<Map<String, Object>>();
+  private static PolicySchemas.Policy document(Policy policy, boolean isAdmin) {
+    var grants = new ArrayList<Grant>();
     Acl visibleGrants = isAdmin ? policy.grants() : AclView.masked(policy.grants());
     for (Acl.Entry entry : visibleGrants.entries()) {
-      var grant = new LinkedHashMap<String, Object>();
-      grant.put("who", entry.scheme() + ":" + entry.id());
-      grant.put("perms", Json.permissions(entry.perms()));
-      grants.add(grant);
+      grants.add(new Grant(entry.scheme() + ":" + entry.id(), Json.permissions(entry.perms())));
     }
-    var document = new LinkedHashMap<String, Object>();
-    document.put("path", policy.path().toString());
-    document.put("grants", grants);
-    return document;
+    return new PolicySchemas.Policy(policy.path().toString(), grants);
   }
 
   private static void authorizeExplain(
@@ -254,10 +247,8 @@ class PolicyController implements PolicyApi {
                 + " grants "
                 + describeGrants(policy.grants(), identities));
     reasons.add("the ACL of " + nearest + " grants " + describeGrants(node.acl(), identities));
-    var document = new LinkedHashMap<String, Object>();
-    document.put("path", path.toString());
-    document.put("perms", Json.permissions(perms));
-    document.put("because", reasons);
+    var document =
+        new PolicySchemas.PolicyExplained(path.toString(), Json.permissions(perms), reasons);
     return Response.of(200).zxid(state.zxid()).json(document);
   }
 

@@ -4,10 +4,7 @@ import io.quorate.protocol.http.description.Api;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
 
-/**
- * OpenAPI schemas of the policy endpoints. Used only for the API description; the controllers build
- * their responses from maps.
- */
+/** Request and response bodies of the policy endpoints. */
 final class PolicySchemas {
   static final String POLICY =
       "{\"path\":\"/payments\",\"grants\":[{\"who\":\"group:payments\",\"perms\":[\"read\",\"write\","
