@@ -7,7 +7,6 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.state.tree.Bytes;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
 import org.springframework.beans.factory.ObjectProvider;
@@ -15,7 +14,6 @@ import org.springframework.boot.health.actuate.endpoint.HealthEndpoint;
 import org.springframework.boot.micrometer.metrics.autoconfigure.export.prometheus.PrometheusOutputFormat;
 import org.springframework.boot.micrometer.metrics.autoconfigure.export.prometheus.PrometheusScrapeEndpoint;
 import org.springframework.stereotype.Controller;
-import tools.jackson.databind.JsonNode;
 
 /**
  * Serves the actuator's health and Prometheus endpoints on the API port, for {@code doctor}, {@code
@@ -39,11 +37,8 @@ class DiagnosticsController implements DiagnosticsApi {
 
   @Override
   public Response health(HttpServletRequest request) {
-    JsonNode checks = Json.MAPPER.valueToTree(requireEndpoint(request, health, "health").health());
-    var document = new LinkedHashMap<String, Object>();
-    document.put("status", checks.get("status"));
-    document.put("components", checks.get("components"));
-    return Response.of(200).json(document);
+    var checks = requireEndpoint(request, health, "health").health();
+    return Response.of(200).json(Json.MAPPER.convertValue(checks, MemberHealth.class));
   }
 
   @Override
