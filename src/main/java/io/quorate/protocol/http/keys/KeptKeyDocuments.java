@@ -2,6 +2,9 @@ package io.quorate.protocol.http.keys;
 
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.keys.KeySchemas.KeyAuthor;
+import io.quorate.protocol.http.keys.KeySchemas.KeyChange;
+import io.quorate.protocol.http.keys.KeySchemas.KeyHistory;
 import io.quorate.state.State;
 import io.quorate.state.history.ChangedBy;
 import io.quorate.state.kept.KeptVersion;
@@ -9,11 +12,7 @@ import io.quorate.state.kept.Past;
 import io.quorate.state.kept.Timeline;
 import io.quorate.state.mvcc.KeyValue;
 import io.quorate.state.tree.Bytes;
-import java.time.Instant;
-import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -39,53 +38,36 @@ record KeptKeyDocuments(State state) {
   }
 
   /** Like {@link KeyDocuments#history}. Also adds the authors, which only kept versions record. */
-  Map<String, Object> history(Bytes key, int limit, HttpCaller caller) {
-    Map<String, Object> document = new KeyDocuments(state.keys()).history(key, limit);
+  KeyHistory history(Bytes key, int limit, HttpCaller caller) {
+    KeyHistory retained = new KeyDocuments(state.keys()).history(key, limit);
     Timeline<KeyValue> timeline = state.kept().keys().get(key);
-    if (timeline == null || !(document.get("changes") instanceof Collection<?> retained)) {
-      return document;
+    if (timeline == null) {
+      return retained;
     }
-    var changes = new TreeMap<Long, Map<Object, Object>>();
-    for (Object item : retained) {
-      if (item instanceof Map<?, ?> change && change.get("revision") instanceof Long revision) {
-        changes.put(revision, new LinkedHashMap<>(change));
-      }
-    }
+    var changes = new TreeMap<Long, KeyChange>();
+    retained.changes().forEach(change -> changes.put(change.revision(), change));
     for (KeptVersion<KeyValue> version : timeline.versions()) {
       KeyValue value = version.isCurrent() ? state.keys().keys().get(key) : version.value();
-      Map<Object, Object> change =
+      KeyChange change =
           changes.computeIfAbsent(version.position(), revision -> change(version, value));
       ChangedBy author = version.changedBy();
       if (author != null) {
-        var by = new LinkedHashMap<String, Object>();
-        by.put("identity", author.displayName(caller.identities()));
-        by.put("session", author.sessionId() == 0 ? null : Json.hex(author.sessionId()));
-        change.put("by", by);
+        String session = author.sessionId() == 0 ? null : Json.hex(author.sessionId());
+        var by = new KeyAuthor(author.displayName(caller.identities()), session);
+        changes.put(version.position(), change.withAuthor(by));
       }
     }
-    if (changes.size() > limit) {
-      document.put("more", true);
-    }
-    document.put("changes", changes.descendingMap().values().stream().limit(limit).toList());
-    return document;
+    return new KeyHistory(
+        retained.revision(),
+        retained.oldestRevision(),
+        retained.more() || changes.size() > limit,
+        changes.descendingMap().values().stream().limit(limit).toList());
   }
 
-  private static Map<Object, Object> change(
-      KeptVersion<KeyValue> version, @Nullable KeyValue value) {
-    var change = new LinkedHashMap<Object, Object>();
-    change.put("revision", version.position());
-    if (version.changedBy() != null) { // otherwise only the time of the rule is known
-      change.put("time", Instant.ofEpochMilli(version.timeMs()).toString());
-    }
-    change.put("kind", version.kind().name().toLowerCase(Locale.ROOT));
-    if (value != null) {
-      change.put("version", value.version());
-      change.put("size", value.valueBytes());
-      if (value.lease() != 0) {
-        change.put("lease", Json.hex(value.lease()));
-      }
-    }
-    change.put("kept", true);
-    return change;
+  private static KeyChange change(KeptVersion<KeyValue> version, @Nullable KeyValue value) {
+    // Without an author, only the time of the rule is known.
+    long timeMs = version.changedBy() == null ? 0 : version.timeMs();
+    String kind = version.kind().name().toLowerCase(Locale.ROOT);
+    return KeyDocuments.change(version.position(), timeMs, kind, value, true);
   }
 }

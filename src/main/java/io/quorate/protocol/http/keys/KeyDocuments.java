@@ -2,6 +2,16 @@ package io.quorate.protocol.http.keys;
 
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.exchange.TextOrBase64;
+import io.quorate.protocol.http.keys.KeySchemas.KeyChange;
+import io.quorate.protocol.http.keys.KeySchemas.KeyEntry;
+import io.quorate.protocol.http.keys.KeySchemas.KeyFolder;
+import io.quorate.protocol.http.keys.KeySchemas.KeyHistory;
+import io.quorate.protocol.http.keys.KeySchemas.KeyList;
+import io.quorate.protocol.http.keys.KeySchemas.KeyStatus;
+import io.quorate.protocol.http.keys.KeySchemas.KeySummary;
+import io.quorate.protocol.http.keys.KeySchemas.LeaseSummary;
+import io.quorate.state.KeyPermissions;
 import io.quorate.state.mvcc.KeyCursor;
 import io.quorate.state.mvcc.KeyEvent;
 import io.quorate.state.mvcc.KeyOutcome;
@@ -13,7 +23,6 @@ import io.quorate.state.mvcc.RangeQuery;
 import io.quorate.state.mvcc.Txn;
 import io.quorate.state.mvcc.TxnResult;
 import io.quorate.state.tree.Bytes;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,7 +30,6 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,10 +58,10 @@ record KeyDocuments(KeySpace keys) {
    *
    * @param after the last key or folder of the previous page; empty for the first page
    */
-  Map<String, Object> page(Bytes prefix, Grouping grouping, Bytes after, int limit) {
+  KeyList page(Bytes prefix, Grouping grouping, Bytes after, int limit) {
     KeyRange range = KeyRange.ofPrefix(prefix);
-    var folders = new ArrayList<Map<String, Object>>();
-    var entries = new ArrayList<Map<String, Object>>();
+    var folders = new ArrayList<KeyFolder>();
+    var entries = new ArrayList<KeySummary>();
     Bytes last = after;
     long bytes = 0;
     KeyValue next =
@@ -63,24 +71,16 @@ record KeyDocuments(KeySpace keys) {
       if (folder == null) {
         entries.add(summary(next));
       } else {
-        Map<String, Object> document = withBytes(new LinkedHashMap<>(), "prefix", folder);
-        document.put("count", count(KeyRange.ofPrefix(folder)));
-        folders.add(document);
+        var name = TextOrBase64.of(folder);
+        folders.add(new KeyFolder(name.text(), name.base64(), count(KeyRange.ofPrefix(folder))));
       }
       last = folder == null ? next.key() : folder;
       bytes += last.size();
       next = nextKey(last, prefix, grouping);
     }
-    var document = new LinkedHashMap<String, Object>();
-    document.put("revision", keys.revision());
-    document.put("count", count(range));
-    document.put("folders", folders);
-    document.put("keys", entries);
-    if (next != null) {
-      document.put(
-          "next", Base64.getUrlEncoder().withoutPadding().encodeToString(last.backingArray()));
-    }
-    return document;
+    String token = Base64.getUrlEncoder().withoutPadding().encodeToString(last.backingArray());
+    return new KeyList(
+        keys.revision(), count(range), folders, entries, next == null ? null : token);
   }
 
   /**
@@ -152,20 +152,30 @@ record KeyDocuments(KeySpace keys) {
     throw new IllegalStateException("unexpected outcome of a range request: " + outcome);
   }
 
-  Map<String, Object> entry(KeyValue key) {
-    Map<String, Object> document = withBytes(summary(key), "value", key.value());
-    document.put("revision", keys.revision());
+  KeyEntry entry(KeyValue key, boolean isMasked, long leaseRemainingSeconds) {
+    var name = TextOrBase64.of(key.key());
+    var value = TextOrBase64.of(isMasked ? null : key.value());
     Lease lease = keys.leases().get(key.lease());
-    if (lease != null) {
-      document.put("leaseTtlSeconds", lease.ttlSeconds());
-    }
-    return document;
+    return new KeyEntry(
+        name.text(),
+        name.base64(),
+        key.valueBytes(),
+        key.version(),
+        key.createRevision(),
+        key.modRevision(),
+        leaseId(key),
+        value.text(),
+        value.base64(),
+        keys.revision(),
+        lease == null ? null : lease.ttlSeconds(),
+        isMasked ? true : null,
+        leaseRemainingSeconds < 0 ? null : leaseRemainingSeconds);
   }
 
   /** Returns the retained changes of a key, newest first. Scans all retained revisions. */
-  Map<String, Object> history(Bytes key, int limit) {
+  KeyHistory history(Bytes key, int limit) {
     KeyRange range = KeyRange.of(key);
-    var changes = new ArrayDeque<Map<String, Object>>();
+    var changes = new ArrayDeque<KeyChange>();
     boolean hasMore = false;
     for (KeySpace.RevisionCursor events = keys.eventsFrom(oldestRevision()); events.next(); ) {
       for (KeyEvent event : events.events()) {
@@ -178,30 +188,31 @@ record KeyDocuments(KeySpace keys) {
         hasMore = true;
       }
     }
-    Map<String, Object> document = revisions();
-    document.put("more", hasMore);
-    document.put("changes", changes);
-    return document;
+    return new KeyHistory(keys.revision(), oldestRevision(), hasMore, List.copyOf(changes));
   }
 
-  private static Map<String, Object> change(KeyEvent event, long timeMs) {
-    var change = new LinkedHashMap<String, Object>();
-    change.put("revision", event.revision());
-    if (timeMs != 0) {
-      change.put("time", Instant.ofEpochMilli(timeMs).toString());
-    }
-    if (!(event instanceof KeyEvent.Put put)) {
-      change.put("kind", "deleted");
-      return change;
-    }
-    change.put("kind", put.previous().isEmpty() ? "created" : "changed");
-    change.put("version", put.current().version());
-    change.put("size", put.current().valueBytes());
-    return withLease(change, put.current().lease());
+  private static KeyChange change(KeyEvent event, long timeMs) {
+    KeyValue value = event instanceof KeyEvent.Put put ? put.current() : null;
+    String kind = value == null ? "deleted" : event.previous().isEmpty() ? "created" : "changed";
+    return change(event.revision(), timeMs, kind, value, false);
+  }
+
+  /** Describes a change. The time is 0 if unknown, and the value is null for a deletion. */
+  static KeyChange change(
+      long revision, long timeMs, String kind, @Nullable KeyValue value, boolean isKept) {
+    return new KeyChange(
+        revision,
+        timeMs == 0 ? null : Instant.ofEpochMilli(timeMs).toString(),
+        kind,
+        value == null ? null : value.version(),
+        value == null ? null : value.valueBytes(),
+        value == null ? null : leaseId(value),
+        isKept ? true : null,
+        /* by= */ null);
   }
 
   /** Returns key and lease totals and the largest keys and leases. Scans all keys. */
-  Map<String, Object> status() {
+  KeyStatus status(KeyPermissions anonymous, boolean hasOperators) {
     Comparator<KeyValue> bySize = Comparator.comparingInt(KeyValue::valueBytes);
     var largest = new PriorityQueue<KeyValue>(bySize);
     var keysByLease = new HashMap<Long, Long>();
@@ -215,30 +226,30 @@ record KeyDocuments(KeySpace keys) {
         keysByLease.merge(key.lease(), 1L, Long::sum);
       }
     }
-    Map<String, Object> document = revisions();
-    document.put("keys", keys.keys().size());
-    document.put("bytes", keys.currentBytes());
-    document.put(
-        "largestKeys",
-        largest.stream().sorted(bySize.reversed()).map(KeyDocuments::summary).toList());
-    document.put("leases", keys.leases().size());
-    document.put("leasesWithoutKeys", keys.leases().size() - keysByLease.size());
-    document.put("largestLeases", largestLeases(keysByLease));
-    return document;
+    return new KeyStatus(
+        keys.revision(),
+        oldestRevision(),
+        keys.keys().size(),
+        keys.currentBytes(),
+        largest.stream().sorted(bySize.reversed()).map(KeyDocuments::summary).toList(),
+        keys.leases().size(),
+        keys.leases().size() - keysByLease.size(),
+        largestLeases(keysByLease),
+        keys.accounts().enabled(),
+        anonymous.mayRead(KeyRange.ALL),
+        anonymous.mayWrite(KeyRange.ALL),
+        hasOperators);
   }
 
-  private List<Map<String, Object>> largestLeases(Map<Long, Long> keysByLease) {
+  private List<LeaseSummary> largestLeases(Map<Long, Long> keysByLease) {
     return keysByLease.entrySet().stream()
         .sorted(Map.Entry.<Long, Long>comparingByValue().reversed())
         .limit(TOP_COUNT)
         .map(
-            leaseKeyCount -> {
-              Map<String, Object> document =
-                  withLease(new LinkedHashMap<>(), leaseKeyCount.getKey());
-              Lease lease = keys.leases().get(leaseKeyCount.getKey());
-              document.put("ttlSeconds", lease == null ? 0 : lease.ttlSeconds());
-              document.put("keys", leaseKeyCount.getValue());
-              return document;
+            count -> {
+              Lease lease = keys.leases().get(count.getKey());
+              long ttlSeconds = lease == null ? 0 : lease.ttlSeconds();
+              return new LeaseSummary(Json.hex(count.getKey()), ttlSeconds, count.getValue());
             })
         .toList();
   }
@@ -252,51 +263,34 @@ record KeyDocuments(KeySpace keys) {
         .filter(range -> range.isSingleKey() || range.equals(KeyRange.ofPrefix(range.from())))
         .filter(range -> range.from().size() <= MAX_HINT_BYTES)
         .limit(MAX_HINTS)
-        .map(
-            range ->
-                withBytes(
-                    new LinkedHashMap<>(), range.isSingleKey() ? "key" : "prefix", range.from()))
+        .map(range -> hint(range.isSingleKey() ? "key" : "prefix", range.from()))
         .toList();
   }
 
-  private Map<String, Object> revisions() {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("revision", keys.revision());
-    document.put("oldestRevision", oldestRevision());
-    return document;
+  private static Map<String, Object> hint(String field, Bytes bytes) {
+    var name = TextOrBase64.of(bytes);
+    return name.text() != null
+        ? Map.of(field, name.text())
+        : Map.of(field + "Base64", name.base64());
   }
 
   private long oldestRevision() {
     return Math.clamp(keys.compactRevision(), 1, keys.revision());
   }
 
-  private static Map<String, Object> summary(KeyValue key) {
-    Map<String, Object> document = withBytes(new LinkedHashMap<>(), "key", key.key());
-    document.put("size", key.valueBytes());
-    document.put("version", key.version());
-    document.put("created", key.createRevision());
-    document.put("modified", key.modRevision());
-    return withLease(document, key.lease());
+  private static KeySummary summary(KeyValue key) {
+    var name = TextOrBase64.of(key.key());
+    return new KeySummary(
+        name.text(),
+        name.base64(),
+        key.valueBytes(),
+        key.version(),
+        key.createRevision(),
+        key.modRevision(),
+        leaseId(key));
   }
 
-  private static Map<String, Object> withLease(Map<String, Object> document, long lease) {
-    if (lease != 0) {
-      document.put("lease", Json.hex(lease));
-    }
-    return document;
-  }
-
-  /**
-   * Adds {@code field} as a string if the bytes are valid UTF-8, otherwise as {@code fieldBase64}.
-   */
-  private static Map<String, Object> withBytes(
-      Map<String, Object> document, String field, Bytes bytes) {
-    String text = new String(bytes.backingArray(), StandardCharsets.UTF_8);
-    if (Bytes.utf8(text).equals(bytes)) {
-      document.put(field, text);
-    } else {
-      document.put(field + "Base64", Base64.getEncoder().encodeToString(bytes.backingArray()));
-    }
-    return document;
+  private static @Nullable String leaseId(KeyValue key) {
+    return key.lease() == 0 ? null : Json.hex(key.lease());
   }
 }

@@ -1,12 +1,15 @@
 package io.quorate.protocol.http.keys;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.ALWAYS;
 import static io.swagger.v3.oas.annotations.media.Schema.RequiredMode.REQUIRED;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.protocol.http.description.Api;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** OpenAPI schemas of {@code /keys}. Used only for the API description. */
+/** Request and response bodies of {@code /keys}. */
 final class KeySchemas {
   private static final String BINARY =
       "Base64; replaces the string field if the bytes are not valid UTF-8.";
@@ -16,16 +19,19 @@ final class KeySchemas {
 
   @Schema(name = "KeySummary")
   record KeySummary(
-      String key,
-      @Schema(description = BINARY) String keyBase64,
+      @Nullable String key,
+      @Schema(description = BINARY) @Nullable String keyBase64,
       @Schema(description = "Size of the value in bytes.") int size,
       long version,
       @Schema(description = "etcd's create_revision.") long created,
       @Schema(description = "etcd's mod_revision.") long modified,
-      @Schema(description = LEASE) String lease) {}
+      @Schema(description = LEASE) @Nullable String lease) {}
 
   @Schema(name = "KeyFolder")
-  record KeyFolder(String prefix, @Schema(description = BINARY) String prefixBase64, long count) {}
+  record KeyFolder(
+      @Nullable String prefix,
+      @Schema(description = BINARY) @Nullable String prefixBase64,
+      long count) {}
 
   @Api.Sample(
       name = "a folder and a key",
@@ -43,7 +49,7 @@ final class KeySchemas {
               description =
                   "Token for the next page, to pass as the page parameter; absent on the last"
                       + " page.")
-          String next) {}
+          @Nullable String next) {}
 
   @Api.Sample(
       name = "a key with a lease",
@@ -53,39 +59,46 @@ final class KeySchemas {
               + "\"leaseRemainingSeconds\":51}")
   @Schema(name = "KeyEntry")
   record KeyEntry(
-      String key,
-      @Schema(description = BINARY) String keyBase64,
+      @Nullable String key,
+      @Schema(description = BINARY) @Nullable String keyBase64,
       int size,
       long version,
       long created,
       long modified,
-      @Schema(description = LEASE) String lease,
-      String value,
-      @Schema(description = BINARY) String valueBase64,
-      @Schema(description = "true if reveal=false left a secret value out.") boolean secret,
+      @Schema(description = LEASE) @Nullable String lease,
+      @Nullable String value,
+      @Schema(description = BINARY) @Nullable String valueBase64,
       @Schema(description = "The cluster's current revision.") long revision,
-      long leaseTtlSeconds,
+      @Nullable Long leaseTtlSeconds,
+      @Schema(description = "true if reveal=false left a secret value out.")
+          @Nullable Boolean secret,
       @Schema(
               description =
                   "Remaining TTL of the lease. Present only in a linearizable read of the current"
                       + " revision.")
-          long leaseRemainingSeconds) {}
+          @Nullable Long leaseRemainingSeconds) {}
 
   @Schema(name = "KeyChange")
   record KeyChange(
       long revision,
       @Schema(description = "Time of the change; absent if an earlier Quorate release wrote it.")
-          String time,
+          @Nullable String time,
       @Schema(allowableValues = {"created", "changed", "deleted"}) String kind,
-      long version,
-      int size,
-      @Schema(description = LEASE) String lease,
-      @Schema(description = "Recorded only for the versions that a rule keeps.") KeyAuthor by,
+      @Nullable Long version,
+      @Nullable Integer size,
+      @Schema(description = LEASE) @Nullable String lease,
       @Schema(description = "Present if the revision is compacted, and the change kept by a rule.")
-          boolean kept) {}
+          @Nullable Boolean kept,
+      @Schema(description = "Recorded only for the versions that a rule keeps.")
+          @Nullable KeyAuthor by) {
+    KeyChange withAuthor(KeyAuthor author) {
+      return new KeyChange(revision, time, kind, version, size, lease, kept, author);
+    }
+  }
 
   @Schema(name = "KeyAuthor")
-  record KeyAuthor(String identity, @Schema(nullable = true) String session) {}
+  record KeyAuthor(
+      String identity, @Schema(nullable = true) @JsonInclude(ALWAYS) @Nullable String session) {}
 
   @Api.Sample(
       name = "one change",

@@ -27,7 +27,6 @@ import io.quorate.state.mvcc.KeyValue;
 import io.quorate.state.tree.Bytes;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
@@ -108,19 +107,7 @@ class KeysController implements KeysApi {
             .hides(state, keyValue);
     long remainingSeconds = revision == 0 ? remainingSeconds(options, state, keyValue.lease()) : -1;
     return ok(state)
-        .json(
-            keyValue.size(),
-            () -> {
-              Map<String, Object> document = documents.entry(keyValue);
-              if (isMasked) {
-                document.keySet().removeAll(Set.of("value", "valueBase64"));
-                document.put("secret", true);
-              }
-              if (remainingSeconds >= 0) {
-                document.put("leaseRemainingSeconds", remainingSeconds);
-              }
-              return document;
-            });
+        .json(keyValue.size(), () -> documents.entry(keyValue, isMasked, remainingSeconds));
   }
 
   /**
@@ -157,15 +144,12 @@ class KeysController implements KeysApi {
   public Response status(HttpServletRequest request) {
     KeyOptions options = KeyOptions.of(request, "consistency");
     State state = authorizeRead(options, KeyRange.ALL, "all keys");
-    Map<String, Object> document =
-        LargeResponseLimiter.runLimited(
-            state.keys().currentBytes(), new KeyDocuments(state.keys())::status);
     KeyPermissions anonymous = KeyPermissions.of(state, List.of());
-    document.put("authEnabled", state.keys().accounts().enabled());
-    document.put("anonymousRead", anonymous.mayRead(KeyRange.ALL));
-    document.put("anonymousWrite", anonymous.mayWrite(KeyRange.ALL));
-    document.put("operatorsConfigured", hasOperators);
-    return ok(state).json(document);
+    var documents = new KeyDocuments(state.keys());
+    return ok(state)
+        .json(
+            LargeResponseLimiter.runLimited(
+                state.keys().currentBytes(), () -> documents.status(anonymous, hasOperators)));
   }
 
   @Override
@@ -179,7 +163,7 @@ class KeysController implements KeysApi {
     try {
       String token =
           await(kvStore.logins().login(name, password, HttpCaller.client(request), () -> false));
-      return Response.of(200).json(Map.of("token", token));
+      return Response.of(200).json(new KeySchemas.EtcdToken(token));
     } catch (KeyErrorException e) {
       throw e.error() == KeyError.AUTH_NOT_ENABLED
           ? new Problem(

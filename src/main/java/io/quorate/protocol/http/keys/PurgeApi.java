@@ -6,6 +6,7 @@ import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
+import org.jspecify.annotations.Nullable;
 import org.springframework.web.bind.annotation.DeleteMapping;
 
 /** Route and OpenAPI description of {@code DELETE /history}. */
@@ -32,18 +33,18 @@ interface PurgeApi {
       value = "{\"path\":\"/leaked\",\"zxid\":\"0x2c\",\"remaining\":\"The old values remain …\"}")
   @Schema(name = "Purged")
   record Purged(
-      String path,
-      String key,
-      String keyBase64,
-      String prefix,
-      String prefixBase64,
+      @Nullable String path,
+      @Nullable String key,
+      @Nullable String keyBase64,
+      @Nullable String prefix,
+      @Nullable String prefixBase64,
       String zxid,
       @Schema(
               description =
                   "The number of old values that were erased. Omitted in a replayed response.")
-          int erased,
+          @Nullable Integer erased,
       @Schema(description = "For keys: the oldest revision that is still readable.")
-          long oldestRevision,
+          @Nullable Long oldestRevision,
       @Schema(description = "Where copies of the old values remain, and until when.")
           String remaining) {}
 }

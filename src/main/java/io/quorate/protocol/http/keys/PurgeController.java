@@ -16,7 +16,6 @@ import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
 import org.springframework.stereotype.Controller;
@@ -68,17 +67,19 @@ class PurgeController implements PurgeApi {
     }
     int erased = countOldValues(command);
     WriteResult result = submitter.submit(request, target, new byte[0], command);
-    var document = new LinkedHashMap<String, Object>();
-    document.put(name, text);
-    document.put("zxid", Json.hex(result.zxid()));
-    if (!result.duplicate()) {
-      document.put("erased", erased);
-    }
-    if (command instanceof Command.PurgeKeys) {
-      KeySpace keys = result.state().keys();
-      document.put("oldestRevision", Math.clamp(keys.compactRevision(), 1, keys.revision()));
-    }
-    document.put("remaining", REMAINING);
+    KeySpace keys = result.state().keys();
+    long oldestRevision = Math.clamp(keys.compactRevision(), 1, keys.revision());
+    var document =
+        new Purged(
+            target.parameter("path"),
+            target.parameter("key"),
+            target.parameter("keyBase64"),
+            target.parameter("prefix"),
+            target.parameter("prefixBase64"),
+            Json.hex(result.zxid()),
+            result.duplicate() ? null : erased,
+            command instanceof Command.PurgeKeys ? oldestRevision : null,
+            REMAINING);
     return Response.of(200, result).json(document);
   }
 
