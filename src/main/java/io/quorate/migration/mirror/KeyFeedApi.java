@@ -7,6 +7,7 @@ import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.springframework.web.bind.annotation.GetMapping;
 
 /** OpenAPI description of the resources that a standby reads from its source. */
@@ -46,5 +47,6 @@ interface KeyFeedApi {
   record PurgeList(List<PurgeTarget> purges) {}
 
   @Schema(name = "PurgeTarget")
-  record PurgeTarget(long zxid, String path, String fromBase64, String endBase64) {}
+  record PurgeTarget(
+      long zxid, @Nullable String path, @Nullable String fromBase64, @Nullable String endBase64) {}
 }

@@ -3,6 +3,7 @@ package io.quorate.migration.mirror;
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.member.NewClusterDirectory;
+import io.quorate.migration.mirror.MirrorSchemas.MirrorStatus;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.ContentTypes;
@@ -34,9 +35,7 @@ import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -272,38 +271,25 @@ class MirrorController implements MirrorApi {
         .orElseThrow(() -> new Problem(404, "NONODE", "this cluster has no mirror"));
   }
 
-  private static LinkedHashMap<String, Object> statusDocument(
-      Mirror mirror, State state, JsonNode status) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("from", mirror.from().toString());
-    document.put("path", mirror.path().toString());
-    document.put("into", mirror.into().toString());
-    document.put("phase", mirror.isFollowing() ? "following" : "copying");
-    document.put("zxid", Json.hex(Math.max(mirror.zxid(), status.path("zxid").asLong(0))));
-    describeKeys(document, mirror, state, status);
-    if (status.has("lagMs")) {
-      document.put("lagMs", status.path("lagMs").asLong());
-    }
+  private static MirrorStatus statusDocument(Mirror mirror, State state, JsonNode status) {
     String problem = status.path("problem").asString("");
-    if (!problem.isEmpty()) {
-      document.put("problem", problem);
-    }
-    return document;
+    return new MirrorStatus(
+        mirror.from().toString(),
+        mirror.path().toString(),
+        mirror.into().toString(),
+        mirror.isFollowing() ? "following" : "copying",
+        Json.hex(Math.max(mirror.zxid(), status.path("zxid").asLong(0))),
+        mirror.hasKeys() ? "mirrored" : "not mirrored",
+        mirror.hasKeys() ? state.keys().revision() : null,
+        mirror.hasKeys() ? null : keysReason(mirror, state, status),
+        status.has("lagMs") ? status.path("lagMs").asLong() : null,
+        problem.isEmpty() ? null : problem);
   }
 
-  private static void describeKeys(
-      Map<String, Object> document, Mirror mirror, State state, JsonNode status) {
-    if (mirror.hasKeys()) {
-      document.put("keys", "mirrored");
-      document.put("revision", state.keys().revision());
-      return;
-    }
-    document.put("keys", "not mirrored");
+  private static String keysReason(Mirror mirror, State state, JsonNode status) {
     String reason = status.path("keysReason").asString("");
-    document.put(
-        "keysReason",
-        KeyMirroringReasons.unsupportedReason(mirror, state)
-            .orElse(reason.isEmpty() ? "the source has not provided a key feed" : reason));
+    return KeyMirroringReasons.unsupportedReason(mirror, state)
+        .orElse(reason.isEmpty() ? "the source has not provided a key feed" : reason);
   }
 
   @Override
@@ -336,16 +322,15 @@ class MirrorController implements MirrorApi {
             : removeMirrorCommand(mirror);
     State promoted =
         submit(promotion(removal, Math.max(replicatedZxid, sourceZxid.orElse(0)))).state();
-    var document = new LinkedHashMap<String, Object>();
-    document.put("zxid", Json.hex(replicatedZxid));
-    describeKeys(document, mirror, promoted, status);
-    if (keysIncomplete) {
-      document.put("keys", "incomplete");
-    }
+    MirrorStatus last = statusDocument(mirror, promoted, status);
     boolean isUnknown = !hasRulesAndPurges || keysIncomplete && replicatedZxid > 0;
-    document.put(
-        "missing",
-        isUnknown ? null : (Object) Math.max(0, sourceZxid.getAsLong() - replicatedZxid));
+    var document =
+        new MirrorSchemas.PromotedMirror(
+            Json.hex(replicatedZxid),
+            keysIncomplete ? "incomplete" : last.keys(),
+            last.revision(),
+            last.keysReason(),
+            isUnknown ? null : Math.max(0, sourceZxid.getAsLong() - replicatedZxid));
     return Response.of(200).zxid(coordinator.state().zxid()).json(document);
   }
 

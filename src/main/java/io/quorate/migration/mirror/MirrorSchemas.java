@@ -1,12 +1,13 @@
 package io.quorate.migration.mirror;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.ALWAYS;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.protocol.http.description.Api;
 import io.swagger.v3.oas.annotations.media.Schema;
+import org.jspecify.annotations.Nullable;
 
-/**
- * JSON schemas of the mirror API, used only for the OpenAPI document. The controller builds the
- * actual responses from maps.
- */
+/** Request and response bodies of the mirror API. */
 final class MirrorSchemas {
   private MirrorSchemas() {}
 
@@ -48,10 +49,13 @@ final class MirrorSchemas {
               description =
                   "Latest key revision replicated from the source; absent if keys are not"
                       + " mirrored.")
-          long revision,
-      @Schema(description = "Why keys are not mirrored; absent if they are.") String keysReason,
-      @Schema(description = "Upper bound on the replication lag, in milliseconds.") long lagMs,
-      @Schema(description = "Why replication is stalled; absent if it is not.") String problem) {}
+          @Nullable Long revision,
+      @Schema(description = "Why keys are not mirrored; absent if they are.")
+          @Nullable String keysReason,
+      @Schema(description = "Upper bound on the replication lag, in milliseconds.")
+          @Nullable Long lagMs,
+      @Schema(description = "Why replication is stalled; absent if it is not.")
+          @Nullable String problem) {}
 
   @Api.Sample(
       name = "complete",
@@ -67,7 +71,8 @@ final class MirrorSchemas {
               description =
                   "Latest key revision replicated from the source; absent if keys are not"
                       + " mirrored.")
-          long revision,
-      @Schema(description = "Why keys are not mirrored; absent if they are.") String keysReason,
-      @Schema(nullable = true) Long missing) {}
+          @Nullable Long revision,
+      @Schema(description = "Why keys are not mirrored; absent if they are.")
+          @Nullable String keysReason,
+      @Schema(nullable = true) @JsonInclude(ALWAYS) @Nullable Long missing) {}
 }

@@ -1,14 +1,14 @@
 package io.quorate.migration.mirror;
 
+import io.quorate.migration.mirror.KeyFeedApi.PurgeList;
+import io.quorate.migration.mirror.KeyFeedApi.PurgeTarget;
 import io.quorate.state.Command;
 import io.quorate.state.kept.PurgeRecord;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
@@ -16,26 +16,23 @@ import tools.jackson.databind.JsonNode;
 final class MirroredPurges {
   private MirroredPurges() {}
 
-  static Map<String, Object> write(List<PurgeRecord> purges, long afterZxid) {
-    return Map.of(
-        "purges",
+  static PurgeList write(List<PurgeRecord> purges, long afterZxid) {
+    return new PurgeList(
         purges.stream()
             .filter(purge -> purge.zxid() > afterZxid)
             .map(MirroredPurges::write)
             .toList());
   }
 
-  private static Map<String, Object> write(PurgeRecord purge) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("zxid", purge.zxid());
-    switch (purge) {
-      case PurgeRecord.OfZnodes znodes -> document.put("path", znodes.root().toString());
+  private static PurgeTarget write(PurgeRecord purge) {
+    return switch (purge) {
+      case PurgeRecord.OfZnodes znodes ->
+          new PurgeTarget(purge.zxid(), znodes.root().toString(), null, null);
       case PurgeRecord.OfKeys keys -> {
-        document.put("fromBase64", encode(keys.range().from()));
-        keys.range().end().ifPresent(end -> document.put("endBase64", encode(end)));
+        String end = keys.range().end().map(MirroredPurges::encode).orElse(null);
+        yield new PurgeTarget(purge.zxid(), null, encode(keys.range().from()), end);
       }
-    }
-    return document;
+    };
   }
 
   /**
