@@ -1,11 +1,14 @@
 package io.quorate.protocol.http.description;
 
+import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.exchange.Violations.ViolationDocument;
+import io.quorate.server.session.SessionService;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
 
 /**
- * JSON schemas shared by several resources. Used only for the OpenAPI document; handlers build
- * their responses from maps.
+ * JSON bodies shared by several resources. {@link ProblemDocument} only describes errors, whose
+ * fields vary.
  */
 public final class ApiSchemas {
   public static final String OPENED_SESSION_EXAMPLE =
@@ -20,7 +23,12 @@ public final class ApiSchemas {
       @Schema(example = "0x100019e2f3a40001") String id,
       @Schema(description = "The secret session token. Send it in the Quorate-Session header.")
           String token,
-      int timeoutMs) {}
+      int timeoutMs) {
+    public static OpenedSession of(SessionService.SessionHandle session) {
+      String token = session.secret().tokenFor(session.id()).text();
+      return new OpenedSession(Json.hex(session.id()), token, session.timeoutMs());
+    }
+  }
 
   @Schema(
       name = "Problem",
@@ -47,14 +55,4 @@ public final class ApiSchemas {
           String outcome,
       @Schema(description = "With the code INVALIDVALUE: why the value violates its rules.")
           List<ViolationDocument> violations) {}
-
-  /** One reason why a value violates a rule. */
-  @Schema(
-      name = "Violation",
-      requiredProperties = {"pointer", "message"})
-  public record ViolationDocument(
-      @Schema(description = "JSON Pointer of the field; empty for the value as a whole.")
-          String pointer,
-      @Schema(description = "Line in the value, counted from 1.") Integer line,
-      @Schema(description = "What was expected. Never quotes the value.") String message) {}
 }

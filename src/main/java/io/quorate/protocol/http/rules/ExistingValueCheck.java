@@ -18,9 +18,7 @@ import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Finds the values in a scope that violate its new rules. It validates one value at a time, so that
@@ -50,7 +48,7 @@ final class ExistingValueCheck {
   }
 
   /** Returns the report. Blocks for up to about {@link #MAX_DURATION}. */
-  static Map<String, Object> run(
+  static RuleSchemas.ExistingValues run(
       ValueValidator validator,
       State state,
       List<Identity> identities,
@@ -65,7 +63,9 @@ final class ExistingValueCheck {
         case RuleScope.KeyPrefix keys -> check.checkKeys(keys);
       }
     }
-    return check.document();
+    RuleSchemas.InvalidValues found = check.invalid.document();
+    return new RuleSchemas.ExistingValues(
+        check.checked, check.unreadable, check.isComplete, found.invalidCount(), found.invalid());
   }
 
   private void checkSubtree(RuleScope.Subtree scope) {
@@ -116,14 +116,5 @@ final class ExistingValueCheck {
       unreadable++;
     }
     return true;
-  }
-
-  private Map<String, Object> document() {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("checked", checked);
-    document.put("unreadable", unreadable);
-    document.put("complete", isComplete);
-    document.putAll(invalid.document());
-    return document;
   }
 }

@@ -5,15 +5,13 @@ import io.quorate.server.rules.InvalidValue;
 import io.quorate.server.rules.Violation;
 import io.quorate.state.WrittenValue;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /** Counts invalid values, and keeps the first for a response. Not thread-safe. */
 final class InvalidValueList {
   static final int MAX_LISTED = 100;
 
-  private final List<Map<String, Object>> listed = new ArrayList<>();
+  private final List<Violations.InvalidValueDocument> listed = new ArrayList<>();
   private int count;
 
   /** Adds {@code value} unless it has no violations. */
@@ -23,10 +21,7 @@ final class InvalidValueList {
     }
   }
 
-  Map<String, Object> document() {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("invalidCount", count);
-    document.put("invalid", listed);
-    return document;
+  RuleSchemas.InvalidValues document() {
+    return new RuleSchemas.InvalidValues(count, listed);
   }
 }

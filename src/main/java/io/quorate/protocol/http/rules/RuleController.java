@@ -11,6 +11,7 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.protocol.http.exchange.Violations;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
@@ -39,7 +40,6 @@ import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -92,7 +92,7 @@ class RuleController implements RuleApi {
     List<Rule> rules = RuleDocuments.read(scope, bodyReader.json(request, body));
     List<String> ignoredKeywords = checkSchemas(rules);
     var command = new Command.SetRules(scope, rules, precondition(request, target, state, caller));
-    Map<String, Object> document = RuleDocuments.write(scope);
+    Long version = null;
     Response response = Response.of(200).zxid(state.zxid());
     if (isDryRun) {
       submitter.dryRun(request, state, command);
@@ -101,15 +101,18 @@ class RuleController implements RuleApi {
       state = result.state();
       response = Response.of(200, result);
       RuleSet stored = state.rules().at(scope);
-      document.put("version", stored == null ? state.rules().version() : stored.version());
+      version = stored == null ? state.rules().version() : stored.version();
     }
-    document.put("rules", rules.stream().map(RuleDocuments::write).toList());
-    if (!ignoredKeywords.isEmpty()) {
-      document.put("ignoredKeywords", ignoredKeywords);
-    }
-    document.put(
-        "existing", ExistingValueCheck.run(validator, state, caller.identities(), scope, rules));
-    return response.json(document);
+    TextOrBase64 prefix = RuleDocuments.prefix(scope);
+    return response.json(
+        new RuleSchemas.RulesSet(
+            RuleDocuments.path(scope),
+            prefix.text(),
+            prefix.base64(),
+            version,
+            rules.stream().map(RuleDocuments::write).toList(),
+            ignoredKeywords.isEmpty() ? null : ignoredKeywords,
+            ExistingValueCheck.run(validator, state, caller.identities(), scope, rules)));
   }
 
   /** Returns the keywords that have no effect. */
@@ -182,8 +185,7 @@ class RuleController implements RuleApi {
       return response.json(
           state.rules().sizeBytes(),
           () ->
-              Map.of(
-                  "rules",
+              new RuleSchemas.RuleList(
                   state.rules().all().stream()
                       .filter(set -> access.maySee(set.scope()))
                       .map(RuleDocuments::write)
@@ -221,20 +223,20 @@ class RuleController implements RuleApi {
         path == null ? values.of(bytes(target, "key"), data) : values.of(ZPath.of(path), data);
     List<Violation> violations =
         await(validator.submit(data.size(), checks -> values.validate(value, checks)));
-    var document = new LinkedHashMap<String, Object>();
-    document.put("valid", violations.isEmpty());
-    document.put("violations", Violations.documents(violations));
-    document.put("rules", value.rules().stream().map(rule -> applied(rule, value)).toList());
+    var rules = value.rules().stream().map(rule -> applied(rule, value)).toList();
+    var document =
+        new RuleSchemas.Validation(violations.isEmpty(), Violations.documents(violations), rules);
     return Response.of(200).zxid(state.zxid()).json(document);
   }
 
-  private static Map<String, Object> applied(ScopedRule scoped, WrittenValue value) {
-    Map<String, Object> document = RuleDocuments.write(scoped.scope());
-    if (scoped.rule().match() != null) {
-      document.put("match", scoped.rule().match().toString());
-    }
-    document.put("format", RuleDocuments.name(ValueValidator.formatOf(scoped.rule(), value)));
-    return document;
+  private static RuleSchemas.AppliedRule applied(ScopedRule scoped, WrittenValue value) {
+    TextOrBase64 prefix = RuleDocuments.prefix(scoped.scope());
+    return new RuleSchemas.AppliedRule(
+        RuleDocuments.path(scoped.scope()),
+        prefix.text(),
+        prefix.base64(),
+        Objects.toString(scoped.rule().match(), null),
+        RuleDocuments.name(ValueValidator.formatOf(scoped.rule(), value)));
   }
 
   @Override
@@ -247,7 +249,7 @@ class RuleController implements RuleApi {
     State state = stateReader.linearizableState();
     var access = new RuleAccess(state, caller.identities());
     var values = new ProposedValues(state, state.rules());
-    Map<String, Object> document =
+    RuleSchemas.InvalidValues document =
         await(
             validator.submit(
                 bytes.length,

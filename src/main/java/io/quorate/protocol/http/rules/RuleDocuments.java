@@ -3,16 +3,15 @@ package io.quorate.protocol.http.rules;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.Problem;
-import io.quorate.protocol.http.exchange.Violations;
+import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.state.rules.Glob;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -76,37 +75,28 @@ public final class RuleDocuments {
     return Json.MAPPER.writeValueAsString(schema);
   }
 
-  /** Returns a new document that names the scope. */
-  static Map<String, Object> write(RuleScope scope) {
-    var document = new LinkedHashMap<String, Object>();
-    switch (scope) {
-      case RuleScope.Subtree subtree -> document.put("path", subtree.path().toString());
-      case RuleScope.KeyPrefix keys -> Violations.putBytes(document, "prefix", keys.prefix());
-    }
-    return document;
+  static @Nullable String path(RuleScope scope) {
+    return scope instanceof RuleScope.Subtree subtree ? subtree.path().toString() : null;
   }
 
-  static Map<String, Object> write(RuleSet set) {
-    Map<String, Object> document = write(set.scope());
-    document.put("version", set.version());
-    document.put("rules", set.rules().stream().map(RuleDocuments::write).toList());
-    return document;
+  static TextOrBase64 prefix(RuleScope scope) {
+    return TextOrBase64.of(scope instanceof RuleScope.KeyPrefix keys ? keys.prefix() : null);
   }
 
-  static Map<String, Object> write(Rule rule) {
-    var document = new LinkedHashMap<String, Object>();
-    if (rule.match() != null) {
-      document.put("match", rule.match().toString());
-    }
-    if (rule.format() != null) {
-      document.put("format", name(rule.format()));
-    }
-    if (rule.schema() != null) {
-      document.put("schema", new RawValue(rule.schema()));
-    }
-    document.put("secret", rule.secret());
-    document.put("keepVersions", rule.keepVersions());
-    return document;
+  static RuleSchemas.RuleSet write(RuleSet set) {
+    TextOrBase64 prefix = prefix(set.scope());
+    List<RuleSchemas.Rule> rules = set.rules().stream().map(RuleDocuments::write).toList();
+    return new RuleSchemas.RuleSet(
+        path(set.scope()), prefix.text(), prefix.base64(), set.version(), rules);
+  }
+
+  static RuleSchemas.Rule write(Rule rule) {
+    return new RuleSchemas.Rule(
+        Objects.toString(rule.match(), null),
+        rule.format() == null ? null : name(rule.format()),
+        rule.schema() == null ? null : new RawValue(rule.schema()),
+        rule.secret(),
+        rule.keepVersions());
   }
 
   static String name(Rule.Format format) {

@@ -1,15 +1,14 @@
 package io.quorate.protocol.http.rules;
 
 import io.quorate.protocol.http.description.Api;
-import io.quorate.protocol.http.description.ApiSchemas.ViolationDocument;
+import io.quorate.protocol.http.exchange.Violations.InvalidValueDocument;
+import io.quorate.protocol.http.exchange.Violations.ViolationDocument;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/**
- * OpenAPI schemas of the rule endpoints. Used only for the API description; the controller builds
- * its responses from maps.
- */
+/** Request and response bodies of the rule endpoints. */
 final class RuleSchemas {
   private static final String MATCH =
       "A glob for names relative to the path or prefix, with * ** ? and {a,b}. Default: all.";
@@ -34,12 +33,13 @@ final class RuleSchemas {
 
   @Schema(name = "Rule")
   record Rule(
-      @Schema(description = MATCH) String match,
+      @Schema(description = MATCH) @Nullable String match,
       @Schema(
               description = FORMAT,
               allowableValues = {"json", "yaml", "properties"})
-          String format,
-      @Schema(description = SCHEMA) Map<String, Object> schema,
+          @Nullable String format,
+      @Schema(description = SCHEMA, types = "object", additionalPropertiesSchema = Object.class)
+          @Nullable Object schema,
       @Schema(description = SECRET) boolean secret,
       @Schema(description = KEEP_VERSIONS) int keepVersions) {}
 
@@ -59,7 +59,12 @@ final class RuleSchemas {
   @Schema(
       name = "RuleSet",
       requiredProperties = {"version", "rules"})
-  record RuleSet(String path, String prefix, String prefixBase64, long version, List<Rule> rules) {}
+  record RuleSet(
+      @Nullable String path,
+      @Nullable String prefix,
+      @Nullable String prefixBase64,
+      long version,
+      List<Rule> rules) {}
 
   @Api.Sample(name = "all", value = "{\"rules\":[{" + FIELDS + "}]}")
   @Schema(
@@ -80,14 +85,14 @@ final class RuleSchemas {
       name = "RulesSet",
       requiredProperties = {"rules", "existing"})
   record RulesSet(
-      String path,
-      String prefix,
-      String prefixBase64,
+      @Nullable String path,
+      @Nullable String prefix,
+      @Nullable String prefixBase64,
       @Schema(description = "Increases with every change of any rules. Absent in a dry run.")
-          Long version,
+          @Nullable Long version,
       List<Rule> rules,
       @Schema(description = "Keywords of the schemas that have no effect; possibly typos.")
-          List<String> ignoredKeywords,
+          @Nullable List<String> ignoredKeywords,
       ExistingValues existing) {}
 
   @Schema(
@@ -99,13 +104,7 @@ final class RuleSchemas {
           int unreadable,
       @Schema(description = "False if the check stopped at its limit.") boolean complete,
       int invalidCount,
-      @Schema(description = "The first 100 invalid values.") List<InvalidValue> invalid) {}
-
-  @Schema(
-      name = "InvalidValue",
-      requiredProperties = {"violations"})
-  record InvalidValue(
-      String path, String key, String keyBase64, List<ViolationDocument> violations) {}
+      @Schema(description = "The first 100 invalid values.") List<InvalidValueDocument> invalid) {}
 
   @Api.Sample(
       name = "invalid",
@@ -127,7 +126,11 @@ final class RuleSchemas {
       name = "AppliedRule",
       requiredProperties = {"format"})
   record AppliedRule(
-      String path, String prefix, String prefixBase64, String match, String format) {}
+      @Nullable String path,
+      @Nullable String prefix,
+      @Nullable String prefixBase64,
+      @Nullable String match,
+      String format) {}
 
   @Api.Sample(
       name = "one",
@@ -148,5 +151,5 @@ final class RuleSchemas {
       requiredProperties = {"invalidCount", "invalid"})
   record InvalidValues(
       int invalidCount,
-      @Schema(description = "The first 100 invalid values.") List<InvalidValue> invalid) {}
+      @Schema(description = "The first 100 invalid values.") List<InvalidValueDocument> invalid) {}
 }
