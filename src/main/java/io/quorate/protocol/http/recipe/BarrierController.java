@@ -6,13 +6,14 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
+import io.quorate.protocol.http.recipe.RecipeSchemas.Barrier;
 import io.quorate.server.recipes.RecipeService;
 import io.quorate.server.recipes.RecipeService.BarrierResult;
 import io.quorate.state.Command;
 import io.quorate.state.LockNode;
+import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
@@ -61,19 +62,19 @@ class BarrierController implements BarrierApi {
   }
 
   private Response toResponse(LockRequests.Requester requester, int parties, BarrierResult status) {
-    var document = new LinkedHashMap<String, Object>();
     return switch (status) {
       case BarrierResult.Failed rejected ->
           throw lockRequests.toProblem(requester, rejected.rejection(), rejected.state());
-      case BarrierResult.Passed passed -> {
-        document.put("present", parties);
-        yield requester.complete(Response.of(201), document, passed.state());
-      }
-      case BarrierResult.Waiting waiting -> {
-        document.put("present", waiting.present());
-        yield requester.complete(Response.of(202), document, waiting.state());
-      }
+      case BarrierResult.Passed passed -> respond(201, requester, parties, passed.state());
+      case BarrierResult.Waiting waiting ->
+          respond(202, requester, waiting.present(), waiting.state());
     };
+  }
+
+  private static Response respond(
+      int status, LockRequests.Requester requester, int present, State state) {
+    var document = new Barrier(present, requester.timeoutMs(state), requester.openedSession());
+    return requester.complete(Response.of(status), document, state);
   }
 
   @Override

@@ -9,6 +9,8 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
+import io.quorate.protocol.http.recipe.RecipeSchemas.Counter;
+import io.quorate.protocol.http.recipe.RecipeSchemas.CounterValue;
 import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
@@ -16,7 +18,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
@@ -61,10 +62,7 @@ class CounterController implements CounterApi {
     WriteResult result =
         submitter.submit(request, target, body, new Command.Count(path, operand, mode));
     Outcome.Counted counted = (Outcome.Counted) result.outcome();
-    var document = new LinkedHashMap<String, Object>();
-    document.put("value", counted.value());
-    document.put("previous", counted.previous());
-    return Response.of(200, result).json(document);
+    return Response.of(200, result).json(new Counter(counted.value(), counted.previous()));
   }
 
   static long parseLong(JsonNode json, String field) {
@@ -83,14 +81,12 @@ class CounterController implements CounterApi {
     return lockRequests.read(request, target, path, state -> view(state, path));
   }
 
-  private static LockRequests.View view(State state, ZPath path) {
+  private static LockRequests.View<CounterValue> view(State state, ZPath path) {
     Znode node = state.find(path);
     if (node == null) {
       throw Problems.noNode(path).atZxid(state.zxid());
     }
-    var document = new LinkedHashMap<String, Object>();
-    document.put("value", parseValue(path, node));
-    return LockRequests.View.of(document, Json.hex(node.mzxid()));
+    return LockRequests.View.of(new CounterValue(parseValue(path, node)), Json.hex(node.mzxid()));
   }
 
   private static long parseValue(ZPath path, Znode node) {

@@ -16,7 +16,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
@@ -95,11 +94,14 @@ class GroupController implements GroupApi {
 
   private static Response joinedResponse(
       LockRequests.Requester requester, LockNode lockNode, State state) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("id", LockNodeDocuments.text(state.find(lockNode.path())));
-    document.put("leader", LockNodeDocuments.isLeader(state, lockNode));
-    document.put("fence", Json.hex(lockNode.fencingToken()));
-    document.put("place", lockNode.name());
+    var document =
+        new RecipeSchemas.JoinedGroup(
+            LockNodeDocuments.text(state.find(lockNode.path())),
+            LockNodeDocuments.isLeader(state, lockNode),
+            Json.hex(lockNode.fencingToken()),
+            lockNode.name(),
+            requester.timeoutMs(state),
+            requester.openedSession());
     return requester.complete(Response.of(201), document, state);
   }
 

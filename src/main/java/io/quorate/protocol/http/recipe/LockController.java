@@ -9,6 +9,7 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
+import io.quorate.protocol.http.recipe.RecipeSchemas.HeldLock;
 import io.quorate.server.recipes.AcquisitionTimes;
 import io.quorate.server.recipes.RecipeService;
 import io.quorate.server.recipes.RecipeService.AcquireResult;
@@ -20,7 +21,6 @@ import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -123,7 +123,6 @@ class LockController implements LockApi {
 
   private Response toResponse(
       LockRequests.Requester requester, ZPath path, Command command, AcquireResult status) {
-    var document = new LinkedHashMap<String, Object>();
     return switch (status) {
       case AcquireResult.Failed rejected -> {
         Problem problem = lockRequests.toProblem(requester, rejected.rejection(), rejected.state());
@@ -143,17 +142,25 @@ class LockController implements LockApi {
         throw problem;
       }
       case AcquireResult.Granted granted -> {
-        document.put("path", path.toString());
-        document.put(
-            "owner", LockNodeDocuments.text(granted.state().find(granted.lockNode().path())));
-        document.put("mode", LockNodeDocuments.mode(granted.lockNode()));
-        document.put("place", granted.lockNode().name());
-        document.put("fence", Json.hex(granted.lockNode().fencingToken()));
+        var document =
+            new HeldLock(
+                path.toString(),
+                LockNodeDocuments.text(granted.state().find(granted.lockNode().path())),
+                LockNodeDocuments.mode(granted.lockNode()),
+                /* ahead= */ null,
+                granted.lockNode().name(),
+                Json.hex(granted.lockNode().fencingToken()),
+                requester.timeoutMs(granted.state()),
+                requester.openedSession());
         yield requester.complete(Response.of(201), document, granted.state());
       }
       case AcquireResult.Waiting waiting -> {
-        document.put("ahead", waiting.ahead());
-        document.put("place", waiting.lockNode().name());
+        var document =
+            HeldLock.waiting(
+                waiting.ahead(),
+                waiting.lockNode().name(),
+                requester.timeoutMs(waiting.state()),
+                requester.openedSession());
         yield requester.complete(Response.of(202), document, waiting.state());
       }
     };

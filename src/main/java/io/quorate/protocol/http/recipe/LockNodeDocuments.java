@@ -2,6 +2,12 @@ package io.quorate.protocol.http.recipe;
 
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.recipe.RecipeSchemas.Group;
+import io.quorate.protocol.http.recipe.RecipeSchemas.GroupLeader;
+import io.quorate.protocol.http.recipe.RecipeSchemas.GroupMember;
+import io.quorate.protocol.http.recipe.RecipeSchemas.LastTurn;
+import io.quorate.protocol.http.recipe.RecipeSchemas.Lock;
+import io.quorate.protocol.http.recipe.RecipeSchemas.Place;
 import io.quorate.server.recipes.AcquisitionTimes;
 import io.quorate.state.Command;
 import io.quorate.state.LastGrant;
@@ -18,9 +24,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
@@ -69,7 +74,7 @@ final class LockNodeDocuments {
 
   // Locks
 
-  LockRequests.View lock(AcquisitionTimes acquisitionTimes) {
+  LockRequests.View<Lock> lock(AcquisitionTimes acquisitionTimes) {
     List<LockNode> lockNodes = waitQueue.lockNodes(MAX_LISTED_NODES);
     return view(lockNodes, () -> lock(lockNodes, acquisitionTimes));
   }
@@ -77,9 +82,9 @@ final class LockNodeDocuments {
   /**
    * Returns the view of the lock at {@code root}, plus the locks below it that the caller may read.
    */
-  static LockRequests.View locks(
+  static LockRequests.View<Lock> locks(
       State state, ZPath root, HttpCaller caller, AcquisitionTimes acquisitionTimes) {
-    var locks = new ArrayList<LockRequests.View>();
+    var locks = new ArrayList<LockRequests.View<Lock>>();
     var holders = new ArrayList<LockNode>();
     int listed = 0;
     for (ZPath path : WaitQueue.findBelow(state, root, MAX_LISTED_NODES)) {
@@ -97,18 +102,17 @@ final class LockNodeDocuments {
     return of(state, root, caller)
         .lock(acquisitionTimes)
         .with(
-            "locks",
             locks,
-            () -> {
+            document -> {
               acquisitionTimes.prefetch(state, holders);
-              return locks.stream().map(lock -> lock.document().get()).toList();
+              return document.withLocks(locks.stream().map(lock -> lock.document().get()).toList());
             });
   }
 
-  private Map<String, Object> lock(List<LockNode> lockNodes, AcquisitionTimes acquisitionTimes) {
+  private Lock lock(List<LockNode> lockNodes, AcquisitionTimes acquisitionTimes) {
     var granted = new HashSet<>(waitQueue.holders());
-    var holders = new ArrayList<Map<String, Object>>();
-    var waiting = new ArrayList<Map<String, Object>>();
+    var holders = new ArrayList<Place>();
+    var waiting = new ArrayList<Place>();
     int permits = 1;
     for (LockNode lockNode : lockNodes) {
       if (mode(lockNode) != null) {
@@ -120,17 +124,8 @@ final class LockNodeDocuments {
         }
       }
     }
-    var document = new LinkedHashMap<String, Object>();
-    document.put("path", path.toString());
-    document.put("permits", permits);
-    document.put("holders", holders);
-    document.put("waiting", waiting);
-    document.put("mayRelease", mayRelease());
-    Map<String, Object> last = lastGrantDocument();
-    if (last != null) {
-      document.put("last", last);
-    }
-    return document;
+    return new Lock(
+        path.toString(), permits, holders, waiting, mayRelease(), lastGrantDocument(), null);
   }
 
   /** Whether the caller may force-release the lock by deleting other clients' lock nodes. */
@@ -140,15 +135,11 @@ final class LockNodeDocuments {
   }
 
   /** Returns the owner and time of the last once-per-period grant, or null if there was none. */
-  @Nullable Map<String, Object> lastGrantDocument() {
+  @Nullable LastTurn lastGrantDocument() {
     return lastGrant(state, path)
         .map(
-            grant -> {
-              var last = new LinkedHashMap<String, Object>();
-              last.put("owner", grant.owner());
-              last.put("given", Instant.ofEpochMilli(grant.grantedMs()).toString());
-              return last;
-            })
+            grant ->
+                new LastTurn(grant.owner(), Instant.ofEpochMilli(grant.grantedMs()).toString()))
         .orElse(null);
   }
 
@@ -163,7 +154,7 @@ final class LockNodeDocuments {
         .orElse(null);
   }
 
-  List<Map<String, Object>> holders(AcquisitionTimes acquisitionTimes) {
+  List<Place> holders(AcquisitionTimes acquisitionTimes) {
     return waitQueue.holders().stream()
         .filter(lockNode -> mode(lockNode) != null)
         .limit(MAX_HOLDERS)
@@ -171,15 +162,11 @@ final class LockNodeDocuments {
         .toList();
   }
 
-  private Map<String, Object> describe(LockNode lockNode, long sinceMs) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("owner", text(findIfReadable(lockNode)));
-    document.put("mode", mode(lockNode));
-    document.put("place", lockNode.name());
-    document.put("fence", Json.hex(lockNode.fencingToken()));
-    document.put("sinceMs", sinceMs);
-    document.put("session", ownerSession(findIfReadable(lockNode)));
-    return document;
+  private Place describe(LockNode lockNode, long sinceMs) {
+    Znode node = findIfReadable(lockNode);
+    String mode = Objects.requireNonNull(mode(lockNode));
+    String fencingToken = Json.hex(lockNode.fencingToken());
+    return new Place(text(node), mode, lockNode.name(), fencingToken, sinceMs, ownerSession(node));
   }
 
   private long sinceMs(LockNode lockNode) {
@@ -251,29 +238,27 @@ final class LockNodeDocuments {
     }
   }
 
-  LockRequests.View group() {
+  LockRequests.View<Group> group() {
     List<LockNode> lockNodes = waitQueue.lockNodes(MAX_LISTED_NODES);
     return view(lockNodes, () -> group(lockNodes));
   }
 
-  private Map<String, Object> group(List<LockNode> lockNodes) {
-    var members = new ArrayList<Map<String, Object>>();
+  private Group group(List<LockNode> lockNodes) {
+    var members = new ArrayList<GroupMember>();
     for (LockNode lockNode : lockNodes) {
       if (lockNode.mode().family() == LockNode.Family.GROUP) {
         Znode node = findIfReadable(lockNode);
-        var member = new LinkedHashMap<String, Object>();
-        member.put("id", text(node));
-        member.put("data", memberData(node));
-        member.put("leads", lockNode.mode().kind() == LockNode.Kind.LATCH);
-        member.put("place", lockNode.name());
-        member.put("sinceMs", sinceMs(lockNode));
-        member.put("session", ownerSession(node));
-        members.add(member);
+        members.add(
+            new GroupMember(
+                text(node),
+                memberData(node),
+                lockNode.mode().kind() == LockNode.Kind.LATCH,
+                lockNode.name(),
+                sinceMs(lockNode),
+                ownerSession(node)));
       }
     }
-    var document = leader();
-    document.put("members", members);
-    return document;
+    return new Group(leader(), members);
   }
 
   /** Whether the member that owns this lock node is the leader of its group. */
@@ -282,23 +267,17 @@ final class LockNodeDocuments {
         && WaitQueue.of(state, lockNode.lockPath()).isGranted(lockNode);
   }
 
-  /** Returns a document with only the group's leader. */
-  Map<String, Object> leader() {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("leader", null);
+  @Nullable GroupLeader leader() {
+    GroupLeader leader = null;
     for (LockNode lockNode : leaders()) {
       Znode node = findIfReadable(lockNode);
-      var leader = new LinkedHashMap<String, Object>();
-      leader.put("id", text(node));
-      leader.put("data", memberData(node));
-      leader.put("fence", Json.hex(lockNode.fencingToken()));
-      document.put("leader", leader);
+      leader = new GroupLeader(text(node), memberData(node), Json.hex(lockNode.fencingToken()));
     }
-    return document;
+    return leader;
   }
 
-  LockRequests.View leaderView() {
-    return view(leaders(), this::leader);
+  LockRequests.View<Group> leaderView() {
+    return view(leaders(), () -> new Group(leader(), null));
   }
 
   private List<LockNode> leaders() {
@@ -313,7 +292,7 @@ final class LockNodeDocuments {
    * Returns a lazily built view of {@code lockNodes}, with an ETag that changes whenever one of
    * them is added, removed or modified.
    */
-  private LockRequests.View view(List<LockNode> lockNodes, Supplier<Map<String, Object>> document) {
+  private <T> LockRequests.View<T> view(List<LockNode> lockNodes, Supplier<T> document) {
     var crc = new CRC32C();
     ByteBuffer buffer = ByteBuffer.allocate(3 * Long.BYTES);
     long maxZxid = 0;
@@ -334,6 +313,6 @@ final class LockNodeDocuments {
     }
     String etag =
         Long.toHexString(maxZxid) + "-" + Long.toHexString(crc.getValue()) + "-" + lockNodes.size();
-    return new LockRequests.View(etag, dataBytes, document);
+    return new LockRequests.View<>(etag, dataBytes, document);
   }
 }

@@ -5,6 +5,7 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.connection.VirtualThreadExecutor;
+import io.quorate.protocol.http.description.ApiSchemas.OpenedSession;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
@@ -33,13 +34,13 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
@@ -97,17 +98,18 @@ final class LockRequests {
       return writeContext.submission(command);
     }
 
-    /**
-     * Completes a response with the session timeout and, if this request opened the session, the
-     * new session's details.
-     */
-    Response complete(Response response, Map<String, Object> document, State state) {
-      state
-          .session(writeContext.session())
-          .map(Session::timeoutMs)
-          .ifPresent(timeoutMs -> document.put("timeoutMs", timeoutMs));
+    /** Returns the session's timeout, or null if the session has expired or been closed. */
+    @Nullable Integer timeoutMs(State state) {
+      return state.session(writeContext.session()).map(Session::timeoutMs).orElse(null);
+    }
+
+    @Nullable OpenedSession openedSession() {
+      return opened == null ? null : OpenedSession.of(opened);
+    }
+
+    /** Adds the headers and the body. A body with a new session's token must not be cached. */
+    Response complete(Response response, Record document, State state) {
       if (opened != null) {
-        document.put("session", HttpSessions.document(opened));
         response.header("Cache-Control", "no-store");
       }
       LongPoll.requestedWaitSeconds(request)
@@ -272,29 +274,23 @@ final class LockRequests {
    * @param etag changes whenever the document changes
    * @param dataBytes size of the data in the document
    */
-  record View(String etag, long dataBytes, Supplier<Map<String, Object>> document) {
-    static View of(Map<String, Object> document, String etag) {
-      return new View(etag, 0, () -> document);
+  record View<T>(String etag, long dataBytes, Supplier<T> document) {
+    static <T> View<T> of(T document, String etag) {
+      return new View<>(etag, 0, () -> document);
     }
 
-    /**
-     * Returns this view with a list of {@code others} added; their ETags are folded into its ETag.
-     */
-    View with(String name, List<View> others, Supplier<List<Map<String, Object>>> list) {
+    /** Returns this view with {@code others} added by {@code merge}, and folded into its ETag. */
+    View<T> with(List<? extends View<?>> others, UnaryOperator<T> merge) {
       var crc = new CRC32C();
       long bytes = dataBytes;
-      for (View other : others) {
+      for (View<?> other : others) {
         crc.update(other.etag.getBytes(StandardCharsets.UTF_8));
         bytes += other.dataBytes;
       }
-      return new View(
+      return new View<>(
           others.isEmpty() ? etag : etag + "-" + Long.toHexString(crc.getValue()),
           bytes,
-          () -> {
-            Map<String, Object> merged = document.get();
-            merged.put(name, list.get());
-            return merged;
-          });
+          () -> merge.apply(document.get()));
     }
   }
 
@@ -303,7 +299,7 @@ final class LockRequests {
    * changes.
    */
   Response read(
-      HttpServletRequest request, RequestTarget target, ZPath path, Function<State, View> view) {
+      HttpServletRequest request, RequestTarget target, ZPath path, Function<State, View<?>> view) {
     HttpCaller caller = httpAuthenticator.authenticate(request);
     Optional<Integer> seconds =
         ConditionalHeaders.hasHeader(request, "If-None-Match")
@@ -329,9 +325,9 @@ final class LockRequests {
       HttpCaller caller,
       ZPath path,
       State state,
-      Function<State, View> view) {
+      Function<State, View<?>> view) {
     requireRead(caller, path, state);
-    View current = buildView(path, state, view);
+    View<?> current = buildView(path, state, view);
     Response response =
         ConditionalHeaders.isCached(request, current.etag)
             ? Response.of(304)
@@ -343,7 +339,7 @@ final class LockRequests {
    * Builds the view under the {@link LargeResponseLimiter}, since 1,000 requests may long-poll a
    * wait queue with thousands of lock nodes.
    */
-  private static View buildView(ZPath path, State state, Function<State, View> view) {
+  private static View<?> buildView(ZPath path, State state, Function<State, View<?>> view) {
     Znode node = state.find(path);
     long estimatedBytes =
         node == null ? 0 : (long) node.numChildren() * LockNodeDocuments.LOCK_NODE_JSON_BYTES;
@@ -362,7 +358,7 @@ final class LockRequests {
   }
 
   /** Computes an ETag from the content of a document that has no version of its own. */
-  static String contentEtag(Map<String, Object> document) {
+  static String contentEtag(Record document) {
     var crc = new CRC32C();
     byte[] bytes = Json.bytes(document);
     crc.update(bytes);

@@ -5,7 +5,6 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.connection.LimitedHttpProtocol;
 import io.quorate.protocol.http.connection.LongPoll;
-import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
@@ -14,8 +13,13 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
+import io.quorate.protocol.http.recipe.RecipeSchemas.ListedQueue;
+import io.quorate.protocol.http.recipe.RecipeSchemas.Queue;
+import io.quorate.protocol.http.recipe.RecipeSchemas.QueueItem;
+import io.quorate.protocol.http.recipe.RecipeSchemas.QueueSettings;
 import io.quorate.server.Clock;
 import io.quorate.server.WriteResult;
 import io.quorate.server.recipes.RecipeService;
@@ -31,9 +35,7 @@ import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
@@ -130,9 +132,7 @@ class QueueController implements QueueApi {
     var add = new Command.AddItem(path, Bytes.wrap(body), type, priority, delayMs);
     WriteResult result = submitter.submit(request, target, body, add);
     String item = ((Outcome.Created) result.outcome()).path().name();
-    var document = new LinkedHashMap<String, Object>();
-    document.put("path", path.toString());
-    document.put("item", item);
+    var document = new RecipeSchemas.AddedItem(path.toString(), item);
     return Response.of(201, result).header("Quorate-Item", item).json(document);
   }
 
@@ -202,21 +202,19 @@ class QueueController implements QueueApi {
   }
 
   private static Response itemListResponse(List<Item> items) {
-    List<Map<String, Object>> list = items.stream().map(QueueController::describe).toList();
-    return Response.of(200).bytes(Bytes.wrap(Json.bytes(list)), Api.JSON);
+    return Response.of(200).json(items.stream().map(QueueController::describe).toList());
   }
 
   /** Returns the JSON document of a leased item, including its data. */
-  static Map<String, Object> describe(Item item) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("item", item.name());
-    document.put("fence", Json.hex(item.fencingToken()));
-    document.put("attempt", item.attempt());
-    Json.putData(document, data(item));
-    if (item.node().contentType() != null) {
-      document.put("contentType", item.node().contentType());
-    }
-    return document;
+  static QueueItem describe(Item item) {
+    var data = TextOrBase64.of(data(item));
+    return new QueueItem(
+        item.name(),
+        Json.hex(item.fencingToken()),
+        item.attempt(),
+        data.text(),
+        data.base64(),
+        item.node().contentType());
   }
 
   @Override
@@ -272,11 +270,9 @@ class QueueController implements QueueApi {
         new Command.Lend(path, requireItemName(target), requireFencingToken(target), leaseMs);
     byte[] body = bodyReader.read(request, LockRequests.MAX_BODY_BYTES);
     WriteResult result = submitter.submit(request, target, body, command);
-    var document = new LinkedHashMap<String, Object>();
-    document.put("item", command.item());
-    document.put("fence", Json.hex(command.fencingToken()));
-    document.put("leaseMs", leaseMs);
-    return Response.of(200, result).json(document);
+    return Response.of(200, result)
+        .json(
+            new RecipeSchemas.ItemLease(command.item(), Json.hex(command.fencingToken()), leaseMs));
   }
 
   private Response configure(HttpServletRequest request) {
@@ -303,13 +299,10 @@ class QueueController implements QueueApi {
         .json(settings(command.maxAttempts(), command.deadLetterQueue(), command.maxItems()));
   }
 
-  private static Map<String, Object> settings(
+  private static QueueSettings settings(
       int maxAttempts, @Nullable ZPath deadLetterQueue, int maxItems) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("maxAttempts", maxAttempts == 0 ? null : maxAttempts);
-    document.put("dead", deadLetterQueue == null ? null : deadLetterQueue.toString());
-    document.put("maxItems", maxItems);
-    return document;
+    String dead = deadLetterQueue == null ? null : deadLetterQueue.toString();
+    return new QueueSettings(maxAttempts == 0 ? null : maxAttempts, dead, maxItems);
   }
 
   @Override
@@ -327,20 +320,21 @@ class QueueController implements QueueApi {
                 : queue(state, path));
   }
 
-  private LockRequests.View queue(State state, ZPath path) {
-    Map<String, Object> document = depth(state, path);
-    String etag = LockRequests.contentEtag(document);
-    if (document.get("oldestMs") instanceof Long addedMs) {
-      document.put("oldestMs", Math.max(0, clock.wallMs() - addedMs));
-    }
-    return LockRequests.View.of(document, etag);
+  private LockRequests.View<Queue> queue(State state, ZPath path) {
+    ItemQueue.Depth depth =
+        ItemQueue.depth(state, path)
+            .orElse(new ItemQueue.Depth(0, 0, 0, 0, ItemQueue.Config.DEFAULT));
+    // The ETag covers the timestamp rather than the age, so it changes only when the queue does.
+    String etag = LockRequests.contentEtag(document(depth, depth.oldestMs()));
+    long ageMs = Math.max(0, clock.wallMs() - depth.oldestMs());
+    return LockRequests.View.of(document(depth, ageMs), etag);
   }
 
   /**
    * Returns the view of the queue at {@code root}, plus the queues below it that the caller may
    * read.
    */
-  private LockRequests.View queues(State state, ZPath root, HttpCaller caller) {
+  private LockRequests.View<Queue> queues(State state, ZPath root, HttpCaller caller) {
     List<ZPath> below;
     scanLock.lock();
     try {
@@ -348,40 +342,26 @@ class QueueController implements QueueApi {
     } finally {
       scanLock.unlock();
     }
-    var queues = new ArrayList<LockRequests.View>();
+    var queues = new ArrayList<LockRequests.View<ListedQueue>>();
     for (ZPath path : below) {
       if (LockRequests.mayRead(caller, path, state)) {
-        LockRequests.View queue = queue(state, path);
-        var document = new LinkedHashMap<String, Object>();
-        document.put("path", path.toString());
-        document.putAll(queue.document().get());
+        LockRequests.View<Queue> queue = queue(state, path);
+        ListedQueue document = queue.document().get().listedAt(path.toString());
         queues.add(LockRequests.View.of(document, path + " " + queue.etag()));
       }
     }
-    return queue(state, root)
-        .with(
-            "queues", queues, () -> queues.stream().map(queue -> queue.document().get()).toList());
+    List<ListedQueue> listed = queues.stream().map(queue -> queue.document().get()).toList();
+    return queue(state, root).with(queues, document -> document.withQueues(listed));
   }
 
-  /**
-   * Returns the queue's depth with {@code oldestMs} as a timestamp rather than an age, so that the
-   * ETag changes only when the queue does.
-   */
-  private static Map<String, Object> depth(State state, ZPath path) {
-    ItemQueue.Depth depth =
-        ItemQueue.depth(state, path)
-            .orElse(new ItemQueue.Depth(0, 0, 0, 0, ItemQueue.Config.DEFAULT));
-    var document = new LinkedHashMap<String, Object>();
-    document.put("ready", depth.ready());
-    document.put("taken", depth.taken());
-    document.put("delayed", depth.delayed());
-    document.put("oldestMs", depth.oldestMs() == 0 ? null : (Object) depth.oldestMs());
-    document.put(
-        "settings",
-        settings(
-            depth.config().maxAttempts(),
-            depth.config().deadLetterQueue(),
-            depth.config().maxItems()));
-    return document;
+  private static Queue document(ItemQueue.Depth depth, long oldestMs) {
+    ItemQueue.Config config = depth.config();
+    return new Queue(
+        depth.ready(),
+        depth.taken(),
+        depth.delayed(),
+        depth.oldestMs() == 0 ? null : oldestMs,
+        settings(config.maxAttempts(), config.deadLetterQueue(), config.maxItems()),
+        /* queues= */ null);
   }
 }

@@ -1,14 +1,16 @@
 package io.quorate.protocol.http.recipe;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.ALWAYS;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.description.ApiSchemas;
+import io.quorate.protocol.http.description.ApiSchemas.OpenedSession;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/**
- * OpenAPI schemas of locks, groups, queues, counters and barriers. Used only for the API
- * description; the controllers build their responses from maps.
- */
+/** Request and response bodies of locks, groups, queues, counters and barriers. */
 final class RecipeSchemas {
   static final String LOCK_NODE_EXAMPLE =
       "\"_c_00000000-0000-0000-2001-9e2f3a400010-lock-0000000003\"";
@@ -63,15 +65,21 @@ final class RecipeSchemas {
       description =
           "The lock is held only if fence is present; the response to a waiter has ahead instead.")
   record HeldLock(
-      String path,
-      String owner,
-      String mode,
+      @Nullable String path,
+      @Nullable String owner,
+      @Nullable String mode,
+      @Schema(description = "Number of holders and waiters ahead of this client.")
+          @Nullable Integer ahead,
       @Schema(description = LOCK_NODE) String place,
       @Schema(description = "The fencing token; increases with each new holder.", example = "0x2a")
-          String fence,
-      @Schema(description = "Number of holders and waiters ahead of this client.") int ahead,
-      int timeoutMs,
-      ApiSchemas.OpenedSession session) {}
+          @Nullable String fence,
+      @Nullable Integer timeoutMs,
+      @Nullable OpenedSession session) {
+    static HeldLock waiting(
+        int ahead, String place, @Nullable Integer timeoutMs, @Nullable OpenedSession session) {
+      return new HeldLock(null, null, null, ahead, place, null, timeoutMs, session);
+    }
+  }
 
   @Schema(name = "Place", description = "A holder or waiter of a lock.")
   record Place(
@@ -104,11 +112,15 @@ final class RecipeSchemas {
                   "Whether the caller may force-release the lock by deleting the holder's lock"
                       + " node.")
           boolean mayRelease,
-      @Schema(description = "The last grant to a request with \"every\".") LastTurn last,
+      @Schema(description = "The last grant to a request with \"every\".") @Nullable LastTurn last,
       @Schema(
               description =
                   "The locks below the path; present only in a response to /locks or /locks?path=.")
-          List<Lock> locks) {}
+          @Nullable List<Lock> locks) {
+    Lock withLocks(List<Lock> below) {
+      return new Lock(path, permits, holders, waiting, mayRelease, last, below);
+    }
+  }
 
   @Schema(name = "LastTurn")
   record LastTurn(
@@ -138,8 +150,8 @@ final class RecipeSchemas {
       boolean leader,
       @Schema(description = FENCING_TOKEN) String fence,
       @Schema(description = MEMBER_NODE) String place,
-      int timeoutMs,
-      ApiSchemas.OpenedSession session) {}
+      @Nullable Integer timeoutMs,
+      @Nullable OpenedSession session) {}
 
   @Schema(name = "GroupLeader", description = "The group's leader; null if there is none.")
   record GroupLeader(String id, String data, @Schema(description = FENCING_TOKEN) String fence) {}
@@ -161,16 +173,18 @@ final class RecipeSchemas {
               + "\"place\":\"_c_00000000-0000-0000-2001-9e2f3a400010-latch-0000000000\","
               + "\"sinceMs\":1767225600000,\"session\":\"0x100012ab\"}]}")
   @Schema(name = "Group")
-  record Group(GroupLeader leader, List<GroupMember> members) {}
+  record Group(
+      @JsonInclude(ALWAYS) @Nullable GroupLeader leader,
+      @Schema(description = "Absent with view=leader.") @Nullable List<GroupMember> members) {}
 
   @Schema(name = "QueueItem")
   record QueueItem(
       String item,
       @Schema(description = FENCING_TOKEN) String fence,
       int attempt,
-      String data,
-      String dataBase64,
-      String contentType) {}
+      @Nullable String data,
+      @Nullable String dataBase64,
+      @Nullable String contentType) {}
 
   @Api.Sample(
       name = "extended",
@@ -183,8 +197,9 @@ final class RecipeSchemas {
       value = "{\"maxAttempts\":5,\"dead\":\"/mail-dead\",\"maxItems\":100000}")
   @Schema(name = "QueueSettings")
   record QueueSettings(
-      @Schema(nullable = true) Integer maxAttempts,
-      @Schema(description = DEAD_LETTER_QUEUE, nullable = true) String dead,
+      @Schema(nullable = true) @JsonInclude(ALWAYS) @Nullable Integer maxAttempts,
+      @Schema(description = DEAD_LETTER_QUEUE, nullable = true) @JsonInclude(ALWAYS)
+          @Nullable String dead,
       int maxItems) {}
 
   @Api.Sample(name = "added", value = "{\"path\":\"/jobs\",\"item\":\"5-0000000000000014\"}")
@@ -204,13 +219,22 @@ final class RecipeSchemas {
       @Schema(
               description = "Age of the oldest ready item in ms; null if there is none.",
               nullable = true)
-          Long oldestMs,
+          @JsonInclude(ALWAYS)
+          @Nullable Long oldestMs,
       QueueSettings settings,
       @Schema(
               description =
                   "The queues below the path; present only in a response to /queues or"
                       + " /queues?path=.")
-          List<ListedQueue> queues) {}
+          @Nullable List<ListedQueue> queues) {
+    Queue withQueues(List<ListedQueue> below) {
+      return new Queue(ready, taken, delayed, oldestMs, settings, below);
+    }
+
+    ListedQueue listedAt(String path) {
+      return new ListedQueue(path, ready, taken, delayed, oldestMs, settings);
+    }
+  }
 
   @Schema(name = "ListedQueue")
   record ListedQueue(
@@ -218,7 +242,7 @@ final class RecipeSchemas {
       int ready,
       int taken,
       int delayed,
-      @Schema(nullable = true) Long oldestMs,
+      @Schema(nullable = true) @JsonInclude(ALWAYS) @Nullable Long oldestMs,
       QueueSettings settings) {}
 
   @Api.Sample(name = "add 5", value = "{\"add\":5}")
@@ -241,6 +265,6 @@ final class RecipeSchemas {
   @Schema(name = "Barrier")
   record Barrier(
       @Schema(description = "Number of parties that have arrived.") int present,
-      int timeoutMs,
-      ApiSchemas.OpenedSession session) {}
+      @Nullable Integer timeoutMs,
+      @Nullable OpenedSession session) {}
 }

@@ -224,9 +224,7 @@ final class RecipeSocketHandler implements SocketResource.MessageHandler {
         lockNode,
         state -> {
           Object leader =
-              LockNodeDocuments.of(state, lockNode.lockPath(), socket.caller())
-                  .leader()
-                  .get("leader");
+              LockNodeDocuments.of(state, lockNode.lockPath(), socket.caller()).leader();
           Object leaderKey = leader == null ? "none" : leader;
           if (!Objects.equals(request.reportedLeader, leaderKey) && !requests.isClientBehind()) {
             if (!checkTokenOrLeave(request, lockNode)) {
@@ -330,7 +328,9 @@ final class RecipeSocketHandler implements SocketResource.MessageHandler {
                 requests.respond(
                     request,
                     "item",
-                    fields -> fields.putAll(QueueController.describe(taken.items().getFirst())),
+                    fields ->
+                        fields.putAll(
+                            Json.fields(QueueController.describe(taken.items().getFirst()))),
                     () -> requests.finish(request));
           }
         });
