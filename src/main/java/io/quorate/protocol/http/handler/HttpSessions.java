@@ -1,15 +1,12 @@
 package io.quorate.protocol.http.handler;
 
 import io.quorate.config.MemberConfiguration;
-import io.quorate.protocol.http.exchange.Json;
 import io.quorate.server.session.SessionService;
 import io.quorate.state.Submission;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -66,14 +63,5 @@ public final class HttpSessions {
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("the JDK does not provide SHA-256", e);
     }
-  }
-
-  /** Returns the response document for a new session, including its secret token. */
-  public static Map<String, Object> document(SessionService.SessionHandle session) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("id", Json.hex(session.id()));
-    document.put("token", session.secret().tokenFor(session.id()).text());
-    document.put("timeoutMs", session.timeoutMs());
-    return document;
   }
 }

@@ -4,6 +4,7 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.description.ApiSchemas.OpenedSession;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.IdempotencyKeys;
 import io.quorate.protocol.http.exchange.Json;
@@ -26,7 +27,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
@@ -88,7 +88,7 @@ class SessionController implements SessionApi {
         .uriHeader("Location", "/sessions/" + Json.hex(session.id()))
         .header("Cache-Control", "no-store")
         .zxid(session.zxid())
-        .json(HttpSessions.document(session));
+        .json(OpenedSession.of(session));
   }
 
   @Override
@@ -124,15 +124,11 @@ class SessionController implements SessionApi {
         .zxid(state.zxid())
         .json(
             pathBytes,
-            () -> {
-              var document = new LinkedHashMap<String, Object>();
-              document.put("id", Json.hex(session.id()));
-              document.put("timeoutMs", session.timeoutMs());
-              document.put(
-                  "ephemerals",
-                  state.ephemeralsOf(session.id()).stream().map(ZPath::toString).toList());
-              return document;
-            });
+            () ->
+                new SessionSchemas.SessionDocument(
+                    Json.hex(session.id()),
+                    session.timeoutMs(),
+                    state.ephemeralsOf(session.id()).stream().map(ZPath::toString).toList()));
   }
 
   @Override

@@ -5,6 +5,8 @@ import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.protocol.http.session.SessionSchemas.OpenSession;
+import io.quorate.protocol.http.session.SessionSchemas.SessionList;
 import io.quorate.server.session.SessionDiagnostics;
 import io.quorate.server.session.SessionDiagnostics.Contact;
 import io.quorate.server.session.SessionDiagnostics.EndedSession;
@@ -16,11 +18,7 @@ import io.quorate.state.tree.ZooVector;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
 
 /** Lists the cluster's open sessions, and those that were recently closed or expired. */
@@ -52,71 +50,51 @@ class SessionListController implements SessionListApi {
   }
 
   private Response list(State state, long afterId, int limit) {
-    var sessions = new ArrayList<Map<String, Object>>();
+    var sessions = new ArrayList<OpenSession>();
     ZooVector.Cursor<Long, Session> cursor = state.sessions().after(afterId);
     String next = null;
     while (cursor.next()) {
       if (sessions.size() == limit) {
-        next = String.valueOf(sessions.getLast().get("id"));
+        next = sessions.getLast().id();
         break;
       }
       sessions.add(openSessionDocument(cursor.value(), state));
     }
-    var document = new LinkedHashMap<String, Object>();
-    document.put("zxid", Json.hex(state.zxid()));
-    document.put("total", state.sessions().size());
-    document.put("sessions", sessions);
-    putIfNotNull(document, "next", next);
-    document.put(
-        "ended",
+    var ended =
         diagnostics.endedSessions(MAX_ENDED_SESSIONS).stream()
             .map(SessionListController::endedSessionDocument)
-            .toList());
+            .toList();
+    var document =
+        new SessionList(Json.hex(state.zxid()), state.sessions().size(), sessions, next, ended);
     return Response.of(200).zxid(state.zxid()).json(document);
   }
 
-  private Map<String, Object> openSessionDocument(Session session, State state) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("id", Json.hex(session.id()));
-    document.put("timeoutMs", session.timeoutMs());
-    document.put("member", session.member());
-    document.put("ephemerals", state.ephemeralsOf(session.id()).size());
-    Optional<Contact> contact = diagnostics.contact(session.id());
-    putContact(document, contact);
-    contact.ifPresent(
-        lastContact ->
-            document.put("heard", Instant.ofEpochMilli(lastContact.lastHeartbeatMs()).toString()));
-    return document;
+  private OpenSession openSessionDocument(Session session, State state) {
+    Contact contact = diagnostics.contact(session.id()).orElse(null);
+    return new OpenSession(
+        Json.hex(session.id()),
+        session.timeoutMs(),
+        session.member(),
+        state.ephemeralsOf(session.id()).size(),
+        contact == null ? null : contact.protocol(),
+        contact == null ? null : contact.address(),
+        contact == null ? null : Instant.ofEpochMilli(contact.lastHeartbeatMs()).toString());
   }
 
-  private static Map<String, Object> endedSessionDocument(EndedSession session) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("id", Json.hex(session.id()));
-    document.put("time", Instant.ofEpochMilli(session.timeMs()).toString());
-    document.put(
-        "reason",
+  private static SessionSchemas.EndedSession endedSessionDocument(EndedSession session) {
+    return new SessionSchemas.EndedSession(
+        Json.hex(session.id()),
+        Instant.ofEpochMilli(session.timeMs()).toString(),
         session.expired()
             ? "nothing was heard from the client for "
                 + session.timeoutMs() / 1_000.0
                 + " s (session expired)"
-            : "it was closed");
-    document.put("timeoutMs", session.timeoutMs());
-    document.put("member", session.member());
-    document.put("ephemerals", session.ephemerals());
-    document.put("paths", session.paths().stream().map(ZPath::toString).toList());
-    putContact(document, session.contact());
-    return document;
-  }
-
-  private static void putContact(Map<String, Object> document, Optional<Contact> contact) {
-    putIfNotNull(document, "door", contact.map(Contact::protocol).orElse(null));
-    putIfNotNull(document, "address", contact.map(Contact::address).orElse(null));
-  }
-
-  private static void putIfNotNull(
-      Map<String, Object> document, String name, @Nullable Object value) {
-    if (value != null) {
-      document.put(name, value);
-    }
+            : "it was closed",
+        session.timeoutMs(),
+        session.member(),
+        session.ephemerals(),
+        session.paths().stream().map(ZPath::toString).toList(),
+        session.contact().map(Contact::protocol).orElse(null),
+        session.contact().map(Contact::address).orElse(null));
   }
 }

@@ -3,11 +3,9 @@ package io.quorate.protocol.http.session;
 import io.quorate.protocol.http.description.Api;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/**
- * JSON schemas of the session resources. Used only for the OpenAPI document; handlers build their
- * responses from maps.
- */
+/** Request and response bodies of the session resources. */
 final class SessionSchemas {
   private SessionSchemas() {}
 
@@ -32,9 +30,9 @@ final class SessionSchemas {
                   "The protocol that the client uses. Like address and heard, reported only by the"
                       + " member that the client is connected to.",
               allowableValues = {"http", "zookeeper"})
-          String door,
-      @Schema(description = "The client's IP address.") String address,
-      @Schema(description = "Time of the last heartbeat.") String heard) {}
+          @Nullable String door,
+      @Schema(description = "The client's IP address.") @Nullable String address,
+      @Schema(description = "Time of the last heartbeat.") @Nullable String heard) {}
 
   @Schema(name = "EndedSession")
   record EndedSession(
@@ -47,8 +45,8 @@ final class SessionSchemas {
       @Schema(description = "Number of ephemeral znodes that were deleted with the session.")
           int ephemerals,
       @Schema(description = "Paths of the first few deleted ephemeral znodes.") List<String> paths,
-      @Schema(description = "The protocol that the client used.") String door,
-      @Schema(description = "The client's IP address.") String address) {}
+      @Schema(description = "The protocol that the client used.") @Nullable String door,
+      @Schema(description = "The client's IP address.") @Nullable String address) {}
 
   @Api.Sample(
       name = "sessions",
@@ -65,7 +63,7 @@ final class SessionSchemas {
       @Schema(
               description =
                   "Pagination cursor; pass it as the after parameter. Absent on the last page.")
-          String next,
+          @Nullable String next,
       @Schema(
               description =
                   "Sessions that were closed or expired since this member started, newest first.")
