@@ -7,8 +7,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.config.HashedPassword;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
-import io.quorate.state.tree.Stat;
-import io.quorate.state.tree.Znode;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -16,8 +14,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -94,39 +90,6 @@ public final class Json {
   /** Formats a zxid or session ID for headers and documents. */
   public static String hex(long number) {
     return "0x" + Long.toHexString(number);
-  }
-
-  /** Converts a {@link Stat} to a document with ZooKeeper's field names. */
-  public static Map<String, Object> stat(Stat stat) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("czxid", stat.czxid());
-    document.put("mzxid", stat.mzxid());
-    document.put("ctime", stat.ctime());
-    document.put("mtime", stat.mtime());
-    document.put("version", stat.version());
-    document.put("cversion", stat.cversion());
-    document.put("aversion", stat.aversion());
-    document.put("ephemeralOwner", stat.ephemeralOwner());
-    document.put("dataLength", stat.dataLength());
-    document.put("numChildren", stat.numChildren());
-    document.put("pzxid", stat.pzxid());
-    return document;
-  }
-
-  /**
-   * Adds {@code data} for UTF-8 text and {@code dataBase64} otherwise; adds nothing for null data.
-   */
-  public static void putData(Map<String, Object> document, Znode node) {
-    node.data().ifPresent(data -> putData(document, data));
-  }
-
-  public static void putData(Map<String, Object> document, Bytes data) {
-    Optional<String> text = text(data);
-    if (text.isPresent()) {
-      document.put("data", text.get());
-    } else {
-      document.put("dataBase64", Base64.getEncoder().encodeToString(data.toArray()));
-    }
   }
 
   /** Decodes {@code data} as UTF-8; empty if it is not valid UTF-8. */

@@ -3,6 +3,7 @@ package io.quorate.protocol.http.watch;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.security.auth.AclView;
 import io.quorate.server.watch.WatchTable.Scope;
 import io.quorate.state.Precondition.Etags;
@@ -77,7 +78,12 @@ final class WatchMessages {
       return;
     }
     if (detail != Detail.NONE) {
-      Json.putData(message, node);
+      var data = TextOrBase64.of(node.data().orElse(null));
+      if (data.text() != null) {
+        message.put("data", data.text());
+      } else if (data.base64() != null) {
+        message.put("dataBase64", data.base64());
+      }
       node.contentType().ifPresent(type -> message.put("contentType", type));
     }
     if (detail == Detail.NODE) {

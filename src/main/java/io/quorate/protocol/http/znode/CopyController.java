@@ -11,15 +11,14 @@ import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.protocol.http.znode.ZnodeSchemas.CopyAnswer;
 import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
@@ -67,49 +66,28 @@ class CopyController implements CopyApi {
     }
     var planner = new CopyPlanner(state, from, to, caller, defaultAcls.parents(true, caller));
     List<Command.Op> operations = isMove ? planner.moveOperations() : planner.copyOperations();
-    Map<String, Object> document = document(planner, state);
-    if (planner.unmasked() > 0) {
-      document.put("unmasked", planner.unmasked());
-    }
     if (isDryRun) {
       SubtreeTransaction.requireApplied(
           submitter.dryRun(request, state, new Command.Multi(operations)),
           SubtreeTransaction.DRY_RUN_FAILED);
-      return Response.of(200).zxid(state.zxid()).json(document);
+      return Response.of(200).zxid(state.zxid()).json(document(planner, state, null));
     }
     WriteResult result = submitter.submit(request, target, body, new Command.Multi(operations));
     return result.duplicate()
         ? replayResponse(result, from, to, isMove)
-        : toResponse(result, document);
+        : toResponse(result, document(planner, state, Json.hex(result.zxid())));
   }
 
-  private static Map<String, Object> document(CopyPlanner planner, State state) {
-    return document(
-        planner.from(),
-        planner.to(),
+  private static CopyAnswer document(CopyPlanner planner, State state, @Nullable String zxid) {
+    return new CopyAnswer(
+        planner.from().toString(),
+        planner.to().toString(),
         planner.znodes(),
         planner.bytes(),
         planner.ephemerals(),
-        state);
-  }
-
-  /**
-   * Builds the response body.
-   *
-   * @param ephemerals number of ephemeral znodes that were skipped; null if it is no longer known
-   */
-  private static Map<String, Object> document(
-      ZPath from, ZPath to, int znodes, long bytes, @Nullable Integer ephemerals, State state) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("from", from.toString());
-    document.put("to", to.toString());
-    document.put("znodes", znodes);
-    document.put("bytes", bytes);
-    if (ephemerals != null) {
-      document.put("ephemerals", ephemerals);
-    }
-    document.put("policies", CopyPlanner.policiesLeftBehind(state, from, to));
-    return document;
+        CopyPlanner.policiesLeftBehind(state, planner.from(), planner.to()),
+        planner.unmasked() > 0 ? planner.unmasked() : null,
+        zxid);
   }
 
   /**
@@ -127,14 +105,21 @@ class CopyController implements CopyApi {
         }
       }
     }
-    Map<String, Object> document =
-        document(from, to, znodes, bytes, isMove ? 0 : null, result.state());
-    return toResponse(result, document);
+    return toResponse(
+        result,
+        new CopyAnswer(
+            from.toString(),
+            to.toString(),
+            znodes,
+            bytes,
+            /* ephemerals= */ isMove ? 0 : null,
+            CopyPlanner.policiesLeftBehind(result.state(), from, to),
+            /* unmasked= */ null,
+            Json.hex(result.zxid())));
   }
 
-  private static Response toResponse(WriteResult result, Map<String, Object> document) {
+  private static Response toResponse(WriteResult result, CopyAnswer document) {
     SubtreeTransaction.requireApplied(result, "nothing was copied or moved");
-    document.put("zxid", Json.hex(result.zxid()));
     return Response.of(200, result).json(document);
   }
 }

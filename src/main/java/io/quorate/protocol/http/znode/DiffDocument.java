@@ -1,14 +1,16 @@
 package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.exchange.TextOrBase64;
+import io.quorate.protocol.http.znode.ZnodeSchemas.Difference;
+import io.quorate.protocol.http.znode.ZnodeSchemas.Side;
+import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 
@@ -62,19 +64,14 @@ final class DiffDocument extends StreamedDocument {
     return true;
   }
 
-  private Map<String, Object> change(ZPath path, ReadView older, ReadView newer) {
+  private Difference change(ZPath path, ReadView older, ReadView newer) {
     Znode before = older.tree().find(path);
     Znode after = newer.tree().find(path);
-    var change = new LinkedHashMap<String, Object>();
-    change.put("path", path.toString());
-    change.put("change", changeKind(before, after));
-    if (before != null) {
-      change.put("before", describe(older, path, before));
-    }
-    if (after != null) {
-      change.put("after", describe(newer, path, after));
-    }
-    return change;
+    return new Difference(
+        path.toString(),
+        changeKind(before, after),
+        before == null ? null : describe(older, path, before),
+        after == null ? null : describe(newer, path, after));
   }
 
   private static String changeKind(@Nullable Znode before, @Nullable Znode after) {
@@ -93,10 +90,10 @@ final class DiffDocument extends StreamedDocument {
     return before.aversion() != after.aversion() ? "acl" : "children";
   }
 
-  private Map<String, Object> describe(ReadView view, ZPath path, Znode node) {
-    var document = new LinkedHashMap<String, Object>();
-    ZnodeViews.putValue(document, view, path, node, mask);
-    document.put("stat", Json.stat(node.stat()));
-    return document;
+  private Side describe(ReadView view, ZPath path, Znode node) {
+    boolean isMasked = mask.hides(view.currentState(), path, node);
+    var data = TextOrBase64.of(isMasked ? null : node.data().orElse(null));
+    return new Side(
+        data.text(), data.base64(), isMasked ? true : null, StatDocument.of(node.stat()));
   }
 }

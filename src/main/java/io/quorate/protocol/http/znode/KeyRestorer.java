@@ -8,6 +8,9 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.protocol.http.exchange.TextOrBase64;
+import io.quorate.protocol.http.znode.RestoreApi.KeyRestoreChange;
+import io.quorate.protocol.http.znode.RestoreApi.KeyRestoreResponse;
 import io.quorate.server.WriteResult;
 import io.quorate.server.history.KeptKeys;
 import io.quorate.state.Command;
@@ -25,7 +28,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -140,7 +142,7 @@ final class KeyRestorer {
       SubtreeTransaction.requireApplied(
           dryRun.apply(command(plan)), SubtreeTransaction.DRY_RUN_FAILED);
     }
-    return Response.of(200).zxid(state.zxid()).json(plan.keyBytes, () -> document(plan));
+    return Response.of(200).zxid(state.zxid()).json(plan.keyBytes, () -> document(plan, null));
   }
 
   /** Applies the changes, unless one of the affected keys has been modified since {@code state}. */
@@ -148,7 +150,9 @@ final class KeyRestorer {
     Plan plan = plan(state, caller);
     WriteResult result =
         submit.apply(plan.differences.isEmpty() ? SubtreeTransaction.NO_OP : command(plan));
-    return result.duplicate() ? replayResponse(result, caller) : response(result, document(plan));
+    return result.duplicate()
+        ? replayResponse(result, caller)
+        : response(result, document(plan, result));
   }
 
   private Plan plan(State state, HttpCaller caller) {
@@ -303,18 +307,24 @@ final class KeyRestorer {
     return new Command.Joint(NO_ZNODES, new Txn(unchanged, operations, List.of()));
   }
 
-  private Map<String, Object> document(Plan plan) {
-    Map<String, Object> document = withBytes(new LinkedHashMap<>(), "prefix", prefix);
-    document.put("revision", plan.revision);
-    document.put(
-        "changes",
+  private KeyRestoreResponse document(Plan plan, @Nullable WriteResult result) {
+    List<KeyRestoreChange> changes =
         plan.differences.stream()
-            .map(
-                difference ->
-                    change(difference.key, difference.current != null, difference.target != null))
-            .toList());
-    document.put("leased", plan.leased);
-    return document;
+            .map(each -> change(each.key, each.current != null, each.target != null))
+            .toList();
+    return document(plan.revision, changes, plan.leased, result);
+  }
+
+  private KeyRestoreResponse document(
+      @Nullable Long restoredRevision,
+      @Nullable List<KeyRestoreChange> changes,
+      @Nullable Integer leased,
+      @Nullable WriteResult result) {
+    var name = TextOrBase64.of(prefix);
+    Long created = result == null || newRevision(result) == 0 ? null : newRevision(result);
+    String zxid = result == null || created == null ? null : Json.hex(result.zxid());
+    return new KeyRestoreResponse(
+        name.text(), name.base64(), restoredRevision, changes, leased, created, zxid);
   }
 
   /**
@@ -323,37 +333,29 @@ final class KeyRestorer {
    */
   Response replayResponse(WriteResult result, HttpCaller caller) {
     requireRead(result.state(), caller);
-    Map<String, Object> document = withBytes(new LinkedHashMap<>(), "prefix", prefix);
-    if (revision > 0) {
-      document.put("revision", revision);
-    }
+    List<KeyRestoreChange> changes = null;
     long createdRevision = newRevision(result);
     KeySpace.RevisionCursor events = result.state().keys().eventsFrom(createdRevision);
     if (createdRevision == 0) {
-      document.put("changes", List.of());
+      changes = List.of();
     } else if (events.next() && events.revision() == createdRevision) {
-      document.put(
-          "changes",
+      changes =
           events.events().stream()
               .map(
                   event ->
                       change(
                           event.key(), event.previous().isPresent(), event instanceof KeyEvent.Put))
-              .toList());
+              .toList();
     }
-    return response(result, document);
+    return response(result, document(revision > 0 ? revision : null, changes, null, result));
   }
 
-  private static Response response(WriteResult result, Map<String, Object> document) {
+  private static Response response(WriteResult result, KeyRestoreResponse document) {
     String consequence = "nothing was restored; preview the changes and retry";
     SubtreeTransaction.requireApplied(result, consequence);
     if (result.outcome() instanceof Outcome.MultiResult multi && !multi.succeeded()) {
       throw new Problem(409, "CONFLICT", "a key was modified concurrently; " + consequence)
           .markCommitted(result);
-    }
-    if (newRevision(result) > 0) {
-      document.put("newRevision", newRevision(result));
-      document.put("zxid", Json.hex(result.zxid()));
     }
     return Response.of(200, result).json(document);
   }
@@ -367,20 +369,9 @@ final class KeyRestorer {
         : 0;
   }
 
-  private static Map<String, Object> change(Bytes key, boolean existed, boolean existsAfter) {
-    var change = new LinkedHashMap<String, Object>();
-    change.put("change", !existsAfter ? "delete" : existed ? "set" : "create");
-    return withBytes(change, "key", key);
-  }
-
-  private static Map<String, Object> withBytes(
-      Map<String, Object> document, String field, Bytes bytes) {
-    String text = new String(bytes.backingArray(), StandardCharsets.UTF_8);
-    if (Bytes.utf8(text).equals(bytes)) {
-      document.put(field, text);
-    } else {
-      document.put(field + "Base64", Base64.getEncoder().encodeToString(bytes.backingArray()));
-    }
-    return document;
+  private static KeyRestoreChange change(Bytes key, boolean existed, boolean existsAfter) {
+    var name = TextOrBase64.of(key);
+    String change = !existsAfter ? "delete" : existed ? "set" : "create";
+    return new KeyRestoreChange(change, name.text(), name.base64());
   }
 }

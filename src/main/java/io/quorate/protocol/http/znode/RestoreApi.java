@@ -9,6 +9,7 @@ import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.springframework.web.bind.annotation.PostMapping;
 
 /** Routes and OpenAPI description of {@code POST /restore} and {@code POST /keys/restore}. */
@@ -73,14 +74,14 @@ interface RestoreApi {
   @Schema(name = "RestoreAnswer")
   record RestoreAnswer(
       String path,
-      String at,
-      String zxid,
-      List<RestoreChange> changes,
       @Schema(
               description =
                   "\"not restored\" if there are etcd keys under the same path; use POST"
                       + " /keys/restore for those.")
-          String keys) {}
+          @Nullable String keys,
+      @Nullable String at,
+      @Nullable List<RestoreChange> changes,
+      @Nullable String zxid) {}
 
   @Api.Sample(name = "dry run", value = "{\"prefix\":\"app/\",\"revision\":1,\"dryRun\":true}")
   @Schema(name = "KeyRestoreRequest")
@@ -102,9 +103,9 @@ interface RestoreApi {
   @Schema(name = "KeyRestoreChange")
   record KeyRestoreChange(
       @Schema(allowableValues = {"create", "set", "delete"}) String change,
-      String key,
+      @Nullable String key,
       @Schema(description = "Base64; replaces key if the bytes are not valid UTF-8.")
-          String keyBase64) {}
+          @Nullable String keyBase64) {}
 
   @Api.Sample(
       name = "one change",
@@ -113,12 +114,13 @@ interface RestoreApi {
               + "\"key\":\"app/config\"}],\"leased\":0,\"newRevision\":45,\"zxid\":\"0x2c\"}")
   @Schema(name = "KeyRestoreResponse")
   record KeyRestoreResponse(
-      String prefix,
-      String prefixBase64,
-      @Schema(description = "The revision that was restored.") long revision,
-      List<KeyRestoreChange> changes,
+      @Nullable String prefix,
+      @Nullable String prefixBase64,
+      @Schema(description = "The revision that was restored.") @Nullable Long revision,
+      @Nullable List<KeyRestoreChange> changes,
       @Schema(description = "Number of changed keys that were skipped because of a lease.")
-          int leased,
-      @Schema(description = "The revision that the restore created, if any.") long newRevision,
-      String zxid) {}
+          @Nullable Integer leased,
+      @Schema(description = "The revision that the restore created, if any.")
+          @Nullable Long newRevision,
+      @Nullable String zxid) {}
 }

@@ -23,11 +23,10 @@ import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
 
@@ -124,21 +123,17 @@ class RestoreController implements RestoreApi {
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
     String atText = JsonFields.text(json, "at", "");
-    var document = new LinkedHashMap<String, Object>();
-    document.put("path", path.toString());
-    if (KeyRestorer.hasRelatedKeys(path, state, caller)) {
-      document.put("keys", "not restored");
-    }
+    String keys = KeyRestorer.hasRelatedKeys(path, state, caller) ? "not restored" : null;
     if (!isDryRun && IdempotencyKeys.isRetry(request, target, body, caller, state)) {
       return replayResponse(
-          submitter.submit(request, target, body, SubtreeTransaction.NO_OP), document, atText);
+          submitter.submit(request, target, body, SubtreeTransaction.NO_OP), path, keys, atText);
     }
     long at = resolveZxid(atText, state, path);
     ReadView targetView =
         ReadViews.at(at, state, pinnedStates, path, ReadViews.Extent.SUBTREE, caller);
     if (isDryRun) {
       return dryRunResponse(
-          request, document, at, state, () -> RestorePlan.of(targetView, state, path, caller));
+          request, path, keys, at, state, () -> RestorePlan.of(targetView, state, path, caller));
     }
     RestorePlan plan =
         LargeResponseLimiter.runLimited(
@@ -146,8 +141,8 @@ class RestoreController implements RestoreApi {
     WriteResult result =
         submitter.submit(request, target, body, new Command.Multi(plan.operations()));
     return result.duplicate()
-        ? replayResponse(result, document, atText)
-        : toResponse(result, withPlan(document, at, plan));
+        ? replayResponse(result, path, keys, atText)
+        : toResponse(result, path, keys, Json.hex(at), plan.changes());
   }
 
   /**
@@ -156,7 +151,8 @@ class RestoreController implements RestoreApi {
    */
   private Response dryRunResponse(
       HttpServletRequest request,
-      Map<String, Object> document,
+      ZPath path,
+      @Nullable String keys,
       long at,
       State state,
       Supplier<RestorePlan> planner) {
@@ -166,7 +162,11 @@ class RestoreController implements RestoreApi {
         SubtreeTransaction.DRY_RUN_FAILED);
     return Response.of(200)
         .zxid(state.zxid())
-        .json(plan.estimatedBytes(), () -> withPlan(document, at, planner.get()));
+        .json(
+            plan.estimatedBytes(),
+            () ->
+                new RestoreAnswer(
+                    path.toString(), keys, Json.hex(at), planner.get().changes(), null));
   }
 
   /** Resolves {@code at} to a zxid: either the zxid itself, or the latest zxid at that time. */
@@ -196,34 +196,32 @@ class RestoreController implements RestoreApi {
     return at.startsWith("0x") || at.matches("\\d+");
   }
 
-  private static Map<String, Object> withPlan(
-      Map<String, Object> document, long at, RestorePlan plan) {
-    document.put("at", Json.hex(at));
-    document.put("changes", plan.changes());
-    return document;
-  }
-
   /**
    * Rebuilds the response to an idempotent retry from the recorded result, since the znodes may
    * have changed. Omits {@code at} if the request gave a time, which may have left the retained
    * history.
    */
   private static Response replayResponse(
-      WriteResult result, Map<String, Object> document, String atText) {
-    if (isZxid(atText)) {
-      document.put("at", Json.hex(RequestTarget.zxid("at", atText)));
-    }
-    if (result.outcome() instanceof Outcome.MultiResult multi) {
-      document.put("changes", RestorePlan.changes(multi, result.zxid()));
-    }
-    return toResponse(result, document);
+      WriteResult result, ZPath path, @Nullable String keys, String atText) {
+    String at = isZxid(atText) ? Json.hex(RequestTarget.zxid("at", atText)) : null;
+    List<RestoreChange> changes =
+        result.outcome() instanceof Outcome.MultiResult multi
+            ? RestorePlan.changes(multi, result.zxid())
+            : null;
+    return toResponse(result, path, keys, at, changes);
   }
 
-  private static Response toResponse(WriteResult result, Map<String, Object> document) {
+  private static Response toResponse(
+      WriteResult result,
+      ZPath path,
+      @Nullable String keys,
+      @Nullable String at,
+      @Nullable List<RestoreChange> changes) {
     SubtreeTransaction.requireApplied(result, "nothing was restored");
-    if (result.outcome() instanceof Outcome.MultiResult multi && !multi.results().isEmpty()) {
-      document.put("zxid", Json.hex(result.zxid()));
-    }
-    return Response.of(200, result).json(document);
+    boolean hasChanged =
+        result.outcome() instanceof Outcome.MultiResult multi && !multi.results().isEmpty();
+    String zxid = hasChanged ? Json.hex(result.zxid()) : null;
+    return Response.of(200, result)
+        .json(new RestoreAnswer(path.toString(), keys, at, changes, zxid));
   }
 }

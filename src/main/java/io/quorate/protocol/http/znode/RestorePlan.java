@@ -3,6 +3,7 @@ package io.quorate.protocol.http.znode;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
+import io.quorate.protocol.http.znode.RestoreApi.RestoreChange;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
@@ -13,9 +14,7 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *     sequence counter updates
  * @param changes the deletes, creates and updates by path, as listed in the response
  */
-record RestorePlan(List<Command.Op> operations, List<Map<String, Object>> changes) {
+record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
   private static final ZPath SYSTEM_PATH = ZPath.of("/zookeeper");
   static final int MAX_CHANGES = 10_000;
 
@@ -174,11 +173,8 @@ record RestorePlan(List<Command.Op> operations, List<Map<String, Object>> change
     changes.add(document(change, operation.path()));
   }
 
-  private static Map<String, Object> document(String change, ZPath path) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("change", change);
-    document.put("path", path.toString());
-    return document;
+  private static RestoreChange document(String change, ZPath path) {
+    return new RestoreChange(change, path.toString());
   }
 
   /** Returns the estimated size in bytes of the list of changes. */
@@ -193,8 +189,8 @@ record RestorePlan(List<Command.Op> operations, List<Map<String, Object>> change
    *
    * @param zxid the zxid of the restore
    */
-  static List<Map<String, Object>> changes(Outcome.MultiResult multi, long zxid) {
-    var changes = new ArrayList<Map<String, Object>>();
+  static List<RestoreChange> changes(Outcome.MultiResult multi, long zxid) {
+    var changes = new ArrayList<RestoreChange>();
     Optional<ZPath> lastDataUpdate = Optional.empty();
     for (Outcome outcome : multi.results()) {
       switch (outcome) {

@@ -12,7 +12,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
@@ -54,6 +53,6 @@ class SecretsController implements SecretsApi {
             .map(JsonNode::stringValue)
             .filter(path -> state.rules().isSecret(ZPath.of(path)))
             .toList();
-    return Response.of(200).zxid(state.zxid()).json(Map.of("secret", secret));
+    return Response.of(200).zxid(state.zxid()).json(new Matches(secret));
   }
 }

@@ -9,9 +9,13 @@ import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.protocol.http.exchange.Violations;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
+import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
+import io.quorate.protocol.http.znode.ZnodeSchemas.TransactionAnswer;
+import io.quorate.protocol.http.znode.ZnodeSchemas.TransactionResult;
 import io.quorate.server.WriteResult;
 import io.quorate.server.rules.InvalidValue;
 import io.quorate.state.Command;
@@ -20,13 +24,11 @@ import io.quorate.state.Outcome;
 import io.quorate.state.mvcc.KeyOutcome;
 import io.quorate.state.mvcc.TxnResult;
 import io.quorate.state.tree.Bytes;
-import io.quorate.state.tree.Stat;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
+import java.util.AbstractList;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
@@ -100,15 +102,20 @@ class TransactionController implements TransactionApi {
       WriteResult writeResult, Outcome.MultiResult multi, JsonNode document) {
     List<RequestedOp> operations = operations(document, multi.succeeded());
     List<Outcome> outcomes = inRequestOrder(operations, multi.results());
-    Iterable<Map<String, Object>> results =
-        () ->
-            IntStream.range(0, outcomes.size())
-                .mapToObj(i -> result(operations.get(i), outcomes.get(i), writeResult.zxid()))
-                .iterator();
-    var body = new LinkedHashMap<String, Object>();
-    body.put("zxid", Json.hex(writeResult.zxid()));
-    body.put("succeeded", multi.succeeded());
-    body.put("results", results);
+    // A lazy list, so that a streamed response decodes one value at a time.
+    var results =
+        new AbstractList<TransactionResult>() {
+          @Override
+          public TransactionResult get(int i) {
+            return result(operations.get(i), outcomes.get(i), writeResult.zxid());
+          }
+
+          @Override
+          public int size() {
+            return outcomes.size();
+          }
+        };
+    var body = new TransactionAnswer(Json.hex(writeResult.zxid()), multi.succeeded(), results);
     long dataBytes = dataBytes(multi);
     return dataBytes <= STREAMING_THRESHOLD_BYTES
         ? Response.of(200, writeResult).json(body)
@@ -152,52 +159,51 @@ class TransactionController implements TransactionApi {
     return bytes;
   }
 
-  private static Map<String, Object> result(RequestedOp operation, Outcome outcome, long zxid) {
-    var result = new LinkedHashMap<String, Object>();
-    result.put("op", operation.op);
-    result.put(operation.isKeyOperation() ? "key" : "path", operation.path);
-    result.put("zxid", Json.hex(zxid));
-    describe(result, outcome);
-    return result;
+  private static TransactionResult result(RequestedOp operation, Outcome outcome, long zxid) {
+    boolean isDone = operation.op.equals("done");
+    ZPath path =
+        switch (outcome) {
+          case Outcome.Created created -> created.path();
+          case Outcome.Updated updated -> updated.path();
+          case Outcome.Found found -> found.path();
+          case Outcome.Checked checked -> checked.path();
+          // An acknowledged item is reported under the requested path, which is the queue's.
+          case Outcome.Deleted deleted -> isDone ? null : deleted.path();
+          case Outcome.Counted counted -> null;
+          case Outcome.OfKeys keys -> null;
+          default ->
+              throw new IllegalStateException("unexpected outcome of an operation: " + outcome);
+        };
+    StatDocument stat =
+        switch (outcome) {
+          case Outcome.Created created -> StatDocument.of(created.stat());
+          case Outcome.Updated updated -> StatDocument.of(updated.stat());
+          case Outcome.Found found -> StatDocument.of(found.stat());
+          default -> null;
+        };
+    var data = TextOrBase64.of(outcome instanceof Outcome.Found found ? found.data() : null);
+    return new TransactionResult(
+        operation.op,
+        path == null ? operation.znodePath() : path.toString(),
+        operation.key(),
+        Json.hex(zxid),
+        stat,
+        data.text(),
+        data.base64(),
+        outcome instanceof Outcome.Found found ? found.contentType() : null,
+        outcome instanceof Outcome.Counted counted ? counted.value() : null,
+        outcome instanceof Outcome.Counted counted ? counted.previous() : null,
+        isDone && outcome instanceof Outcome.Deleted item ? item.path().name() : null,
+        outcome instanceof Outcome.OfKeys keys ? keys.revision() : null,
+        outcome instanceof Outcome.OfKeys keys ? deletedCount(keys) : null,
+        /* code= */ null);
   }
 
-  private static void describe(Map<String, Object> result, Outcome outcome) {
-    switch (outcome) {
-      case Outcome.Created created -> describe(result, created.path(), created.stat());
-      case Outcome.Updated updated -> describe(result, updated.path(), updated.stat());
-      case Outcome.Found found -> {
-        describe(result, found.path(), found.stat());
-        if (found.data() != null) {
-          Json.putData(result, found.data());
-        }
-        if (found.contentType() != null) {
-          result.put("contentType", found.contentType());
-        }
-      }
-      // For an acknowledged queue item, "path" already holds the queue's path.
-      case Outcome.Deleted deleted
-          when result.get("op") instanceof String op && op.equals("done") ->
-          result.put("item", deleted.path().name());
-      case Outcome.Deleted deleted -> result.put("path", deleted.path().toString());
-      case Outcome.Counted counted -> {
-        result.put("value", counted.value());
-        result.put("previous", counted.previous());
-      }
-      case Outcome.OfKeys keys -> {
-        result.put("revision", keys.revision());
-        if (keys.outcome() instanceof KeyOutcome.Transacted transacted
-            && transacted.result().results().getFirst() instanceof TxnResult.DeleteResult deleted) {
-          result.put("deleted", deleted.count());
-        }
-      }
-      case Outcome.Checked checked -> result.put("path", checked.path().toString());
-      default -> throw new IllegalStateException("unexpected outcome of an operation: " + outcome);
-    }
-  }
-
-  private static void describe(Map<String, Object> result, ZPath path, Stat stat) {
-    result.put("path", path.toString());
-    result.put("stat", Json.stat(stat));
+  private static @Nullable Long deletedCount(Outcome.OfKeys keys) {
+    return keys.outcome() instanceof KeyOutcome.Transacted transacted
+            && transacted.result().results().getFirst() instanceof TxnResult.DeleteResult deleted
+        ? deleted.count()
+        : null;
   }
 
   /**
@@ -206,15 +212,13 @@ class TransactionController implements TransactionApi {
    */
   private static Problem failureProblem(
       WriteResult writeResult, Outcome.MultiRejected failed, JsonNode document) {
-    var results = new ArrayList<Map<String, Object>>();
+    var results = new ArrayList<TransactionResult>();
     List<RequestedOp> operations = operations(document, failed.succeeded());
     int failedAt = failedIndex(operations, failed, writeResult.invalidValue());
     for (int i = 0; i < operations.size(); i++) {
-      var result = new LinkedHashMap<String, Object>();
-      result.put("op", operations.get(i).op);
-      result.put(operations.get(i).isKeyOperation() ? "key" : "path", operations.get(i).path);
-      result.put("code", code(i, failedAt, failed));
-      results.add(result);
+      RequestedOp op = operations.get(i);
+      String code = code(i, failedAt, failed);
+      results.add(TransactionResult.notApplied(op.op, op.znodePath(), op.key(), code));
     }
     ZPath path = failed.rejection().path();
     return new Problem(
@@ -273,7 +277,7 @@ class TransactionController implements TransactionApi {
         .orElse(failed.failedIndex());
   }
 
-  private static @Nullable String code(int index, int failedAt, Outcome.MultiRejected failed) {
+  private static String code(int index, int failedAt, Outcome.MultiRejected failed) {
     if (index == failedAt) {
       return failed.rejection().code().name();
     }
@@ -286,6 +290,14 @@ class TransactionController implements TransactionApi {
    * @param path the znode path, or the key for a key operation
    */
   private record RequestedOp(String op, String path) {
+    @Nullable String znodePath() {
+      return isKeyOperation() ? null : path;
+    }
+
+    @Nullable String key() {
+      return isKeyOperation() ? path : null;
+    }
+
     boolean isKeyOperation() {
       return op.equals(KeyOperations.PUT) || op.equals(KeyOperations.DELETE);
     }

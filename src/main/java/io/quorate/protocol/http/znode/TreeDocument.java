@@ -2,19 +2,21 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.znode.ZnodeSchemas.Child;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
-import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import io.quorate.state.tree.ZnodeTree;
 import java.util.ArrayDeque;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.util.NameTransformer;
 
 /**
  * Streams a subtree as nested JSON objects. A znode that the caller may not read appears with the
@@ -29,6 +31,9 @@ final class TreeDocument extends StreamedDocument {
 
   /** Stack of the znodes whose children are being written, deepest first. */
   private final ArrayDeque<Frame> stack = new ArrayDeque<>();
+
+  /** Writes the fields of a {@link Child} into an object that stays open for its children. */
+  private @Nullable ValueSerializer<Object> fieldWriter;
 
   private boolean started;
 
@@ -60,7 +65,7 @@ final class TreeDocument extends StreamedDocument {
     super(states, view);
     this.root = root;
     this.depth = depth;
-    this.include = include;
+    this.include = include.contains("acl") ? Set.of("data", "stat", "acl") : Set.of("data", "stat");
     this.caller = caller;
     this.mask = mask;
   }
@@ -96,36 +101,14 @@ final class TreeDocument extends StreamedDocument {
 
   private void writeNode(
       JsonGenerator json, ReadView view, ZPath path, Znode node, int remainingDepth) {
-    json.writeStringProperty("name", path.name());
-    if (!view.canRead(caller.identities(), path, node)) {
-      json.writeStringProperty("code", "NOAUTH");
-      json.writeEndObject();
-      return;
+    var context = (SerializationContext) json.objectWriteContext();
+    if (fieldWriter == null) {
+      fieldWriter =
+          context.findValueSerializer(Child.class).unwrappingSerializer(NameTransformer.NOP);
     }
-    var content = new LinkedHashMap<String, Object>();
-    ZnodeViews.putData(content, view, path, node, mask);
-    content.forEach(
-        (name, value) -> {
-          if (value instanceof Boolean flag) {
-            json.writeBooleanProperty(name, flag);
-          } else {
-            json.writeStringProperty(name, (String) value);
-          }
-        });
-    json.writePOJOProperty("stat", Json.stat(node.stat()));
-    if (include.contains("acl")) {
-      json.writePOJOProperty("acl", ZnodeViews.visibleAcl(view, path, node, caller));
-      if (node.childCreations() > 0) {
-        json.writeNumberProperty("sequence", node.childCreations());
-      }
-      switch (node.lifetime()) {
-        case Lifetime.Container container -> json.writeStringProperty("mode", "container");
-        case Lifetime.Ttl ttl -> json.writeStringProperty("ttl", ttl.ttlMs() + "ms");
-        case Lifetime.Persistent persistent -> {}
-        case Lifetime.Ephemeral ephemeral -> {}
-      }
-    }
-    if (remainingDepth > 0) {
+    Child child = ZnodeViews.describe(view, path, node, include, caller, mask, 1);
+    fieldWriter.serialize(child, json, context);
+    if (remainingDepth > 0 && child.code() == null) {
       json.writeArrayPropertyStart("children");
       stack.push(new Frame(path, remainingDepth));
     } else {

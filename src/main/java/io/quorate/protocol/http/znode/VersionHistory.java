@@ -4,6 +4,8 @@ import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.protocol.http.znode.ZnodeSchemas.Author;
+import io.quorate.protocol.http.znode.ZnodeSchemas.PastChange;
 import io.quorate.server.history.KeptTrees;
 import io.quorate.state.Precondition.Etags;
 import io.quorate.state.State;
@@ -17,16 +19,13 @@ import io.quorate.state.kept.KeptVersion;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.kept.Timeline;
 import io.quorate.state.tree.Acl;
-import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -41,7 +40,7 @@ final class VersionHistory {
 
   /** Returns the changes of a znode, newest first, omitting those that the caller may not read. */
   static Response of(State state, ZPath path, int limit, HttpCaller caller) {
-    Deque<Map<String, Object>> changes = new ArrayDeque<>();
+    Deque<PastChange> changes = new ArrayDeque<>();
     History history = state.history();
     try (History.Pin pin = pinHistory(state)) {
       History.Entries entries = history.from(history.retainedAfter() + 1);
@@ -50,7 +49,7 @@ final class VersionHistory {
         for (Change change : entry.changes()) {
           String kind = change.path().equals(path) ? changeKind(change) : null;
           if (kind != null && mayRead(state, entry.zxid(), change, caller)) {
-            changes.addFirst(document(entry, change.after(), kind, caller));
+            changes.addFirst(document(entry, change.after(), kind, caller, false));
             if (changes.size() > limit) {
               changes.removeLast();
             }
@@ -59,14 +58,12 @@ final class VersionHistory {
       }
     }
     addKeptVersions(changes, state, path, limit, caller);
-    return Response.of(200)
-        .zxid(state.zxid())
-        .bytes(Bytes.wrap(Json.bytes(changes)), "application/json");
+    return Response.of(200).zxid(state.zxid()).json(changes);
   }
 
   /** Appends the kept versions that are older than the history, up to {@code limit} changes. */
   private static void addKeptVersions(
-      Deque<Map<String, Object>> changes, State state, ZPath path, int limit, HttpCaller caller) {
+      Deque<PastChange> changes, State state, ZPath path, int limit, HttpCaller caller) {
     Timeline<Znode> timeline = state.kept().znodes().get(KeptVersions.nameOf(path));
     List<KeptVersion<Znode>> versions = timeline == null ? List.of() : timeline.versions();
     for (int i = versions.size() - 1; i >= 0 && changes.size() < limit; i--) {
@@ -83,14 +80,13 @@ final class VersionHistory {
               path,
               node.acl(),
               EventPosition.after(subject.zxid()))) {
-        Map<String, Object> document =
+        changes.addLast(
             document(
                 new HistoryEntry(version.zxid(), version.timeMs(), version.changedBy(), List.of()),
                 isDeletion ? null : node,
                 version.kind().name().toLowerCase(Locale.ROOT),
-                caller);
-        document.put("kept", true);
-        changes.addLast(document);
+                caller,
+                true));
       }
     }
   }
@@ -133,37 +129,30 @@ final class VersionHistory {
     return before.aversion() != after.aversion() ? "acl" : null;
   }
 
-  private static Map<String, Object> document(
-      HistoryEntry entry, @Nullable Znode after, String kind, HttpCaller caller) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("zxid", Json.hex(entry.zxid()));
-    document.put("time", Instant.ofEpochMilli(entry.timeMs()).toString());
-    document.put("kind", kind);
-    if (after != null) {
-      document.put("version", after.version());
-      if (PurgedValues.isPurged(after)) {
-        document.put("purged", true);
-      } else {
-        document.put("size", after.dataLength());
-      }
-      document.put("etag", Etags.data(after));
-    }
-    document.put("by", authorDocument(entry.changedBy(), caller));
-    return document;
+  private static PastChange document(
+      HistoryEntry entry, @Nullable Znode after, String kind, HttpCaller caller, boolean isKept) {
+    boolean isPurged = after != null && PurgedValues.isPurged(after);
+    return new PastChange(
+        Json.hex(entry.zxid()),
+        Instant.ofEpochMilli(entry.timeMs()).toString(),
+        kind,
+        after == null ? null : after.version(),
+        after == null || isPurged ? null : after.dataLength(),
+        isPurged ? true : null,
+        after == null ? null : Etags.data(after),
+        authorDocument(entry.changedBy(), caller),
+        isKept ? true : null);
   }
 
   /**
    * Describes the author of a change; null for changes made before the cluster recorded authors.
    */
-  private static @Nullable Map<String, Object> authorDocument(
-      @Nullable ChangedBy author, HttpCaller caller) {
+  private static @Nullable Author authorDocument(@Nullable ChangedBy author, HttpCaller caller) {
     if (author == null) {
       return null;
     }
-    var document = new LinkedHashMap<String, Object>();
-    document.put("identity", author.displayName(caller.identities()));
-    document.put("session", author.sessionId() == 0 ? null : Json.hex(author.sessionId()));
-    return document;
+    String session = author.sessionId() == 0 ? null : Json.hex(author.sessionId());
+    return new Author(author.displayName(caller.identities()), session);
   }
 
   /** Like {@link #zxidAt}, for a time before the history: uses the subtree's kept versions. */

@@ -208,7 +208,7 @@ interface ZnodeApi {
   @GetMapping("/stat")
   @Operation(operationId = "readStat", summary = "Read the metadata of a znode")
   @Read
-  @Api.Returns(description = "The metadata.", json = ZnodeSchemas.Stat.class)
+  @Api.Returns(description = "The metadata.", json = ZnodeSchemas.StatDocument.class)
   Response stat(HttpServletRequest request);
 
   @GetMapping("/tree")

@@ -24,7 +24,6 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -324,18 +323,10 @@ final class ZnodeReads {
 
     private Response pageResponse(ReadView readView, ZnodeViews.Page page, @Nullable String token) {
       Response response = Response.of(200).zxid(readView.zxid());
-      if (token == null) {
-        return response.json(page.bytes(), page.document());
+      if (token != null) {
+        response.uriHeader("Link", "<" + nextPageUrl(token) + ">; rel=\"next\"");
       }
-      return response
-          .uriHeader("Link", "<" + nextPageUrl(token) + ">; rel=\"next\"")
-          .json(
-              page.bytes(),
-              () -> {
-                Map<String, Object> document = page.document().get();
-                document.put("next", token);
-                return document;
-              });
+      return response.json(page.bytes(), () -> page.document().apply(token));
     }
 
     private String nextPageUrl(String token) {

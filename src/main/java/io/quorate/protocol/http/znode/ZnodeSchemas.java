@@ -1,12 +1,18 @@
 package io.quorate.protocol.http.znode;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.ALWAYS;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.protocol.http.description.Api;
+import io.quorate.protocol.http.exchange.Json.AclEntry;
+import io.quorate.state.tree.Stat;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * OpenAPI schemas of znodes, transactions, copies and the history. Used only for the API
- * description; the controllers build their responses from maps.
+ * Request and response bodies of znodes, transactions, copies and the history. {@link Tree} and
+ * {@link Diff} only describe streamed responses, and {@link FailedTransaction} an error.
  */
 final class ZnodeSchemas {
   static final String STAT_EXAMPLE =
@@ -63,7 +69,7 @@ final class ZnodeSchemas {
         "numChildren",
         "pzxid"
       })
-  record Stat(
+  record StatDocument(
       long czxid,
       long mzxid,
       long ctime,
@@ -74,7 +80,22 @@ final class ZnodeSchemas {
       long ephemeralOwner,
       int dataLength,
       int numChildren,
-      long pzxid) {}
+      long pzxid) {
+    static StatDocument of(Stat stat) {
+      return new StatDocument(
+          stat.czxid(),
+          stat.mzxid(),
+          stat.ctime(),
+          stat.mtime(),
+          stat.version(),
+          stat.cversion(),
+          stat.aversion(),
+          stat.ephemeralOwner(),
+          stat.dataLength(),
+          stat.numChildren(),
+          stat.pzxid());
+    }
+  }
 
   @Api.Sample(name = "node", value = NODE_EXAMPLE)
   @Schema(
@@ -82,24 +103,18 @@ final class ZnodeSchemas {
       requiredProperties = {"path", "stat"})
   record Node(
       String path,
-      @Schema(description = "The data, if it is valid UTF-8.") String data,
-      @Schema(description = "The data in Base64, if it is not valid UTF-8.") String dataBase64,
-      @Schema(description = MASKED) boolean secret,
-      String contentType,
-      Stat stat) {}
+      @Schema(description = "The data, if it is valid UTF-8.") @Nullable String data,
+      @Schema(description = "The data in Base64, if it is not valid UTF-8.")
+          @Nullable String dataBase64,
+      @Schema(description = MASKED) @Nullable Boolean secret,
+      @Nullable String contentType,
+      StatDocument stat) {}
 
   @Api.Sample(
       name = "written",
       value = "{\"path\":\"/app/config\",\"zxid\":\"0x2a\",\"stat\":" + STAT_EXAMPLE + "}")
   @Schema(name = "Written", description = "The result of a write.")
-  record Written(String path, @Schema(example = "0x2a") String zxid, Stat stat) {}
-
-  @Schema(name = "AclEntry")
-  record AclEntry(
-      @Schema(description = "world, auth, digest, ip, x509, jwt, group or sasl.", example = "world")
-          String scheme,
-      String id,
-      @Schema(example = "[\"read\",\"write\"]") List<String> perms) {}
+  record Written(String path, @Schema(example = "0x2a") String zxid, StatDocument stat) {}
 
   @Api.Sample(
       name = "read only",
@@ -126,7 +141,7 @@ final class ZnodeSchemas {
               description =
                   "Token for the next page, to pass as the page parameter; absent on the last"
                       + " page.")
-          String next) {}
+          @Nullable String next) {}
 
   @Api.Sample(
       name = "children",
@@ -146,7 +161,7 @@ final class ZnodeSchemas {
               description =
                   "Token for the next page, to pass as the page parameter; absent on the last"
                       + " page.")
-          String next) {}
+          @Nullable String next) {}
 
   @Schema(name = "Child", requiredProperties = "name")
   record Child(
@@ -155,18 +170,23 @@ final class ZnodeSchemas {
               description =
                   "NOAUTH if the caller may not read the znode; all fields except name are then"
                       + " absent.")
-          String code,
-      String data,
-      String dataBase64,
-      @Schema(description = MASKED) boolean secret,
-      String contentType,
-      Stat stat,
+          @Nullable String code,
+      @Nullable String data,
+      @Nullable String dataBase64,
+      @Schema(description = MASKED) @Nullable Boolean secret,
+      @Nullable String contentType,
+      @Nullable StatDocument stat,
       @Schema(description = "Present only with include=acl, as are mode, ttl and sequence.")
-          List<AclEntry> acl,
-      @Schema(allowableValues = {"container"}) String mode,
-      String ttl,
-      @Schema(description = "Sequence number of the next sequential child.") int sequence,
-      @Schema(description = "Present only in a tree response.") List<Child> children) {}
+          @Nullable List<AclEntry> acl,
+      @Schema(description = "Sequence number of the next sequential child.")
+          @Nullable Integer sequence,
+      @Schema(allowableValues = {"container"}) @Nullable String mode,
+      @Nullable String ttl,
+      @Schema(description = "Present only in a tree response.") @Nullable List<Child> children) {
+    static Child denied(String name) {
+      return new Child(name, "NOAUTH", null, null, null, null, null, null, null, null, null, null);
+    }
+  }
 
   @Api.Sample(name = "tree", value = TREE_EXAMPLE)
   @Schema(
@@ -181,7 +201,7 @@ final class ZnodeSchemas {
       String dataBase64,
       @Schema(description = MASKED) boolean secret,
       String contentType,
-      Stat stat,
+      StatDocument stat,
       @Schema(description = "Present only with include=acl, as are mode and ttl.")
           List<AclEntry> acl,
       @Schema(allowableValues = {"container"}) String mode,
@@ -193,7 +213,8 @@ final class ZnodeSchemas {
       List<Child> children) {}
 
   @Schema(name = "Author")
-  record Author(String identity, @Schema(nullable = true) String session) {}
+  record Author(
+      String identity, @Schema(nullable = true) @JsonInclude(ALWAYS) @Nullable String session) {}
 
   @Schema(
       name = "PastChange",
@@ -202,14 +223,18 @@ final class ZnodeSchemas {
       String zxid,
       @Schema(example = "2026-12-01T10:00:00Z") String time,
       @Schema(allowableValues = {"created", "changed", "deleted", "acl"}) String kind,
-      int version,
-      int size,
-      String etag,
-      @Schema(description = "The identity and the session that made the change.") Author by,
-      @Schema(description = "Present if the change is older than the history, and kept by a rule.")
-          boolean kept,
+      @Nullable Integer version,
+      @Nullable Integer size,
       @Schema(description = "Present, in place of size, if an operator has purged the value.")
-          boolean purged) {}
+          @Nullable Boolean purged,
+      @Nullable String etag,
+      @Schema(
+              description =
+                  "The identity and the session that made the change; null if not recorded.")
+          @JsonInclude(ALWAYS)
+          @Nullable Author by,
+      @Schema(description = "Present if the change is older than the history, and kept by a rule.")
+          @Nullable Boolean kept) {}
 
   @Schema(
       name = "Condition",
@@ -298,24 +323,31 @@ final class ZnodeSchemas {
   @Schema(name = "TransactionResult")
   record TransactionResult(
       String op,
-      String path,
-      String zxid,
-      Stat stat,
-      String data,
-      String dataBase64,
-      String contentType,
-      @Schema(description = "add, sequence: the new value; previous is the old value.") long value,
-      long previous,
-      @Schema(description = "done: the name of the item.") String item,
-      @Schema(description = "put, deleteKey: the etcd key, instead of path.") String key,
+      @Nullable String path,
+      @Schema(description = "put, deleteKey: the etcd key, instead of path.") @Nullable String key,
+      @Nullable String zxid,
+      @Nullable StatDocument stat,
+      @Nullable String data,
+      @Nullable String dataBase64,
+      @Nullable String contentType,
+      @Schema(description = "add, sequence: the new value; previous is the old value.")
+          @Nullable Long value,
+      @Nullable Long previous,
+      @Schema(description = "done: the name of the item.") @Nullable String item,
       @Schema(description = "put, deleteKey: the etcd revision after the transaction.")
-          long revision,
-      @Schema(description = "deleteKey: 1, or 0 if the key did not exist.") long deleted,
+          @Nullable Long revision,
+      @Schema(description = "deleteKey: 1, or 0 if the key did not exist.") @Nullable Long deleted,
       @Schema(
               description =
                   "Present only if the transaction failed: the error code of this operation; OK for"
                       + " operations before the failed one.")
-          String code) {}
+          @Nullable String code) {
+    static TransactionResult notApplied(
+        String op, @Nullable String path, @Nullable String key, String code) {
+      return new TransactionResult(
+          op, path, key, null, null, null, null, null, null, null, null, null, null, code);
+    }
+  }
 
   @Api.Sample(
       name = "else",
@@ -350,15 +382,18 @@ final class ZnodeSchemas {
 
   @Schema(name = "Side", description = "A znode before or after a change.")
   record Side(
-      String data, String dataBase64, @Schema(description = MASKED) boolean secret, Stat stat) {}
+      @Nullable String data,
+      @Nullable String dataBase64,
+      @Schema(description = MASKED) @Nullable Boolean secret,
+      StatDocument stat) {}
 
   @Schema(name = "Difference")
   record Difference(
       String path,
       @Schema(allowableValues = {"created", "changed", "recreated", "deleted", "acl", "children"})
           String change,
-      Side before,
-      Side after) {}
+      @Nullable Side before,
+      @Nullable Side after) {}
 
   @Api.Sample(
       name = "diff",
@@ -398,7 +433,7 @@ final class ZnodeSchemas {
               description =
                   "Number of ephemeral znodes that were skipped; absent in the response to an"
                       + " idempotent retry of a copy.")
-          int ephemerals,
+          @Nullable Integer ephemerals,
       @Schema(
               description =
                   "Paths of the policies that apply to the source but not to the destination.")
@@ -407,6 +442,6 @@ final class ZnodeSchemas {
               description =
                   "Number of secret values that no rule masks at the destination; absent if 0, and"
                       + " in the response to an idempotent retry.")
-          int unmasked,
-      String zxid) {}
+          @Nullable Integer unmasked,
+      @Nullable String zxid) {}
 }

@@ -2,8 +2,12 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.exchange.Json.AclEntry;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.protocol.http.exchange.TextOrBase64;
+import io.quorate.protocol.http.znode.ZnodeSchemas.Child;
+import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
 import io.quorate.security.auth.AclView;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.server.history.PinnedStates;
@@ -19,12 +23,10 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the response for each view of a znode: data, text, node, stat, acl, children and tree. */
@@ -91,22 +93,25 @@ final class ZnodeViews {
         .json(
             node.dataLength(),
             () -> {
-              var document = new LinkedHashMap<String, Object>();
-              document.put("path", path.toString());
-              putData(document, view, path, node, mask);
-              document.put("stat", Json.stat(node.stat()));
-              return document;
+              boolean isMasked = mask.hides(view.currentState(), path, node);
+              var data = TextOrBase64.of(isMasked ? null : node.data().orElse(null));
+              return new ZnodeSchemas.Node(
+                  path.toString(),
+                  data.text(),
+                  data.base64(),
+                  isMasked ? true : null,
+                  node.contentType().orElse(null),
+                  StatDocument.of(node.stat()));
             });
   }
 
   static Response stat(ReadView view, Znode node) {
-    return Response.of(200).zxid(view.zxid()).json(Json.stat(node.stat()));
+    return Response.of(200).zxid(view.zxid()).json(StatDocument.of(node.stat()));
   }
 
   static Response acl(ReadView view, Znode node, boolean isAdmin) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("acl", Json.acl(isAdmin ? node.acl() : AclView.masked(node.acl())));
-    document.put("aversion", node.aversion());
+    Acl acl = isAdmin ? node.acl() : AclView.masked(node.acl());
+    var document = new ZnodeSchemas.AclDocument(Json.acl(acl), node.aversion());
     return Response.of(200).zxid(view.zxid()).etag(Etags.acl(node)).json(document);
   }
 
@@ -120,12 +125,12 @@ final class ZnodeViews {
    * One page of a znode's children.
    *
    * @param bytes total size of the names, data and ACLs
-   * @param document builds the JSON document on demand
+   * @param document builds the JSON document on demand, given the token of the next page
    * @param lastName the last name on this page; null if this is the last page
    */
-  record Page(long bytes, Supplier<Map<String, Object>> document, @Nullable String lastName) {}
+  record Page(long bytes, Function<@Nullable String, Record> document, @Nullable String lastName) {}
 
-  private record Child(String name, Znode node) {}
+  private record Entry(String name, Znode node) {}
 
   /**
    * Reads one page of children.
@@ -143,7 +148,7 @@ final class ZnodeViews {
       SecretMask mask) {
     ZnodeTree.ChildCursor children =
         after == null ? view.tree().children(path) : view.tree().childrenAfter(path, after);
-    var entries = new ArrayList<Child>();
+    var entries = new ArrayList<Entry>();
     String last = null;
     long bytes = 0;
     boolean hasMore = children.next();
@@ -152,26 +157,31 @@ final class ZnodeViews {
       bytes += last.length() + (include.contains("data") ? children.node().dataLength() : 0);
       // Children may share one large ACL in memory, but the document repeats it for each of them.
       bytes += include.contains("acl") ? aclBytes(children.node().acl()) : 0;
-      entries.add(new Child(last, children.node()));
+      entries.add(new Entry(last, children.node()));
       hasMore = children.next();
     }
     return new Page(
         bytes,
-        () -> {
-          var document = new LinkedHashMap<String, Object>();
-          document.put("path", path.toString());
-          document.put("zxid", Json.hex(view.zxid()));
-          document.put("total", node.numChildren());
-          document.put(
-              "children",
-              entries.stream()
-                  .map(
-                      child ->
-                          include.isEmpty()
-                              ? child.name
-                              : describe(view, path, child, include, caller, mask))
-                  .toList());
-          return document;
+        next -> {
+          String zxid = Json.hex(view.zxid());
+          int total = node.numChildren();
+          if (include.isEmpty()) {
+            List<String> names = entries.stream().map(Entry::name).toList();
+            return new ZnodeSchemas.Children(path.toString(), zxid, total, names, next);
+          }
+          var details = new ArrayList<Child>();
+          for (Entry entry : entries) {
+            details.add(
+                describe(
+                    view,
+                    path.child(entry.name),
+                    entry.node,
+                    include,
+                    caller,
+                    mask,
+                    Integer.MIN_VALUE));
+          }
+          return new ZnodeSchemas.ChildDetails(path.toString(), zxid, total, details, next);
         },
         hasMore ? last : null);
   }
@@ -180,61 +190,42 @@ final class ZnodeViews {
     return acl.chars() + (long) ACL_ENTRY_BYTES * acl.entries().size();
   }
 
-  private static Map<String, Object> describe(
+  /** Describes a znode without its children. Omits a sequence counter below {@code minSequence}. */
+  static Child describe(
       ReadView view,
-      ZPath parent,
-      Child child,
+      ZPath path,
+      Znode node,
       Set<String> include,
       HttpCaller caller,
-      SecretMask mask) {
-    var document = new LinkedHashMap<String, Object>();
-    Znode node = child.node;
-    document.put("name", child.name);
-    if (!view.canRead(caller.identities(), parent.child(child.name), node)) {
-      document.put("code", "NOAUTH");
-      return document;
+      SecretMask mask,
+      int minSequence) {
+    if (!view.canRead(caller.identities(), path, node)) {
+      return Child.denied(path.name());
     }
-    if (include.contains("data")) {
-      putData(document, view, parent.child(child.name), node, mask);
-    }
-    if (include.contains("stat")) {
-      document.put("stat", Json.stat(node.stat()));
-    }
-    if (include.contains("acl")) {
-      document.put("acl", visibleAcl(view, parent.child(child.name), node, caller));
-      // The remaining fields needed to recreate the znode, as in view=tree.
-      document.put("sequence", node.childCreations());
-      switch (node.lifetime()) {
-        case Lifetime.Container container -> document.put("mode", "container");
-        case Lifetime.Ttl ttl -> document.put("ttl", ttl.ttlMs() + "ms");
-        case Lifetime.Persistent persistent -> {}
-        case Lifetime.Ephemeral ephemeral -> {}
-      }
-    }
-    return document;
+    boolean hasData = include.contains("data");
+    boolean hasAcl = include.contains("acl");
+    boolean isMasked = hasData && mask.hides(view.currentState(), path, node);
+    var data = TextOrBase64.of(hasData && !isMasked ? node.data().orElse(null) : null);
+    return new Child(
+        path.name(),
+        /* code= */ null,
+        data.text(),
+        data.base64(),
+        isMasked ? true : null,
+        hasData ? node.contentType().orElse(null) : null,
+        include.contains("stat") ? StatDocument.of(node.stat()) : null,
+        hasAcl ? visibleAcl(view, path, node, caller) : null,
+        hasAcl && node.childCreations() >= minSequence ? node.childCreations() : null,
+        hasAcl && node.lifetime() instanceof Lifetime.Container ? "container" : null,
+        hasAcl && node.lifetime() instanceof Lifetime.Ttl ttl ? ttl.ttlMs() + "ms" : null,
+        /* children= */ null);
   }
 
   /** Returns the ACL as JSON, masked unless {@code caller} has the admin permission. */
-  static Object visibleAcl(ReadView view, ZPath path, Znode node, HttpCaller caller) {
+  private static List<AclEntry> visibleAcl(
+      ReadView view, ZPath path, Znode node, HttpCaller caller) {
     boolean isAdmin = view.isPermitted(Acl.ADMIN, caller.identities(), path, node);
     return Json.acl(isAdmin ? node.acl() : AclView.masked(node.acl()));
-  }
-
-  /** Adds the value and the content type. */
-  static void putData(
-      Map<String, Object> document, ReadView view, ZPath path, Znode node, SecretMask mask) {
-    putValue(document, view, path, node, mask);
-    node.contentType().ifPresent(type -> document.put("contentType", type));
-  }
-
-  /** Adds the value, or {@code "secret":true} if it is masked. */
-  static void putValue(
-      Map<String, Object> document, ReadView view, ZPath path, Znode node, SecretMask mask) {
-    if (mask.hides(view.currentState(), path, node)) {
-      document.put("secret", true);
-    } else {
-      Json.putData(document, node);
-    }
   }
 
   /**

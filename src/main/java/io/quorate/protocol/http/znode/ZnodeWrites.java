@@ -14,6 +14,8 @@ import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.protocol.http.handler.LockoutGuard;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
+import io.quorate.protocol.http.znode.ZnodeSchemas.Written;
 import io.quorate.server.WriteResult;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
@@ -29,7 +31,6 @@ import io.quorate.state.tree.Znode;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
@@ -269,11 +270,7 @@ final class ZnodeWrites {
     return response.json(document(result, path, stat));
   }
 
-  private static LinkedHashMap<String, Object> document(WriteResult result, ZPath path, Stat stat) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("path", path.toString());
-    document.put("zxid", Json.hex(result.zxid()));
-    document.put("stat", Json.stat(stat));
-    return document;
+  private static Written document(WriteResult result, ZPath path, Stat stat) {
+    return new Written(path.toString(), Json.hex(result.zxid()), StatDocument.of(stat));
   }
 }
