@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 final class CommandLineMain implements OfflineCommands {
   private static final int BUFFER_BYTES = 1 << 20;
 
+  private static final String OTHER_MEMBERS =
+      "\nDo this on one member only, and start any others with empty data directories.";
+
   private final Encryption encryption;
 
   CommandLineMain() {
@@ -108,16 +111,17 @@ final class CommandLineMain implements OfflineCommands {
     }
     KeySpace keys = imported.state().keys();
     return ("%s holds %d etcd keys, %d leases and %d users, up to revision %d; authentication is"
-            + " %s. Start a member on it, with at least -Xmx%dm: --quorate.data-dir=%s")
-        .formatted(
-            dataDir,
-            keys.keys().size(),
-            keys.leases().size(),
-            keys.accounts().userNames().size(),
-            keys.revision(),
-            keys.accounts().settings(),
-            imported.heapMegabytes(),
-            dataDir);
+                + " %s. Start a member on it, with at least -Xmx%dm: --quorate.data-dir=%s")
+            .formatted(
+                dataDir,
+                keys.keys().size(),
+                keys.leases().size(),
+                keys.accounts().userNames().size(),
+                keys.revision(),
+                keys.accounts().settings(),
+                imported.heapMegabytes(),
+                dataDir)
+        + OTHER_MEMBERS;
   }
 
   @Override
@@ -168,13 +172,14 @@ final class CommandLineMain implements OfflineCommands {
   private String createDataDirectory(Path dataDir, int id, State state) throws IOException {
     NewClusterDirectory.create(dataDir, id, state, encryption);
     return "%s holds %d znodes and %d sessions, up to zxid 0x%x (%s). Start a member on it: --quorate.data-dir=%s"
-        .formatted(
-            dataDir,
-            state.tree().size(),
-            state.sessions().size(),
-            state.zxid(),
-            Instant.ofEpochMilli(state.timeMs()),
-            dataDir);
+            .formatted(
+                dataDir,
+                state.tree().size(),
+                state.sessions().size(),
+                state.zxid(),
+                Instant.ofEpochMilli(state.timeMs()),
+                dataDir)
+        + OTHER_MEMBERS;
   }
 
   @Override
@@ -192,7 +197,8 @@ final class CommandLineMain implements OfflineCommands {
     }
     NewClusterDirectory.create(dataDir, id, state, encryption);
     return "%s holds %d znodes and %d sessions of the ZooKeeper server. Start a member on it: --quorate.data-dir=%s"
-        .formatted(dataDir, state.tree().size(), state.sessions().size(), dataDir);
+            .formatted(dataDir, state.tree().size(), state.sessions().size(), dataDir)
+        + OTHER_MEMBERS;
   }
 
   @Override

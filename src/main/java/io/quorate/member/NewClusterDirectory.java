@@ -57,6 +57,11 @@ public final class NewClusterDirectory {
   /** Exceeds the number of revisions that a cluster can create within the age of a backup. */
   private static final long REVISION_GAP = 1_000_000_000;
 
+  private enum Origin {
+    BACKUP,
+    SURVIVOR
+  }
+
   private NewClusterDirectory() {}
 
   /**
@@ -71,7 +76,14 @@ public final class NewClusterDirectory {
   /** Like {@link #create(Path, int, State)}, and encrypts the new files. */
   public static void create(Path dataDir, int id, State source, Encryption encryption)
       throws IOException {
-    initialize(dataDir, id, initialState(source, Clock.SYSTEM.wallMs()), encryption);
+    initialize(dataDir, id, initialState(source, Clock.SYSTEM.wallMs()), encryption, Origin.BACKUP);
+  }
+
+  /** Like {@link #create}, for a member whose peers the operator has confirmed to be lost. */
+  static void createForSurvivor(Path dataDir, int id, State source, Encryption encryption)
+      throws IOException {
+    initialize(
+        dataDir, id, initialState(source, Clock.SYSTEM.wallMs()), encryption, Origin.SURVIVOR);
   }
 
   /**
@@ -84,16 +96,21 @@ public final class NewClusterDirectory {
         dataDir,
         id,
         initialState(source, Clock.SYSTEM.wallMs()).withKeys(source.keys()),
-        encryption);
+        encryption,
+        Origin.BACKUP);
   }
 
-  private static void initialize(Path dataDir, int id, State initial, Encryption encryption)
+  private static void initialize(
+      Path dataDir, int id, State initial, Encryption encryption, Origin origin)
       throws IOException {
     requireEmpty(dataDir);
     Files.createDirectories(dataDir);
     try {
       markUnfinished(dataDir, "Delete " + dataDir + " and restore the backup again.");
       bootstrap(dataDir, id, initial, encryption);
+      if (origin == Origin.BACKUP) {
+        MicroRaftReplicator.markRestored(dataDir, id);
+      }
     } catch (FileSystemException e) {
       throw e;
     } catch (IOException | CheckpointFailedException e) {

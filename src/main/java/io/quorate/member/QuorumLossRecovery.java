@@ -80,7 +80,7 @@ public final class QuorumLossRecovery {
             + " the old members can still be started, start them instead.")) {
       throw new IOException("nothing was changed");
     }
-    NewClusterDirectory.create(dataDir.resolve(RECOVERED_DIR), id, state, encryption);
+    NewClusterDirectory.createForSurvivor(dataDir.resolve(RECOVERED_DIR), id, state, encryption);
     swapDirectories();
     return summary
         + " It is now a new single-member cluster: start it, then start the other members with"

@@ -143,10 +143,9 @@ class NoQuorumIT {
           .contains("belongs to member 1, but quorate.id is 2")
           .doesNotContain("\tat ");
     }
-    try (MemberProcess first = start(dir, "m1", 1, firstPeer + "," + secondPeer);
+    try (MemberProcess first = start(dir, "m1", 1, firstPeer + "," + secondPeer).awaitReady();
         MemberProcess second = start(dir, "m2", 2, firstPeer + "," + secondPeer)) {
-      first.awaitReady();
-      second.awaitReady();
+      awaitOutput(second, "Not serving, because peers may hold the data of another cluster");
       awaitOutput(first, "ignoring the peer: member=2, peerClusterId=");
       assertThat(first.output()).contains("Cluster ID mismatch");
     }

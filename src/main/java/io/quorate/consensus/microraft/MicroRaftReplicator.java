@@ -11,6 +11,7 @@ import io.quorate.consensus.microraft.node.MemberIdentity;
 import io.quorate.consensus.microraft.node.Participant;
 import io.quorate.consensus.microraft.node.RaftExecutor;
 import io.quorate.consensus.microraft.node.RaftThread;
+import io.quorate.consensus.microraft.node.SplitBrainGuard;
 import io.quorate.consensus.microraft.observer.ObserverMember;
 import io.quorate.consensus.transport.NettyTransport;
 import io.quorate.consensus.transport.Transport;
@@ -21,6 +22,7 @@ import io.quorate.consensus.wal.Disk;
 import io.quorate.consensus.wal.FileDisk;
 import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
@@ -118,6 +120,11 @@ public final class MicroRaftReplicator implements Replicator {
       closeAll(resources);
       throw e;
     }
+  }
+
+  /** Marks a new data directory whose source may also have been restored on other members. */
+  public static void markRestored(Path dataDir, int id) throws IOException {
+    SplitBrainGuard.markRestored(new FileDisk(dataDir.resolve("log")), id);
   }
 
   private static Executor startThread(String name, List<AutoCloseable> resources) {

@@ -27,6 +27,7 @@ import io.quorate.consensus.microraft.node.Participant;
 import io.quorate.consensus.microraft.node.PeerLink;
 import io.quorate.consensus.microraft.node.PeerTable;
 import io.quorate.consensus.microraft.node.RaftExecutor;
+import io.quorate.consensus.microraft.node.SplitBrainGuard;
 import io.quorate.consensus.microraft.observer.ObserverFeeds;
 import io.quorate.consensus.microraft.observer.ObserverLog;
 import io.quorate.consensus.microraft.store.DiskRaftStore;
@@ -76,6 +77,7 @@ final class RaftMember extends Participant {
   private final PeerLink link;
   private final PeerTable peers;
   private final ClusterBootstrap bootstrap;
+  private final SplitBrainGuard splitBrainGuard;
   private final MembershipReconciler membershipReconciler;
   private final LeadershipTransfer leadershipTransfer;
   private final EarlyElection earlyElection;
@@ -92,6 +94,9 @@ final class RaftMember extends Participant {
   private final TickInterval tickInterval;
   private @Nullable RaftNodeImpl node;
   private long lastDiskCheckNanos;
+
+  /** The recovered log, while the {@link SplitBrainGuard} delays the start of the node. */
+  private @Nullable RestoredLog waitingLog;
 
   private volatile MemberIdentity identity;
   private volatile MembershipView cachedView;
@@ -172,6 +177,7 @@ final class RaftMember extends Participant {
             pipeline);
     commitDispatcher = new CommitDispatcher(this, snapshotFiles, snapshots, new CommitListener());
     bootstrap = new ClusterBootstrap(this, peers, random, this::join);
+    splitBrainGuard = new SplitBrainGuard(this, peers, disk);
     earlyElection = new EarlyElection(this, scaledTime, random);
     cachedView = new MembershipView(identity.clusterId(), config.id(), 0, List.of());
   }
@@ -238,15 +244,18 @@ final class RaftMember extends Participant {
     LogConsumer.RestorePoint point = logConsumer.restorePoint();
     snapshots.initDurableIndex(point.index());
     link.start(this::onFrame, this::onConnectionLost, earlyElection::onPeerProcessExit);
-    peers.tick(thread.nanoTime());
+    link.setRoutes(peers.routes());
     if (point.index() > 0 && store.term().getTerm() == 0) {
       throw RestoredLog.missingLogError(config, point.index());
     }
     if (identity.hasJoinedCluster()) {
-      startRaftNode(point);
+      waitingLog = restoreLog(point);
+      splitBrainGuard.startDiscovery();
+      checkForSplitBrain();
     } else {
       LOG.info("Member {} has no data; discovering peers {}", identity.self(), config.voters());
     }
+    peers.tick(thread.nanoTime());
     thread.schedule(this::tick, TickInterval.ACTIVE_INTERVAL_NANOS);
   }
 
@@ -256,16 +265,30 @@ final class RaftMember extends Participant {
     identity = store.identity();
     link.setIdentity(identity);
     try {
-      startRaftNode(LogConsumer.RestorePoint.NONE);
+      startRaftNode(restoreLog(LogConsumer.RestorePoint.NONE));
     } catch (IOException e) {
       fail(e);
     }
   }
 
-  private void startRaftNode(LogConsumer.RestorePoint point) throws IOException {
+  private void checkForSplitBrain() throws IOException {
+    RestoredLog restored = waitingLog;
+    if (node != null) {
+      splitBrainGuard.checkRunning(node.state().votingMembers());
+    } else if (restored != null && splitBrainGuard.mayStart(restored.voters(identity))) {
+      waitingLog = null;
+      startRaftNode(restored);
+    }
+  }
+
+  private RestoredLog restoreLog(LogConsumer.RestorePoint point) throws IOException {
     RestoredLog restored = RestoredLog.read(point, store, snapshotFiles, logConsumer);
     snapshots.restoreFrom(restored);
     commitDispatcher.restoreAppliedIndex(restored.index());
+    return restored;
+  }
+
+  private void startRaftNode(RestoredLog restored) {
     RaftNodeImpl raft =
         (RaftNodeImpl)
             RaftNode.newBuilder()
@@ -355,6 +378,12 @@ final class RaftMember extends Participant {
   private void tick() {
     long now = thread.nanoTime();
     scaledTime.advanceClock();
+    try {
+      checkForSplitBrain();
+    } catch (IOException e) {
+      fail(e);
+      return;
+    }
     if (node != null && !node.state().isVotingMember(identity.self())) {
       runRaftTask(new OwnRemovalTask(node));
     }
@@ -369,9 +398,11 @@ final class RaftMember extends Participant {
     snapshots.tick(now);
     feeds.tick(now);
     refreshMembershipView();
-    noLeaderMonitor
-        .check(now, leadership().leaderId(), peers::unreachableVoters)
-        .ifPresent(LOG::warn);
+    if (waitingLog == null) {
+      noLeaderMonitor
+          .check(now, leadership().leaderId(), peers::unreachableVoters)
+          .ifPresent(LOG::warn);
+    }
     if (now - lastDiskCheckNanos >= DISK_CHECK_INTERVAL_NANOS) {
       lastDiskCheckNanos = now;
       snapshots.checkDiskSpace();

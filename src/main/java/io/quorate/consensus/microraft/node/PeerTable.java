@@ -61,6 +61,9 @@ public final class PeerTable {
   private final Map<String, Long> lastWarningNanos = lruMap(MAX_TRACKED_WARNINGS);
   private long lastHelloNanos = Long.MIN_VALUE / 2;
 
+  /** The members to advertise while the {@link SplitBrainGuard} waits; otherwise null. */
+  private @Nullable Collection<RaftEndpoint> waitingMembers;
+
   /**
    * A received {@code Hello} and its arrival time.
    *
@@ -199,9 +202,17 @@ public final class PeerTable {
         .collect(Collectors.joining(","));
   }
 
+  void advertiseWaiting(Collection<RaftEndpoint> members) {
+    waitingMembers = members;
+  }
+
+  void advertiseCluster() {
+    waitingMembers = null;
+  }
+
   /** Periodically sends each peer a {@code Hello}, which identifies this member and its cluster. */
   public void tick(long nowNanos) {
-    boolean joined = context.identity().hasJoinedCluster();
+    boolean joined = context.identity().hasJoinedCluster() && waitingMembers == null;
     if (nowNanos - lastHelloNanos
         >= (joined ? HELLO_INTERVAL_NANOS : DISCOVERY_HELLO_INTERVAL_NANOS)) {
       lastHelloNanos = nowNanos;
@@ -219,10 +230,10 @@ public final class PeerTable {
   void sendHello(int id, boolean requestReply) {
     MemberIdentity identity = context.identity();
     RaftGroupMembers configuration = context.members();
-    List<PeerEndpoint> members =
+    Collection<RaftEndpoint> members =
         configuration == null
-            ? List.of()
-            : configuration.getMembers().stream().map(PeerEndpoint.class::cast).toList();
+            ? Objects.requireNonNullElse(waitingMembers, List.of())
+            : configuration.getMembers();
     PeerEndpoint self =
         new PeerEndpoint(
             identity.self().id(),
@@ -236,8 +247,8 @@ public final class PeerTable {
                 self,
                 canonicalVoterList(),
                 identity.clusterId(),
-                identity.initialMembers(),
-                members,
+                waitingMembers == null ? identity.initialMembers() : null,
+                members.stream().map(PeerEndpoint.class::cast).toList(),
                 requestReply,
                 roundTrips.echo(id, context.nanoTime()),
                 context.config().zone(),

@@ -1,5 +1,7 @@
 package io.quorate.consensus.microraft.store;
 
+import io.microraft.RaftEndpoint;
+import io.microraft.model.groupop.UpdateRaftGroupMembersOp;
 import io.microraft.model.impl.log.DefaultLogEntryOrBuilder;
 import io.microraft.model.impl.log.DefaultSnapshotChunkOrBuilder;
 import io.microraft.model.impl.log.DefaultSnapshotEntryOrBuilder;
@@ -20,7 +22,9 @@ import io.quorate.consensus.wal.CorruptLogException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -140,6 +144,18 @@ public record RestoredLog(
     return snapshot == null
         ? null
         : new SnapshotMetadata(snapshot.getTerm(), snapshot.getGroupMembersView());
+  }
+
+  /** Returns the voters after the last entry, whether it is committed or not. */
+  public Collection<RaftEndpoint> voters(MemberIdentity identity) {
+    for (LogEntry entry : entries.reversed()) {
+      if (entry.getOperation() instanceof UpdateRaftGroupMembersOp change) {
+        return change.getVotingMembers();
+      }
+    }
+    return snapshot == null
+        ? Objects.requireNonNull(identity.initialMembers()).getVotingMembers()
+        : snapshot.getGroupMembersView().getVotingMembers();
   }
 
   /** Delivers a committed entry to the state machine. */
