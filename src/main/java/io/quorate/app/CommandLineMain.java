@@ -2,6 +2,7 @@ package io.quorate.app;
 
 import io.quorate.backup.ArchiveReader;
 import io.quorate.backup.BackupFile;
+import io.quorate.backup.DecompressedFile;
 import io.quorate.cli.Cli;
 import io.quorate.cli.OfflineCommands;
 import io.quorate.cli.client.ControlCharacters;
@@ -82,29 +83,45 @@ final class CommandLineMain implements OfflineCommands {
 
   @Override
   public String restore(Path backup, Path dataDir, int id) throws IOException {
-    if (EtcdSnapshot.isEtcdFormat(backup)) {
-      return restoreFromEtcd(backup, dataDir, id);
+    NewClusterDirectory.requireEmpty(dataDir);
+    Restore restore;
+    // The temporary file may be in the data directory, which must be empty again afterwards.
+    try (var file = DecompressedFile.open(backup, dataDir, DecompressedFile.MAX_BYTES)) {
+      if (EtcdSnapshot.isEtcdFormat(file.path())) {
+        EtcdImport imported = readEtcdSnapshot(backup, file.path());
+        restore = () -> restoreFromEtcd(imported, dataDir, id);
+      } else {
+        State state = readBackup(backup, file.path());
+        restore = () -> createDataDirectory(dataDir, id, state);
+      }
     }
-    BackupFile.Contents contents;
-    try (InputStream in = new BufferedInputStream(Files.newInputStream(backup), BUFFER_BYTES)) {
-      contents = BackupFile.read(encryption.read(in, backup.toString()));
+    return restore.run();
+  }
+
+  private interface Restore {
+    String run() throws IOException;
+  }
+
+  private State readBackup(Path backup, Path content) throws IOException {
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(content), BUFFER_BYTES)) {
+      return BackupFile.read(encryption.read(in, backup.toString())).state();
     } catch (CorruptSnapshotException | DecryptionException e) {
       throw new IOException(
           backup + " is truncated or corrupt: " + e.getMessage() + "; nothing was written", e);
     } catch (NoSuchFileException e) {
       throw new IOException(backup + " does not exist", e);
     }
-    return createDataDirectory(dataDir, id, contents.state());
   }
 
-  private String restoreFromEtcd(Path snapshot, Path dataDir, int id) throws IOException {
-    NewClusterDirectory.requireEmpty(dataDir);
-    EtcdImport imported;
+  private static EtcdImport readEtcdSnapshot(Path snapshot, Path content) throws IOException {
     try {
-      imported = EtcdImport.read(snapshot, Runtime.getRuntime().maxMemory());
+      return EtcdImport.read(content, Runtime.getRuntime().maxMemory());
     } catch (InvalidSnapshotException e) {
       throw new IOException(snapshot + ": " + e.getMessage() + "; nothing was written", e);
     }
+  }
+
+  private String restoreFromEtcd(EtcdImport imported, Path dataDir, int id) throws IOException {
     NewClusterDirectory.createKeepingRevisions(dataDir, id, imported.state(), encryption);
     for (String warning : imported.warnings()) {
       System.err.println("quorate: " + ControlCharacters.escapeLine(warning));
@@ -135,7 +152,7 @@ final class CommandLineMain implements OfflineCommands {
       if (targetText != null) {
         throw new IOException("--to requires an archive, but " + archive + " is etcd's directory");
       }
-      return restoreFromEtcd(etcdDatabase.get(), dataDir, id);
+      return restore(etcdDatabase.get(), dataDir, id);
     }
     ArchiveReader.RecoveryTarget target =
         targetText == null ? ArchiveReader.RecoveryTarget.NEWEST : parseRecoveryTarget(targetText);

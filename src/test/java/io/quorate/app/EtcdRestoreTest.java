@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -27,6 +28,19 @@ class EtcdRestoreTest {
     Path snapshot = RecordedSnapshots.copy(RecordedSnapshots.WITH_AUTH, dir.resolve("snapshot.db"));
 
     assertThat(run("restore", snapshot)).isZero();
+
+    assertRestored(RecordedSnapshots.WITH_AUTH);
+  }
+
+  @Test
+  void gzippedSnapshotIsRestoredIntoAnExistingDirectory() throws Exception {
+    Path snapshot = RecordedSnapshots.copy(RecordedSnapshots.WITH_AUTH, dir.resolve("snapshot.db"));
+    try (var out = new GZIPOutputStream(Files.newOutputStream(dir.resolve("snapshot.gz")))) {
+      Files.copy(snapshot, out);
+    }
+    Files.createDirectory(dir.resolve("new"));
+
+    assertThat(run("restore", dir.resolve("snapshot.gz"))).isZero();
 
     assertRestored(RecordedSnapshots.WITH_AUTH);
   }
