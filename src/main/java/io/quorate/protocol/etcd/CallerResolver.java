@@ -8,6 +8,7 @@ import io.quorate.protocol.etcd.rpc.EtcdCaller;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.security.auth.ClientName;
 import io.quorate.security.logging.RejectionLog;
+import io.quorate.security.tls.CommonName;
 import io.quorate.server.Localhost;
 import io.quorate.server.limit.ClientMemoryBudget;
 import io.quorate.server.limit.ConnectionLimiter;
@@ -22,9 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import javax.naming.InvalidNameException;
-import javax.naming.ldap.LdapName;
-import javax.naming.ldap.Rdn;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -149,7 +147,7 @@ public final class CallerResolver {
     return new EtcdCaller.Peer(
         name,
         identities,
-        subject.flatMap(CallerResolver::commonName),
+        subject.map(X500Principal::getName).flatMap(CommonName::of),
         privilegeOf(subject, connection),
         localAddress == null ? "localhost" : localAddress,
         new ConnectionMemory(memoryBudget, name));
@@ -212,18 +210,5 @@ public final class CallerResolver {
     } catch (SSLPeerUnverifiedException e) {
       return Optional.empty(); // no client certificate
     }
-  }
-
-  private static Optional<String> commonName(X500Principal subject) {
-    try {
-      for (Rdn rdn : new LdapName(subject.getName()).getRdns()) {
-        if (rdn.getType().equalsIgnoreCase("CN")) {
-          return Optional.of(rdn.getValue().toString());
-        }
-      }
-    } catch (InvalidNameException e) {
-      // An unparsable subject has no common name.
-    }
-    return Optional.empty();
   }
 }

@@ -8,6 +8,8 @@ import io.quorate.config.ClientAuthMode;
 import io.quorate.config.TlsFiles;
 import io.quorate.protocol.http.connection.Https;
 import io.quorate.security.tls.ReloadingCredentials;
+import io.quorate.state.mvcc.auth.Permission;
+import io.quorate.testing.EtcdAccounts;
 import io.quorate.testing.TestCertificateAuthority;
 import io.quorate.testing.TestCertificateAuthority.Issued;
 import io.quorate.testing.TlsFuzzer;
@@ -36,6 +38,8 @@ import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the HTTP port with TLS and client certificates. */
 class HttpsTest {
@@ -69,6 +73,27 @@ class HttpsTest {
             .containsEntry("x-frame-options", java.util.List.of("DENY"))
             .containsKeys("cache-control", "content-security-policy");
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "etcd:root"})
+  void certificateOfEtcdRootTakesBackups(String operators) throws Exception {
+    TlsFiles files = ca.files(directory, ca.issue("CN=member1", MONTH));
+    try (ReloadingCredentials credentials = ReloadingCredentials.open(files);
+        WebServer server =
+            WebServer.start(
+                new Https(Optional.of(credentials), ClientAuthMode.WANT, -1),
+                "--quorate.operators=" + operators);
+        HttpClient root = client(ca.issue("CN=root,O=Example", MONTH));
+        HttpClient web = client(ca.issue("CN=web,O=root", MONTH))) {
+      assertThat(send(root, get(server, "/backup")).statusCode())
+          .isEqualTo(operators.isEmpty() ? 200 : 403);
+      EtcdAccounts.user("web", Permission.Type.READ, "a", "b").forEach(server.member::submit);
+      EtcdAccounts.enable().forEach(server.member::submit);
+
+      assertThat(send(root, get(server, "/backup")).statusCode()).isEqualTo(200);
+      assertThat(send(web, get(server, "/backup")).statusCode()).isEqualTo(403);
     }
   }
 

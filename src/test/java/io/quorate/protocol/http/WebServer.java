@@ -24,6 +24,7 @@ import io.quorate.server.monitoring.AuditLog;
 import io.quorate.server.session.SessionService;
 import io.quorate.server.watch.WatchTable;
 import io.quorate.state.ClusterSettings;
+import io.quorate.state.tree.Identity;
 import io.quorate.storage.encryption.Encryption;
 import io.quorate.testing.InMemoryCheckpointStore;
 import io.quorate.testing.InMemoryReplicator;
@@ -332,8 +333,13 @@ public final class WebServer implements AutoCloseable {
     }
 
     @Bean
-    Authenticator authenticator() {
-      return new Authenticator(Optional.of(SUPER));
+    Authenticator authenticator(MemberConfiguration configuration) {
+      return new Authenticator(
+          Optional.of(SUPER),
+          configuration.auth().operators().stream()
+              .map(entry -> new Identity(entry.scheme(), entry.id()))
+              .toList(),
+          configuration.auth().digestAlgorithm());
     }
   }
 }

@@ -6,15 +6,21 @@ import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
+import io.quorate.security.auth.Authenticator;
+import io.quorate.security.tls.CommonName;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
+import io.quorate.state.EtcdIdentities;
 import io.quorate.state.EtcdMigration;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.Migration;
 import io.quorate.state.State;
+import io.quorate.state.tree.Identity;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
@@ -30,14 +36,17 @@ import org.springframework.stereotype.Component;
 public final class OperatorAuthorizer {
   private final HttpAuthenticator httpAuthenticator;
   private final Coordinator coordinator;
+  private final Authenticator authenticator;
   private final boolean hasConfiguredOperators;
 
   OperatorAuthorizer(
       HttpAuthenticator httpAuthenticator,
       Coordinator coordinator,
+      Authenticator authenticator,
       MemberConfiguration configuration) {
     this.httpAuthenticator = httpAuthenticator;
     this.coordinator = coordinator;
+    this.authenticator = authenticator;
     this.hasConfiguredOperators = configuration.auth().hasOperators();
   }
 
@@ -118,11 +127,31 @@ public final class OperatorAuthorizer {
    * read, so that a revoked permission is never honored.
    */
   private State stateFor(HttpServletRequest request) {
-    return hasConfiguredOperators
+    return hasConfiguredOperators && !isOperatorByEtcdUser(httpAuthenticator.authenticate(request))
         ? coordinator.state()
         : await(
             coordinator.read(
                 Problems.isRead(request) ? Consistency.LOCAL : Consistency.LINEARIZABLE));
+  }
+
+  /** Whether the caller is a configured operator only if its certificate's etcd user exists. */
+  private boolean isOperatorByEtcdUser(HttpCaller caller) {
+    return !caller.isSuper()
+        && certificateUser(caller)
+            .filter(user -> authenticator.identitiesOf(user).contains(Identity.SUPER))
+            .isPresent();
+  }
+
+  /** Returns the etcd user that the client certificate names. As in etcd, a token overrides it. */
+  private static Optional<Identity> certificateUser(HttpCaller caller) {
+    if (!caller.bearer().identities().isEmpty()) {
+      return Optional.empty();
+    }
+    return caller.identities().stream()
+        .filter(identity -> identity.scheme().equals("x509"))
+        .findFirst()
+        .flatMap(subject -> CommonName.of(subject.id()))
+        .map(EtcdIdentities::user);
   }
 
   private boolean isRootRestrictedByPolicies(State state) {
@@ -143,18 +172,27 @@ public final class OperatorAuthorizer {
 
   private @Nullable Problem denial(HttpServletRequest request, String action, State state) {
     HttpCaller caller = httpAuthenticator.authenticate(request);
+    Optional<Identity> certificateUser =
+        certificateUser(caller)
+            .filter(
+                user ->
+                    usesEtcdAuthentication(state)
+                        && state.keys().accounts().user(user.id()) != null);
     if (hasConfiguredOperators) {
-      return caller.isSuper() ? null : Problems.noAuth("only an operator " + action, caller);
+      return caller.isSuper() || (certificateUser.isPresent() && isOperatorByEtcdUser(caller))
+          ? null
+          : Problems.noAuth("only an operator " + action, caller);
     }
     if (usesEtcdAuthentication(state)) {
-      return KeyPermissions.of(state, caller.identities()).isRoot()
+      return KeyPermissions.of(state, certificateUser.map(List::of).orElse(caller.identities()))
+              .isRoot()
           ? null
           : Problems.noAuth(
               "with etcd authentication enabled and quorate.operators unset, only the etcd root"
                   + " user "
                   + action
                   + "; send \"Authorization: Bearer TOKEN\" with its token from"
-                  + " /v3/auth/authenticate",
+                  + " /v3/auth/authenticate, or present its client certificate",
               caller);
     }
     return isLoopback(request.getRemoteAddr())
