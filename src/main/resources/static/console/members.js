@@ -62,14 +62,14 @@ export function membersPage(client, page) {
   });
 }
 
-function memberCard(client, { clusterId, members }) {
+function memberCard(client, { clusterId, formatLevel, members }) {
   const voters = members.filter(({ role }) => role !== 'observer').length;
   const hasZones = members.some(({ zone }) => zone);
   const trip = (member) => Object.entries(member.roundTripMs ?? {}).map(([to, ms]) => `${to}: ${ms}`).join(', ');
   const hasTrips = members.some(trip);
   return card(`${members.length} ${members.length === 1 ? 'member' : 'members'}`, el('code', { class: 'quiet', title: 'Cluster ID' }, clusterId),
     table(['member', 'role', 'health', hasZones && 'zone', { text: 'lag', number: true }, { text: 'applied', number: true },
-      hasTrips && 'RTT to peers (ms)', 'http', ''].filter((heading) => heading !== false),
+      hasTrips && 'RTT to peers (ms)', 'http', 'version', ''].filter((heading) => heading !== false),
     members.map((member) => [
       el('b', {}, String(member.id)),
       el('span', { class: member.role === 'leader' ? 'badge leads' : 'badge' }, member.role),
@@ -79,11 +79,23 @@ function memberCard(client, { clusterId, members }) {
       member.health === 'unreachable' ? '–' : member.applied.toLocaleString('en'),
       hasTrips && trip(member),
       member.addresses.http ? el('bdi', {}, member.addresses.http) : '',
+      member.version ? `${member.version} (level ${member.formatLevel})` : '–',
       member.role === 'follower' && client.isOperator ? button('Make leader', () => lead(client, member), { class: 'small', id: `lead-${member.id}` }) : '',
     ].filter((cell) => cell !== false))),
     el('p', { class: 'more' }, voters === 1
       ? '1 voter: writes are unavailable while it is down.'
-      : `${voters} voters: writes require a quorum of ${Math.floor(voters / 2) + 1}.`));
+      : `${voters} voters: writes require a quorum of ${Math.floor(voters / 2) + 1}.`),
+    el('p', { class: 'more', id: 'format-level' }, upgradeText(formatLevel, members)));
+}
+
+function upgradeText(level, members) {
+  const upgraded = members.filter(({ formatLevel }) => formatLevel > level).length;
+  if (upgraded === 0) {
+    return level === undefined ? '' : `Format level ${level}.`;
+  }
+  return upgraded < members.length
+    ? `Format level ${level}: ${upgraded} of ${members.length} members are upgraded.`
+    : `Format level ${level}: the upgrade can be rolled back until you run ${quorate('cluster', '--finalize-upgrade')}`;
 }
 
 async function lead(client, { id }) {

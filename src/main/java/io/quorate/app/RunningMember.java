@@ -13,6 +13,7 @@ import io.quorate.config.ZooKeeperConfiguration;
 import io.quorate.consensus.Replicator;
 import io.quorate.consensus.Replicator.Role;
 import io.quorate.consensus.ReplicatorStartupException;
+import io.quorate.consensus.microraft.MicroRaftReplicator;
 import io.quorate.consensus.microraft.node.ConsensusConfig;
 import io.quorate.consensus.transport.PeerAuthentication;
 import io.quorate.consensus.wal.CorruptLogException;
@@ -88,6 +89,14 @@ final class RunningMember implements AutoCloseable {
     audit = new AuditLog(auditConfiguration.level(), auditWriter);
     member = open(configuration);
     member.server().coordinator().stallDetector().setTimeout(configuration.wal().stallTimeout());
+    member
+        .server()
+        .cluster()
+        .upgrade()
+        .configure(
+            buildProperty("build.version").orElse("unpackaged"),
+            configuration.cluster().finalization(),
+            !MicroRaftReplicator.hasTerm(configuration.dataDir()));
     archive = new MemberArchive(configuration, member.replicator(), encryption);
     archive.attachTo(member.server());
     keyRotation =
@@ -259,11 +268,11 @@ final class RunningMember implements AutoCloseable {
                     credentials ->
                         new ZooKeeperPort.Secure(
                             zookeeper.securePort(), credentials, configuration.tls().clientAuth())),
-        buildTime());
+        buildProperty("build.time").map(Instant::parse));
   }
 
-  /** Reads the build time directly, because Spring's {@code BuildProperties} do not exist yet. */
-  private static Optional<Instant> buildTime() {
+  /** Reads the property directly, because Spring's {@code BuildProperties} do not exist yet. */
+  private static Optional<String> buildProperty(String name) {
     try (InputStream in =
         RunningMember.class.getResourceAsStream("/META-INF/build-info.properties")) {
       if (in == null) {
@@ -271,7 +280,7 @@ final class RunningMember implements AutoCloseable {
       }
       var build = new Properties();
       build.load(in);
-      return Optional.ofNullable(build.getProperty("build.time")).map(Instant::parse);
+      return Optional.ofNullable(build.getProperty(name));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

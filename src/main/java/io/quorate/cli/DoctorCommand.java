@@ -131,7 +131,9 @@ final class DoctorCommand extends CliCommand {
       }
     }
     DoctorHeapCheck.run(cluster.path("members"), this::report);
-    if (!hasLeader) {
+    if (hasLeader) { // a member without one may not have applied its log
+      DoctorUpgradeCheck.run(cluster, this::report);
+    } else {
       report("the cluster has no leader", "start members until a majority is running");
     }
     if (voters == 2) {

@@ -33,7 +33,9 @@ import tools.jackson.databind.JsonNode;
 final class OperatorCommands {
   private OperatorCommands() {}
 
-  @Command(name = "cluster", description = "List the cluster members, or transfer leadership.")
+  @Command(
+      name = "cluster",
+      description = "List the members, transfer leadership or finalize an upgrade.")
   static final class ClusterCommand extends CliCommand {
     @Option(
         names = "--lead",
@@ -41,14 +43,30 @@ final class OperatorCommands {
         description = "Transfer leadership to this member.")
     @Nullable Integer leader;
 
+    @Option(
+        names = "--finalize-upgrade",
+        description = "Raise the format level. Afterwards, no member can be rolled back.")
+    boolean shouldFinalize;
+
+    private Request request() {
+      if (leader == null) {
+        return shouldFinalize
+            ? Request.of("POST", "/cluster/upgrade")
+            : Request.of("GET", "/cluster");
+      }
+      if (shouldFinalize) {
+        throw CliException.failed("--lead and --finalize-upgrade are mutually exclusive");
+      }
+      return Request.of("POST", "/cluster/leader").json(Map.of("id", leader));
+    }
+
     @Override
     public Integer call() {
-      JsonNode cluster =
-          leader == null
-              ? client().send(Request.of("GET", "/cluster")).json()
-              : client()
-                  .send(Request.of("POST", "/cluster/leader").json(Map.of("id", leader)))
-                  .json();
+      JsonNode cluster = client().send(request()).json();
+      if (shouldFinalize) {
+        print(cluster, "the upgrade is finalized at format level " + cluster.path("formatLevel"));
+        return Cli.EXIT_OK;
+      }
       if (cli.isJson()) {
         printer().json(cluster);
         return Cli.EXIT_OK;

@@ -35,7 +35,8 @@ public record ClusterConfiguration(
     FollowFrom followFrom,
     Duration electionTimeout,
     Optional<String> secret,
-    boolean peerAuthRequired) {
+    boolean peerAuthRequired,
+    Finalization finalization) {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterConfiguration.class);
   private static final Duration DEFAULT_ELECTION_TIMEOUT = Duration.ofSeconds(1);
@@ -56,6 +57,14 @@ public record ClusterConfiguration(
     LEADER
   }
 
+  /** When the format level rises after an upgrade. */
+  public enum Finalization {
+    /** As soon as every member supports the new level. */
+    AUTO,
+    /** At an operator's request. */
+    MANUAL
+  }
+
   static ClusterConfiguration from(ConfigValues values) {
     List<MemberAddress> voters = values.get(ConfigKeys.MEMBERS);
     List<MemberAddress> observers = values.get(ConfigKeys.OBSERVERS);
@@ -70,7 +79,8 @@ public record ClusterConfiguration(
         values.get(ConfigKeys.FOLLOW_FROM),
         electionTimeout(values),
         secret(values, all),
-        values.get(ConfigKeys.TLS_REQUIRED));
+        values.get(ConfigKeys.TLS_REQUIRED),
+        values.get(ConfigKeys.UPGRADE_FINALIZE));
   }
 
   private static void validateMembers(ConfigValues values, List<MemberAddress> all) {

@@ -13,6 +13,7 @@ import static io.quorate.config.ValueFormats.size;
 import static io.quorate.config.ValueFormats.text;
 
 import io.quorate.config.AuthConfiguration.Operator;
+import io.quorate.config.ClusterConfiguration.Finalization;
 import io.quorate.config.ClusterConfiguration.FollowFrom;
 import io.quorate.config.HttpConfiguration.DefaultAcl;
 import java.net.InetAddress;
@@ -99,6 +100,14 @@ public final class ConfigKeys {
           choice(FollowFrom.class),
           "Where an observer replicates the log from. `zone`: a member in its own zone, if there is"
               + " one. `leader`: the leader");
+
+  static final ConfigKey<Finalization> UPGRADE_FINALIZE =
+      define(
+          "quorate.upgrade.finalize",
+          "auto",
+          choice(Finalization.class),
+          "When an upgrade becomes irreversible. `auto`: once all members run the new version."
+              + " `manual`, on any voter: at `quorate cluster --finalize-upgrade`");
 
   static final ConfigKey<Optional<String>> MEMBERS_SECRET =
       define(

@@ -1,5 +1,6 @@
 package io.quorate.member;
 
+import io.quorate.config.ClusterConfiguration.Finalization;
 import io.quorate.consensus.Replicator;
 import io.quorate.consensus.microraft.MicroRaftReplicator;
 import io.quorate.consensus.microraft.node.ConsensusConfig;
@@ -245,6 +246,8 @@ public final class NewClusterDirectory {
               store,
               restored)) {
         server.setRevisionRetention(initial.keys().retention()); // the default could compact
+        // The format level is left to the configuration of the member that starts on the directory.
+        server.cluster().upgrade().configure("", Finalization.MANUAL, false);
         server.start();
         server
             .coordinator()

@@ -22,6 +22,7 @@ import io.quorate.consensus.wal.Disk;
 import io.quorate.consensus.wal.FileDisk;
 import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -120,6 +121,11 @@ public final class MicroRaftReplicator implements Replicator {
       closeAll(resources);
       throw e;
     }
+  }
+
+  /** Returns whether the member of a data directory has taken part in any Raft term. */
+  public static boolean hasTerm(Path dataDir) {
+    return Files.exists(dataDir.resolve("log").resolve("term"));
   }
 
   /** Marks a new data directory whose source may also have been restored on other members. */

@@ -101,6 +101,10 @@ public final class ClusterAdmin {
     }
   }
 
+  public ClusterUpgrade upgrade() {
+    return new ClusterUpgrade(coordinator, statusTable);
+  }
+
   public View view() {
     return view(replicator().membership());
   }
@@ -389,7 +393,7 @@ public final class ClusterAdmin {
             .thenCompose(future -> future);
   }
 
-  private static <T> CompletableFuture<T> translateFailures(CompletionStage<T> stage) {
+  static <T> CompletableFuture<T> translateFailures(CompletionStage<T> stage) {
     return stage
         .toCompletableFuture()
         .exceptionallyCompose(

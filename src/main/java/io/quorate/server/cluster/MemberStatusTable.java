@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * Holds the latest status report of every member. Every 500 ms each member sends its own report to
@@ -44,6 +45,7 @@ public final class MemberStatusTable {
   private final Map<Integer, ReceivedReport> received = new TreeMap<>();
   private Ports ports = Ports.UNKNOWN;
   private String zone = "";
+  private volatile Supplier<UpgradeStatus> localUpgrade = () -> UpgradeStatus.UNKNOWN;
   private int localId;
   private boolean stalled;
   private boolean rpcInFlight;
@@ -71,25 +73,59 @@ public final class MemberStatusTable {
       Ports ports,
       int level,
       Location location,
-      boolean stalled) {
+      boolean stalled,
+      UpgradeStatus upgrade) {
+    /** Creates a report without an upgrade status, as earlier releases send it. */
+    StatusReport(
+        int id,
+        long term,
+        long applied,
+        long committed,
+        boolean hasDiskSpace,
+        Ports ports,
+        int level,
+        Location location,
+        boolean stalled) {
+      this(
+          id,
+          term,
+          applied,
+          committed,
+          hasDiskSpace,
+          ports,
+          level,
+          location,
+          stalled,
+          UpgradeStatus.UNKNOWN);
+    }
+
     public boolean canLead() {
       return hasDiskSpace && !stalled;
     }
 
     private StatusReport withPorts(Ports newPorts) {
       return new StatusReport(
-          id, term, applied, committed, hasDiskSpace, newPorts, level, location, stalled);
+          id, term, applied, committed, hasDiskSpace, newPorts, level, location, stalled, upgrade);
     }
 
     private StatusReport withExtension(byte[] extension) {
       boolean isStalled = extension.length > 1 && extension[1] != 0;
       return new StatusReport(
-          id, term, applied, committed, hasDiskSpace, ports, extension[0], location, isStalled);
+          id,
+          term,
+          applied,
+          committed,
+          hasDiskSpace,
+          ports,
+          extension[0],
+          location,
+          isStalled,
+          UpgradeStatus.decode(extension, 2));
     }
 
     private StatusReport withLocation(Location newLocation) {
       return new StatusReport(
-          id, term, applied, committed, hasDiskSpace, ports, level, newLocation, stalled);
+          id, term, applied, committed, hasDiskSpace, ports, level, newLocation, stalled, upgrade);
     }
   }
 
@@ -223,20 +259,39 @@ public final class MemberStatusTable {
     return full > 0 && voters - full < voters / 2 + 1;
   }
 
+  void setLocalUpgrade(Supplier<UpgradeStatus> status) {
+    localUpgrade = status;
+  }
+
+  UpgradeStatus localUpgrade() {
+    return localUpgrade.get();
+  }
+
   /**
-   * Returns the highest {@link FormatLevel} that every member supports, or the first level while
-   * any member has no recent report.
+   * Returns the {@link FormatLevel} to which the leader may raise the cluster by itself: the
+   * highest that every member supports. It is the first level while any member has no recent
+   * report, or any voter wants manual finalization. A new cluster has nothing to roll back to, and
+   * does not wait.
    */
   public int commonLevel(MembershipView cluster) {
     int common = FormatLevel.NEWEST;
+    boolean manual = localUpgrade().manual();
+    boolean bootstrapping = localUpgrade().bootstrapping();
     for (Replicator.Progress progress : cluster.progress()) {
-      int id = progress.member().id();
-      if (id != cluster.localId()) {
-        common =
-            Math.min(common, recentReport(id).map(StatusReport::level).orElse(FormatLevel.FIRST));
+      if (progress.member().id() == cluster.localId()) {
+        continue;
+      }
+      StatusReport report = recentReport(progress.member().id()).orElse(null);
+      if (report == null) {
+        return FormatLevel.FIRST;
+      }
+      common = Math.min(common, report.level);
+      if (progress.member().role() == Replicator.Role.VOTER) {
+        manual |= report.upgrade.manual();
+        bootstrapping &= report.upgrade.bootstrapping();
       }
     }
-    return common;
+    return manual && !bootstrapping ? FormatLevel.FIRST : common;
   }
 
   /** Returns the voters with their zone and eligibility, as input for {@link LeaderPlacement}. */
@@ -287,7 +342,8 @@ public final class MemberStatusTable {
               ports,
               FormatLevel.NEWEST,
               localLocation(replicator.membership()),
-              stalled);
+              stalled,
+              localUpgrade());
       request = encodeMessage(List.of(localReport), 0);
       if (replicator.leadership().localLeader()) {
         // The leader skips the RPC: its own response would make stale reports look fresh.
@@ -351,7 +407,7 @@ public final class MemberStatusTable {
     return pendingMembers;
   }
 
-  /** Sends the locally known pending members to the leader and merges the leader's. */
+  /** Exchanges the pending members with the leader, and merges its latest reports. */
   CompletionStage<?> syncPendingMembers(Replicator replicator) {
     return replicator.leadership().localLeader()
         ? CompletableFuture.completedFuture(null)
@@ -458,9 +514,11 @@ public final class MemberStatusTable {
       out.writeLong(timeMs);
       // Format 1 ends here. Next, for each report: a length byte and that many bytes.
       for (StatusReport report : reports) {
-        out.writeByte(2);
+        byte[] upgrade = report.upgrade.encode();
+        out.writeByte(2 + upgrade.length);
         out.writeByte(report.level);
         out.writeBoolean(report.stalled);
+        out.write(upgrade);
       }
       // Format 2 ends here.
       for (StatusReport report : reports) {

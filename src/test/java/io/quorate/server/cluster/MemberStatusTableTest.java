@@ -38,6 +38,31 @@ class MemberStatusTableTest {
   }
 
   @Test
+  void anyVoterWithManualFinalizationHoldsTheLevel() {
+    var manual = new UpgradeStatus("1.2.3", true, false);
+    report(2, false, manual);
+    assertThat(leader.commonLevel(membership(1, 2))).isEqualTo(FormatLevel.FIRST);
+    assertThat(leader.recentReport(2).orElseThrow().upgrade()).isEqualTo(manual);
+
+    report(2);
+    assertThat(leader.commonLevel(membership(1, 2))).isEqualTo(FormatLevel.NEWEST);
+
+    leader.setLocalUpgrade(() -> manual);
+    assertThat(leader.commonLevel(membership(1, 2))).isEqualTo(FormatLevel.FIRST);
+  }
+
+  @Test
+  void manualFinalizationHoldsARebuiltMemberButNoNewCluster() {
+    var empty = new UpgradeStatus("1.2.3", true, true);
+    leader.setLocalUpgrade(() -> empty);
+    report(2);
+    assertThat(leader.commonLevel(membership(1, 2))).isEqualTo(FormatLevel.FIRST);
+
+    report(2, false, empty);
+    assertThat(leader.commonLevel(membership(1, 2))).isEqualTo(FormatLevel.NEWEST);
+  }
+
+  @Test
   void othersHaveQuorumOnlyIfEnoughOfThemReportNoStall() {
     report(1);
     report(2);
@@ -104,6 +129,10 @@ class MemberStatusTableTest {
   }
 
   private void report(int id, boolean stalled) {
+    report(id, stalled, UpgradeStatus.UNKNOWN);
+  }
+
+  private void report(int id, boolean stalled, UpgradeStatus upgrade) {
     var ports = new MemberStatusTable.Ports(8080, 2181, 2379);
     var row =
         new MemberStatusTable.StatusReport(
@@ -115,7 +144,8 @@ class MemberStatusTableTest {
             ports,
             FormatLevel.NEWEST,
             MemberStatusTable.Location.UNKNOWN,
-            stalled);
+            stalled,
+            upgrade);
     leader.handleRequest(MemberStatusTable.encode(List.of(row), 0, leader.pendingMembers()));
   }
 

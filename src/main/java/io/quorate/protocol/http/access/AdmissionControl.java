@@ -27,7 +27,13 @@ public final class AdmissionControl {
   private static final long MAX_THROTTLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final Set<String> ADMIN_ROUTES =
-      Set.of("/cluster/members", "/cluster/members/{id}", "/cluster/leader", "/backup", "/export");
+      Set.of(
+          "/cluster/members",
+          "/cluster/members/{id}",
+          "/cluster/leader",
+          "/cluster/upgrade",
+          "/backup",
+          "/export");
 
   private final AuditLog auditLog;
   private final RateLimiter rateLimiter;

@@ -35,6 +35,14 @@ interface ClusterApi {
   @Api.Returns(status = 204, description = "The member was removed.")
   Response remove(HttpServletRequest request, @PathVariable String id);
 
+  @PostMapping("/cluster/upgrade")
+  @Operation(operationId = "finalizeUpgrade", summary = "Finalize an upgrade")
+  @Api.Returns(
+      description = "The cluster uses the members' format level. No member can be rolled back.",
+      json = ClusterSchemas.ClusterDocument.class,
+      name = "members")
+  Response finalizeUpgrade(HttpServletRequest request);
+
   @PostMapping("/cluster/leader")
   @Operation(operationId = "transferLeadership", summary = "Transfer leadership to another member")
   @Api.Accepts(json = ClusterSchemas.Leader.class)

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
 
-/** Serves {@code /cluster}: member status, membership changes and leadership transfer. */
+/** Serves {@code /cluster}: member status, membership, leadership transfer and upgrades. */
 @Controller
 class ClusterController implements ClusterApi {
   private static final int MAX_BODY_BYTES = 4 * 1024;
@@ -63,10 +63,19 @@ class ClusterController implements ClusterApi {
       document.put("zone", member.zone());
       document.put("roundTripMs", roundTripMs(member));
       cluster.heapUsage(member.id()).ifPresent(usage -> document.put("heap", heap(usage)));
+      cluster
+          .upgrade()
+          .buildOf(member.id())
+          .ifPresent(
+              build -> {
+                document.put("version", build.version().isEmpty() ? "unknown" : build.version());
+                document.put("formatLevel", build.formatLevel());
+              });
       members.add(document);
     }
     var document = new LinkedHashMap<String, Object>();
     document.put("clusterId", view.clusterId());
+    document.put("formatLevel", cluster.upgrade().formatLevel());
     document.put("members", members);
     return Response.of(status).json(document);
   }
@@ -139,6 +148,14 @@ class ClusterController implements ClusterApi {
     requireOperator(request);
     return clusterResponse(
         awaitChange(cluster.transferLeadership(parseMemberId(readBody(request)))), 200);
+  }
+
+  @Override
+  public Response finalizeUpgrade(HttpServletRequest request) {
+    RequestTarget.of(request, List.of());
+    operatorAuthorizer.requireForControl(request, "finalizes an upgrade");
+    return clusterResponse(
+        awaitChange(cluster.upgrade().finalizeUpgrade().thenApply(done -> cluster.view())), 200);
   }
 
   private void requireOperator(HttpServletRequest request) {

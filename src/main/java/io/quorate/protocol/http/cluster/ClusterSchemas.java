@@ -78,7 +78,11 @@ final class ClusterSchemas {
           String zone,
       @Schema(description = "Round-trip time in ms from this member to the others, by member ID.")
           Map<String, Double> roundTripMs,
-      Heap heap) {}
+      Heap heap,
+      @Schema(description = "Absent if the member is unreachable; `unknown` for earlier releases.")
+          String version,
+      @Schema(description = "The highest format level that it supports; absent if unreachable.")
+          int formatLevel) {}
 
   @Schema(
       name = "Heap",
@@ -99,9 +103,13 @@ final class ClusterSchemas {
               + "\"addresses\":{\"http\":\"host1:8080\",\"zookeeper\":\"host1:2181\","
               + "\"replication\":\"host1:9641\"},\"health\":\"ok\",\"zone\":\"eu-west\","
               + "\"roundTripMs\":{\"2\":0.4,\"3\":61.2},\"heap\":{\"used\":3000,"
-              + "\"budget\":268435456,\"data\":2000,\"history\":1000,\"keptVersions\":0}}]}")
+              + "\"budget\":268435456,\"data\":2000,\"history\":1000,\"keptVersions\":0},"
+              + "\"version\":\"0.1.0\",\"formatLevel\":6}],\"formatLevel\":6}")
   @Schema(name = "Cluster")
-  record ClusterDocument(String clusterId, List<Member> members) {}
+  record ClusterDocument(
+      String clusterId,
+      @Schema(description = "The format level in use.") int formatLevel,
+      List<Member> members) {}
 
   @Api.Sample(name = "voter", value = "{\"id\":4,\"address\":\"host4:9641\",\"role\":\"voter\"}")
   @Schema(name = "NewMember")
