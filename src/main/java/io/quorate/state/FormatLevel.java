@@ -8,9 +8,9 @@ import io.quorate.state.tree.DigestFunction;
  *
  * <p>During a rolling upgrade, members on an older build support neither newer commands nor newer
  * rules. The leader therefore raises the level ({@link Command.RaiseLevel}) only after every member
- * has reported a build that supports it. Until then, new commands are rejected before they reach
- * the log and {@code apply} follows the old rules. Afterwards, an older build can neither join the
- * cluster nor start on its data.
+ * has reported a build that supports it, or later at an operator's request. Until then, new
+ * commands are rejected before they reach the log and {@code apply} follows the old rules.
+ * Afterwards, an older build can neither join the cluster nor start on its data.
  *
  * <p>To add a command, assign it a number in {@code CommandCodec} and a level in {@link
  * Command.Requirements}. To change how {@code apply} handles an existing command, gate the change
@@ -116,6 +116,11 @@ public final class FormatLevel {
 
   /** The weight of a cached rejection does not depend on its wording. */
   public static final int FIXED_LENGTH_DETAILS = 6;
+
+  /**
+   * Rules may use JSON Schema drafts 4 and 6, the keyword {@code id} and a relative {@code $id}.
+   */
+  public static final int MORE_SCHEMAS = 6;
 
   /** Adds {@link Command.Promote}. */
   public static final int PROMOTION = 6;

@@ -34,6 +34,8 @@ final class SchemaCompiler {
           Dialects.getDraft6(),
           Dialects.getDraft4());
 
+  private static final int LEVEL_5_DIALECTS = 3;
+
   /** The URI against which a relative {@code $id} or {@code $ref} is resolved. Never fetched. */
   private static final String BASE_URI = "https://schema.invalid/";
 
@@ -56,6 +58,29 @@ final class SchemaCompiler {
   /** Like {@link #compile}, but also checks the schema against its meta-schema and tries it out. */
   static CompiledSchema compileNew(String text) {
     return compile(text, true);
+  }
+
+  /** Returns whether the release of format level 5 can compile a valid schema too. */
+  static boolean compilesAtLevel5(String text) {
+    try {
+      JsonNode json = parse(text, ValidationLimits.MAX_SCHEMA_NODES);
+      List<Dialect> dialects =
+          DIALECTS.subList(0, LEVEL_5_DIALECTS).stream()
+              .map(dialect -> collecting(dialect, new ConcurrentSkipListSet<>()))
+              .toList();
+      JsonNode escaped = json.deepCopy();
+      SchemaReferences.escapeNumericNames(escaped);
+      return escaped.equals(json)
+          && DIALECTS.indexOf(dialectOf(json)) < LEVEL_5_DIALECTS
+          && WorkMeter.withMaxTicks(MAX_COMPILE_TICKS)
+              .run(
+                  () -> {
+                    registry(dialects, new SchemaPatterns()).getSchema(json).initializeValidators();
+                    return true;
+                  });
+    } catch (RuntimeException e) {
+      return false;
+    }
   }
 
   private static CompiledSchema compile(String text, boolean isNew) {
@@ -134,15 +159,9 @@ final class SchemaCompiler {
   private static CompiledSchema build(JsonNode json, WorkMeter meter) {
     var patterns = new SchemaPatterns();
     Set<String> unknownKeywords = new ConcurrentSkipListSet<>();
-    SchemaRegistry registry =
-        SchemaRegistry.withDialects(
-            DIALECTS.stream().map(dialect -> collecting(dialect, unknownKeywords)).toList(),
-            builder ->
-                builder
-                    .schemaLoader(loader -> loader.allow(iri -> rejectReference(iri.toString())))
-                    .schemaRegistryConfig(
-                        config().regularExpressionFactory(patterns).preloadSchema(false).build()));
-    Schema schema = registry.getSchema(SchemaLocation.of(BASE_URI), json);
+    List<Dialect> dialects =
+        DIALECTS.stream().map(dialect -> collecting(ignoringId(dialect), unknownKeywords)).toList();
+    Schema schema = registry(dialects, patterns).getSchema(SchemaLocation.of(BASE_URI), json);
     schema.initializeValidators();
     String patternError = patterns.firstError();
     if (patternError != null) {
@@ -155,16 +174,26 @@ final class SchemaCompiler {
         meter.ticks() + patterns.totalSize());
   }
 
+  private static SchemaRegistry registry(List<Dialect> dialects, SchemaPatterns patterns) {
+    return SchemaRegistry.withDialects(
+        dialects,
+        builder ->
+            builder
+                .schemaLoader(loader -> loader.allow(iri -> rejectReference(iri.toString())))
+                .schemaRegistryConfig(
+                    config().regularExpressionFactory(patterns).preloadSchema(false).build()));
+  }
+
+  /** The library rejects draft 4's "id" in later drafts, where it is merely unknown. */
+  private static Dialect ignoringId(Dialect dialect) {
+    return dialect.getIdKeyword().equals("id")
+        ? dialect
+        : Dialect.builder(dialect).keywords(keywords -> keywords.remove("id")).build();
+  }
+
   /** By default the library logs unknown keywords and retains them for good. */
   private static Dialect collecting(Dialect dialect, Set<String> unknownKeywords) {
     return Dialect.builder(dialect)
-        // The library rejects draft 4's "id" in later drafts, where it is merely unknown.
-        .keywords(
-            keywords -> {
-              if (!dialect.getIdKeyword().equals("id")) {
-                keywords.remove("id");
-              }
-            })
         .unknownKeywordFactory(
             (keyword, context) -> {
               unknownKeywords.add(keyword);

@@ -20,6 +20,7 @@ import io.quorate.server.Coordinator;
 import io.quorate.server.WriteResult;
 import io.quorate.server.rules.Folders;
 import io.quorate.server.rules.InvalidRuleException;
+import io.quorate.server.rules.SchemaFormatLevel;
 import io.quorate.server.rules.ValueValidator;
 import io.quorate.server.rules.Violation;
 import io.quorate.state.Command;
@@ -90,7 +91,7 @@ class RuleController implements RuleApi {
     State state = stateReader.linearizableState();
     requireChangeable(state, scope, caller);
     List<Rule> rules = RuleDocuments.read(scope, bodyReader.json(request, body));
-    List<String> ignoredKeywords = checkSchemas(rules);
+    List<String> ignoredKeywords = checkSchemas(rules, state.level());
     var command = new Command.SetRules(scope, rules, precondition(request, target, state, caller));
     Long version = null;
     Response response = Response.of(200).zxid(state.zxid());
@@ -116,19 +117,26 @@ class RuleController implements RuleApi {
   }
 
   /** Returns the keywords that have no effect. */
-  private List<String> checkSchemas(List<Rule> rules) {
+  private List<String> checkSchemas(List<Rule> rules, int formatLevel) {
     List<String> schemas = rules.stream().map(Rule::schema).filter(Objects::nonNull).toList();
     try {
       return await(
           validator.submit(
               checks ->
                   schemas.stream()
-                      .flatMap(schema -> checks.checkSchema(schema).stream())
+                      .flatMap(schema -> checkSchema(checks, schema, formatLevel).stream())
                       .distinct()
                       .toList()));
     } catch (InvalidRuleException e) {
       throw Problem.badArguments(String.valueOf(e.getMessage()));
     }
+  }
+
+  private static List<String> checkSchema(
+      ValueValidator.Request checks, String schema, int formatLevel) {
+    List<String> ignoredKeywords = checks.checkSchema(schema);
+    SchemaFormatLevel.require(schema, formatLevel);
+    return ignoredKeywords;
   }
 
   @Override
