@@ -326,6 +326,7 @@ public final class Cli {
         "Cluster management commands:",
         byName(
             OperatorCommands.ClusterCommand.class,
+            MemberCommand.class,
             MonitoringCommands.Top.class,
             MonitoringCommands.Sessions.class,
             DoctorCommand.class,

@@ -22,7 +22,6 @@ final class ForeignCommandHints {
           Map.entry("getEphemerals", "sessions"),
           Map.entry("health", "doctor"),
           Map.entry("kv", "get, set or delete"),
-          Map.entry("member", "cluster"),
           Map.entry("members", "cluster"),
           Map.entry("mv", "move"),
           Map.entry("rm", "delete"),

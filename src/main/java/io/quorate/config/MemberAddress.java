@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
  * @param address the address advertised to peers, as {@code host:port}
  */
 public record MemberAddress(int id, String address) {
+  private static final int MAX_LENGTH = 300;
   private static final Pattern MEMBER =
       Pattern.compile("(\\d{1,3})@(\\[[0-9a-fA-F:.%]+]|[^:@\\s\\[\\]]+):(\\d{1,5})");
 
@@ -37,6 +38,13 @@ public record MemberAddress(int id, String address) {
       members.add(new MemberAddress(id, matcher.group(2) + ":" + port));
     }
     return List.copyOf(members);
+  }
+
+  /** Returns whether {@code quorate.members} could hold this {@code host:port}. */
+  public static boolean isValid(String address) {
+    Matcher matcher = MEMBER.matcher("1@" + address);
+    int port = matcher.matches() ? Integer.parseInt(matcher.group(3)) : 0;
+    return port >= 1 && port <= 65_535 && address.length() <= MAX_LENGTH && !address.contains(",");
   }
 
   /** The host without the port; an IPv6 address is returned without brackets. */

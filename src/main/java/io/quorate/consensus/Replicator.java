@@ -123,6 +123,15 @@ public interface Replicator extends AutoCloseable {
   /** Removes a member. A majority of the remaining members must be reachable. */
   CompletionStage<MembershipView> removeMember(int id);
 
+  /**
+   * Changes a member's replication address. Completes when a majority of the voters have stored it.
+   * A running member stays reachable, and binds the address at its next start.
+   */
+  default CompletionStage<Void> updateAddress(int id, String address) {
+    return CompletableFuture.failedFuture(
+        new UnsupportedOperationException("this member has no peers"));
+  }
+
   /** Transfers leadership. Completes when member {@code id} has become the leader. */
   CompletionStage<Void> transferLeadership(int id);
 

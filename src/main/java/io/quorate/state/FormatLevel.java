@@ -122,6 +122,9 @@ public final class FormatLevel {
    */
   public static final int MORE_SCHEMAS = 6;
 
+  /** Every member stores and relays the address changes of members. */
+  public static final int ADDRESS_CHANGES = 6;
+
   /** Adds {@link Command.Promote}. */
   public static final int PROMOTION = 6;
 

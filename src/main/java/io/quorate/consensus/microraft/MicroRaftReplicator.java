@@ -5,6 +5,7 @@ import io.quorate.consensus.NoQuorumException;
 import io.quorate.consensus.PeerMetrics;
 import io.quorate.consensus.Replicator;
 import io.quorate.consensus.microraft.frame.PeerFrame;
+import io.quorate.consensus.microraft.node.AddressBook;
 import io.quorate.consensus.microraft.node.ConsensusConfig;
 import io.quorate.consensus.microraft.node.EventLoopRaftExecutor;
 import io.quorate.consensus.microraft.node.MemberIdentity;
@@ -83,9 +84,17 @@ public final class MicroRaftReplicator implements Replicator {
       Executor walThread;
       if (config.address().isPresent()) {
         walThread = startThread("quorate-wal", resources);
+        String address = new AddressBook(disk).localAddress(config).orElseThrow();
+        if (!address.equals(config.address().get())) {
+          LOG.warn(
+              "This member was moved; ignoring its configured address: address={}, configured={}."
+                  + " Update quorate.members, or move it back with \"quorate member update\"",
+              address,
+              config.address().get());
+        }
         NettyTransport netty =
             NettyTransport.listen(
-                config.id(), config.address().get(), config.listen(), config.peerAuthentication());
+                config.id(), address, config.listen(), config.peerAuthentication());
         transport = netty;
         thread = new EventLoopRaftExecutor(netty.loop(), fatalHandler);
         resources.add(netty);
@@ -332,6 +341,11 @@ public final class MicroRaftReplicator implements Replicator {
   public CompletionStage<MembershipView> removeMember(int id) {
     return requestMembershipChange(PeerFrame.ChangeType.REMOVE, id, "")
         .thenApply(done -> membership());
+  }
+
+  @Override
+  public CompletionStage<Void> updateAddress(int id, String address) {
+    return requestMembershipChange(PeerFrame.ChangeType.UPDATE_ADDRESS, id, address);
   }
 
   @Override

@@ -18,6 +18,7 @@ import io.quorate.consensus.Replicator.ProposalResult;
 import io.quorate.consensus.ReplicatorStartupException;
 import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
+import io.quorate.consensus.microraft.node.AddressBook;
 import io.quorate.consensus.microraft.node.ClusterBootstrap;
 import io.quorate.consensus.microraft.node.ConsensusConfig;
 import io.quorate.consensus.microraft.node.LeadershipTransfer;
@@ -128,7 +129,7 @@ final class RaftMember extends Participant {
     snapshotFiles =
         SnapshotFiles.create(
             disk, thread, background, (peer, frame) -> send(peer, frame), onFailure);
-    peers = new PeerTable(this, () -> pendingMembers());
+    peers = new PeerTable(this, new AddressBook(disk), () -> pendingMembers());
     feeds = new ObserverFeeds(this, snapshotFiles, new CommittedLog());
     snapshots =
         new SnapshotScheduler(

@@ -1,5 +1,6 @@
 package io.quorate.server.cluster;
 
+import io.quorate.config.MemberAddress;
 import io.quorate.consensus.NoQuorumException;
 import io.quorate.consensus.Replicator;
 import io.quorate.consensus.Replicator.Leadership;
@@ -7,6 +8,7 @@ import io.quorate.consensus.Replicator.Member;
 import io.quorate.consensus.Replicator.MembershipView;
 import io.quorate.consensus.Replicator.Progress;
 import io.quorate.consensus.UnknownOutcomeException;
+import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.Failures;
 import io.quorate.server.IndeterminateException;
@@ -367,6 +369,32 @@ public final class ClusterAdmin {
         .thenCompose(
             pending ->
                 awaitView(cluster -> id == cluster.localId() || !containsMember(cluster, id)));
+  }
+
+  /** See {@link Replicator#updateAddress}. */
+  public CompletableFuture<View> updateAddress(int id, String address) {
+    if (!MemberAddress.isValid(address)) {
+      return CompletableFuture.failedFuture(
+          new IllegalArgumentException("the address must be host:port, such as host:9641"));
+    }
+    return coordinator
+        .read(Consistency.LINEARIZABLE)
+        .thenCompose(
+            state -> {
+              if (state.level() < FormatLevel.ADDRESS_CHANGES) {
+                throw new NotAppliedException(
+                    Reason.UPGRADING,
+                    "finalize the upgrade first, or change the address in quorate.members on all members");
+              }
+              return translateFailures(replicator().updateAddress(id, address));
+            })
+        .thenCompose(updated -> awaitView(cluster -> hasAddress(cluster, id, address)));
+  }
+
+  private static boolean hasAddress(MembershipView cluster, int id, String address) {
+    return cluster.progress().stream()
+        .map(Progress::member)
+        .anyMatch(member -> member.id() == id && member.address().equals(address));
   }
 
   /** See {@link Replicator#transferLeadership}. */

@@ -19,11 +19,13 @@ public sealed interface PeerFrame {
    *
    * @param voters the configured initial cluster as a string, compared between members
    * @param clusterId empty until the sender belongs to a cluster
-   * @param initialMembers the members that bootstrapped the cluster; null before bootstrap
+   * @param initialMembers the members that bootstrapped the cluster; null before bootstrap, and
+   *     while the {@code SplitBrainGuard} waits
    * @param members the current members; empty before bootstrap
    * @param responseRequested whether the receiver should respond with its own {@code Hello}
    * @param echo timestamps from which both sides measure the round-trip time
    * @param zone the sender's zone; empty if unspecified
+   * @param addressChanges the changes that the sender has stored durably
    */
   record Hello(
       PeerEndpoint self,
@@ -34,7 +36,8 @@ public sealed interface PeerFrame {
       boolean responseRequested,
       Echo echo,
       String zone,
-      Participation participation)
+      Participation participation,
+      List<AddressChange> addressChanges)
       implements PeerFrame {}
 
   /**
@@ -149,6 +152,8 @@ public sealed interface PeerFrame {
     ADD_VOTER,
     ADD_OBSERVER,
     REMOVE,
-    LEAD
+    LEAD,
+    /** Requires format level 6. */
+    UPDATE_ADDRESS
   }
 }

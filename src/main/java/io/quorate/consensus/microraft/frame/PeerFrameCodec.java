@@ -114,6 +114,9 @@ public final class PeerFrameCodec {
         out.writeLong(hello.echo().delayNanos());
         out.writeUTF(hello.zone());
         out.writeByte(hello.participation().ordinal());
+        if (!hello.addressChanges().isEmpty()) {
+          AddressChange.writeAll(out, hello.addressChanges());
+        }
       }
       case PeerFrame.Raft raft -> {
         out.writeByte(2);
@@ -253,7 +256,8 @@ public final class PeerFrameCodec {
                 ? PeerFrame.Echo.NONE
                 : new PeerFrame.Echo(in.readLong(), in.readLong(), in.readLong()),
             legacyFormat ? "" : in.readUTF(),
-            legacyFormat ? PeerFrame.Participation.MEMBER : readParticipation(in));
+            legacyFormat ? PeerFrame.Participation.MEMBER : readParticipation(in),
+            in.available() == 0 ? List.of() : AddressChange.readAll(in));
       }
       case 2 -> new PeerFrame.Raft(RaftMessageCodec.read(in, groupId), in.readLong());
       case 3 -> new PeerFrame.ProposeRequest(in.readLong(), readBytes(in));

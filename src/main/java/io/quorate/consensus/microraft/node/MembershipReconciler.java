@@ -53,6 +53,7 @@ public final class MembershipReconciler {
   private final RaftAssertions assertions;
   private final Runnable onChangeFinished;
   private final MembershipRequests requests;
+  private final AddressUpdates addressUpdates;
   private final Map<Integer, PendingAddition> pendingAdditions = new TreeMap<>();
 
   /**
@@ -84,6 +85,7 @@ public final class MembershipReconciler {
     this.peers = peers;
     this.leadershipTransfer = leadershipTransfer;
     this.onChangeFinished = onChangeFinished;
+    addressUpdates = new AddressUpdates(context, peers);
     requests = new MembershipRequests(context, firstRequestId);
   }
 
@@ -94,6 +96,7 @@ public final class MembershipReconciler {
 
   public void tick(long nowNanos) {
     expire(nowNanos);
+    addressUpdates.tick(nowNanos);
     reconcile();
   }
 
@@ -173,17 +176,20 @@ public final class MembershipReconciler {
       case ADD_VOTER -> add(new Member(id, address, Role.VOTER), done);
       case ADD_OBSERVER -> add(new Member(id, address, Role.OBSERVER), done);
       case REMOVE -> remove(raft, id, done);
+      case UPDATE_ADDRESS -> addressUpdates.update(id, address, done);
       case LEAD -> leadershipTransfer.transferTo(raft, id, done);
     }
   }
 
   private void add(Member member, CompletableFuture<Void> done) {
-    Optional<String> obstacle = context.link().unreachableReason(member.address());
+    Optional<String> obstacle =
+        addressConflict(member).or(() -> context.link().unreachableReason(member.address()));
     if (obstacle.isPresent()) {
       done.completeExceptionally(
           new IllegalStateException("Nothing was changed: " + obstacle.get() + "."));
       return;
     }
+    addressUpdates.resetForNewMember(member.id(), member.address());
     awaitingPromotion.removeIf(learner -> learner.id() == member.id()); // the role may differ
     PendingAddition superseded =
         pendingAdditions.put(
@@ -198,6 +204,16 @@ public final class MembershipReconciler {
     }
     context.link().setRoutes(peers.routes());
     peers.sendHello(member.id(), true);
+  }
+
+  private Optional<String> addressConflict(Member member) {
+    return Optional.ofNullable(peers.memberAddresses().get(member.id()))
+        .filter(current -> !current.equals(member.address()))
+        .map(
+            current ->
+                ("member %d exists with the address \"%s\". To move it, use PATCH /cluster/members/%d"
+                        + " or \"quorate member update\"")
+                    .formatted(member.id(), current, member.id()));
   }
 
   private void remove(RaftNodeImpl raft, int id, CompletableFuture<Void> done) {
@@ -368,6 +384,7 @@ public final class MembershipReconciler {
     }
     awaitingPromotion.add(existing);
     if (isCaughtUp(raft, existing)) {
+      addressUpdates.onCaughtUp(member.id());
       resetLastResponseTime(raft, existing);
       startChange(raft, MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER, existing, null);
     }
@@ -409,6 +426,7 @@ public final class MembershipReconciler {
    */
   private void startAddition(RaftNodeImpl raft, PeerEndpoint peer, Role role) {
     RaftGroupMembersState members = raft.getEffectiveMembers();
+    addressUpdates.onAdded(peer.id());
     int learnerCount = members.memberCount() - members.votingMemberCount();
     if (role == Role.OBSERVER) {
       startChange(raft, MembershipChangeMode.ADD_LEARNER, peer, null);
@@ -503,6 +521,7 @@ public final class MembershipReconciler {
 
   public void failAll(String reason) {
     onLeadershipLost();
+    addressUpdates.failAll(reason);
     requests.failAll(reason);
   }
 }

@@ -8,15 +8,19 @@ import io.quorate.consensus.Replicator.Member;
 import io.quorate.consensus.Replicator.MembershipView;
 import io.quorate.consensus.Replicator.Progress;
 import io.quorate.consensus.Replicator.Role;
+import io.quorate.consensus.microraft.frame.AddressChange;
 import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -38,6 +42,7 @@ public final class PeerTable {
   private static final long HELLO_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long HELLO_TTL_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long REPLACEABLE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long ADDRESS_PROBE_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final String LOST_DATA_SUFFIX = " (runs on another data directory)";
 
@@ -52,6 +57,15 @@ public final class PeerTable {
 
   private final RaftContext context;
   private final Supplier<List<Member>> pendingMembers;
+  private final AddressBook addressBook;
+
+  /** The address that this process has bound. A change takes effect at the next start. */
+  private final String localAddress;
+
+  /** The moved peers that advertise an earlier address, but are dialled at the new one. */
+  private final BitSet dialledAtNewAddress = new BitSet();
+
+  private long lastAddressProbeNanos = Long.MIN_VALUE / 2;
 
   /** The latest {@code Hello} by member ID; at most 255 entries. */
   private final Map<Integer, ReceivedHello> latestHellos = new TreeMap<>();
@@ -76,7 +90,10 @@ public final class PeerTable {
   /**
    * @param pendingMembers members that are being added and may not be in any member list yet
    */
-  public PeerTable(RaftContext context, Supplier<List<Member>> pendingMembers) {
+  public PeerTable(
+      RaftContext context, AddressBook addressBook, Supplier<List<Member>> pendingMembers) {
+    this.addressBook = addressBook;
+    localAddress = addressBook.localAddress(context.config()).orElse("");
     this.context = context;
     this.pendingMembers = pendingMembers;
   }
@@ -137,7 +154,8 @@ public final class PeerTable {
 
   /**
    * Returns the address of each peer by ID. In order of precedence, it comes from the static
-   * configuration, the Raft configuration, a pending addition, or the peer's own {@code Hello}.
+   * configuration, the Raft configuration, a pending addition, or the peer's own {@code Hello}. An
+   * {@link AddressChange} overrides the addresses that it replaces.
    */
   public Map<Integer, String> routes() {
     Map<Integer, String> routes = new TreeMap<>();
@@ -165,7 +183,68 @@ public final class PeerTable {
       routes.put(configured.id(), configured.address());
     }
     routes.remove(context.config().id());
+    routes.replaceAll(this::routeTo);
     return routes;
+  }
+
+  /** A moved member listens at its earlier address until it restarts. */
+  private String routeTo(int id, String known) {
+    String earlier = earlierAddressInUse(id);
+    return earlier == null || dialledAtNewAddress.get(id) ? currentAddress(id, known) : earlier;
+  }
+
+  private @Nullable String earlierAddressInUse(int id) {
+    PeerFrame.Hello hello = recentHello(id);
+    String advertised = hello == null ? "" : hello.self().address();
+    return advertised.isEmpty() || currentAddress(id, advertised).equals(advertised)
+        ? null
+        : advertised;
+  }
+
+  /**
+   * Alternates between both addresses of an unconnected peer: one that has moved with its old
+   * configuration advertises the earlier address too.
+   */
+  private void probeAddresses(long nowNanos) {
+    if (nowNanos - lastAddressProbeNanos < ADDRESS_PROBE_NANOS) {
+      return;
+    }
+    lastAddressProbeNanos = nowNanos;
+    latestHellos.forEach(
+        (id, received) -> {
+          if (earlierAddressInUse(id) == null) {
+            dialledAtNewAddress.clear(id);
+          } else if (!context.link().isConnected(received.hello().self())) {
+            dialledAtNewAddress.flip(id);
+          }
+        });
+  }
+
+  /** A member without a cluster stores no address changes, and relies on those of its peers. */
+  private String currentAddress(int id, String known) {
+    Optional<AddressChange> latest =
+        context.identity().hasJoinedCluster()
+            ? addressBook.get(id)
+            : recentHellosOfAnyCluster().stream()
+                .flatMap(hello -> hello.addressChanges().stream())
+                .filter(change -> change.id() == id)
+                .max(AddressChange.ORDER);
+    return latest.map(change -> change.applyTo(known)).orElse(known);
+  }
+
+  AddressBook addressBook() {
+    return addressBook;
+  }
+
+  /** Returns the address of each voter, learner and observer by ID. */
+  Map<Integer, String> memberAddresses() {
+    return membershipView(0, 0).progress().stream()
+        .map(Progress::member)
+        .collect(Collectors.toMap(Member::id, Member::address));
+  }
+
+  void warnOfUnsavedAddress(IOException cause) {
+    warn("Cannot store a member's new address: error=" + cause.getMessage() + ". Check the disk");
   }
 
   private static void addRoutes(
@@ -181,10 +260,10 @@ public final class PeerTable {
   String addressOf(PeerEndpoint peer) {
     for (Member configured : configuredMembers()) {
       if (configured.id() == peer.id()) {
-        return configured.address();
+        return currentAddress(peer.id(), configured.address());
       }
     }
-    return peer.address();
+    return currentAddress(peer.id(), peer.address());
   }
 
   /** Returns the voters and observers of the static configuration. */
@@ -216,6 +295,7 @@ public final class PeerTable {
     if (nowNanos - lastHelloNanos
         >= (joined ? HELLO_INTERVAL_NANOS : DISCOVERY_HELLO_INTERVAL_NANOS)) {
       lastHelloNanos = nowNanos;
+      probeAddresses(nowNanos);
       Map<Integer, String> routes = routes();
       context.link().setRoutes(routes);
       for (int id : routes.keySet()) {
@@ -235,10 +315,7 @@ public final class PeerTable {
             ? Objects.requireNonNullElse(waitingMembers, List.of())
             : configuration.getMembers();
     PeerEndpoint self =
-        new PeerEndpoint(
-            identity.self().id(),
-            identity.self().incarnation(),
-            context.config().address().orElse(""));
+        new PeerEndpoint(identity.self().id(), identity.self().incarnation(), localAddress);
     context
         .link()
         .sendHello(
@@ -252,7 +329,8 @@ public final class PeerTable {
                 requestReply,
                 roundTrips.echo(id, context.nanoTime()),
                 context.config().zone(),
-                context.participation()));
+                context.participation(),
+                addressBook.all()));
   }
 
   /**
@@ -270,6 +348,13 @@ public final class PeerTable {
     long roundTrip = roundTrips.onHello(hello.self().id(), hello.echo(), context.nanoTime());
     if (roundTrip != RoundTripTimes.UNKNOWN) {
       context.link().metrics().recordRoundTrip(hello.self().id(), roundTrip);
+    }
+    if (hello.clusterId().equals(context.identity().clusterId())) {
+      try {
+        addressBook.merge(hello.addressChanges());
+      } catch (IOException e) {
+        warnOfUnsavedAddress(e); // retried at the next Hello
+      }
     }
     if (hello.responseRequested()) {
       sendHello(hello.self().id(), false);
@@ -351,6 +436,8 @@ public final class PeerTable {
       }
     }
     context.config().observers().forEach(observer -> observers.put(observer.id(), observer));
+    observers.replaceAll(
+        (id, observer) -> new Member(id, currentAddress(id, observer.address()), Role.OBSERVER));
     return List.copyOf(observers.values());
   }
 

@@ -12,6 +12,7 @@ import io.quorate.consensus.Replicator.ProposalResult;
 import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.frame.PeerFrameCodec;
+import io.quorate.consensus.microraft.node.AddressBook;
 import io.quorate.consensus.microraft.node.ConsensusConfig;
 import io.quorate.consensus.microraft.node.MemberIdentity;
 import io.quorate.consensus.microraft.node.MembershipRequests;
@@ -105,7 +106,7 @@ public final class ObserverMember extends Participant {
     identity = log.store().identity();
     identity.verifyMemberId(config);
     link = new PeerLink(transport, thread, identity);
-    peers = new PeerTable(this, List::of);
+    peers = new PeerTable(this, new AddressBook(disk), List::of);
     feeds = new ObserverFeeds(this, snapshotFiles, log);
     sourceSelector = new FeedSourceSelector(this, peers);
     long firstRequestId = randomFirstRequestId();

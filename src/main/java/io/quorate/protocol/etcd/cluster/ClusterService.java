@@ -95,9 +95,7 @@ public final class ClusterService {
 
   private CompletableFuture<Integer> add(String address, Role role) {
     List<MemberView> existing = allMembers();
-    if (existing.stream().anyMatch(member -> member.address().equals(address))) {
-      throw EtcdException.serverError(GrpcStatus.FAILED_PRECONDITION, "Peer URLs already exists");
-    }
+    requireUnused(address, existing.stream());
     int id = existing.stream().mapToInt(MemberView::id).max().orElse(0) + 1;
     if (id > MAX_MEMBER_ID) {
       throw EtcdException.serverError(
@@ -135,10 +133,7 @@ public final class ClusterService {
     return translateErrors(cluster.remove(target.id()));
   }
 
-  /**
-   * Changes the peer address of a member that has not been started. A running member keeps its
-   * address.
-   */
+  /** Changes a member's peer address. A running member binds it at its next start. */
   public CompletableFuture<MemberUpdateResponse> update(
       MemberUpdateRequest request, EtcdCaller client) {
     authenticator.permissionsOf(client).requireOperator();
@@ -154,21 +149,22 @@ public final class ClusterService {
                     .build());
   }
 
-  private CompletableFuture<List<MemberView>> update(long id, String address) {
+  private CompletableFuture<?> update(long id, String address) {
     MemberView current = findMember(allMembers(), id);
-    if (current.address().equals(address)) {
-      return CompletableFuture.completedFuture(allMembers());
+    requireUnused(address, allMembers().stream().filter(member -> member.id() != id));
+    if (isStarted(current)) {
+      return translateErrors(cluster.updateAddress(current.id(), address));
     }
-    if (!isStarted(current)
-        || current.role() == Role.OBSERVER && current.health() == Health.UNREACHABLE) {
-      return translateErrors(
-          cluster
-              .remove(current.id())
-              .thenCompose(removed -> cluster.addPending(current.id(), address, current.role())));
+    return translateErrors(
+        cluster
+            .remove(current.id())
+            .thenCompose(removed -> cluster.addPending(current.id(), address, current.role())));
+  }
+
+  private static void requireUnused(String address, Stream<MemberView> members) {
+    if (members.anyMatch(member -> member.address().equals(address))) {
+      throw EtcdException.serverError(GrpcStatus.FAILED_PRECONDITION, "Peer URLs already exists");
     }
-    throw EtcdException.serverError(
-        GrpcStatus.UNIMPLEMENTED,
-        "cannot change the peer URL of a running member; remove it and add it with the new URL");
   }
 
   public CompletableFuture<MemberPromoteResponse> promote(

@@ -33,6 +33,8 @@ public interface ClusterView {
 
   CompletableFuture<View> add(int id, String address, Role role);
 
+  CompletableFuture<View> updateAddress(int id, String address);
+
   CompletableFuture<View> remove(int id);
 
   CompletableFuture<View> transferLeadership(int id);
@@ -72,6 +74,11 @@ public interface ClusterView {
       @Override
       public CompletableFuture<View> add(int id, String address, Role role) {
         return cluster.add(id, address, role);
+      }
+
+      @Override
+      public CompletableFuture<View> updateAddress(int id, String address) {
+        return cluster.updateAddress(id, address);
       }
 
       @Override

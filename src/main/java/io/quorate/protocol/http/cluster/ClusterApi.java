@@ -7,6 +7,7 @@ import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PatchMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 
@@ -29,6 +30,15 @@ interface ClusterApi {
       json = ClusterSchemas.ClusterDocument.class,
       name = "members")
   Response add(HttpServletRequest request);
+
+  @PatchMapping("/cluster/members/{id}")
+  @Operation(operationId = "updateMember", summary = "Change a member's replication address")
+  @Api.Accepts(json = ClusterSchemas.MemberUpdate.class)
+  @Api.Returns(
+      description = "The address was changed. A running member binds it at its next start.",
+      json = ClusterSchemas.ClusterDocument.class,
+      name = "members")
+  Response update(HttpServletRequest request, @PathVariable String id);
 
   @DeleteMapping("/cluster/members/{id}")
   @Operation(operationId = "removeMember", summary = "Remove a member")

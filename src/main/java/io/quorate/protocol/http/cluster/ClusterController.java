@@ -2,6 +2,7 @@ package io.quorate.protocol.http.cluster;
 
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
+import io.quorate.config.MemberAddress;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.Json;
@@ -20,7 +21,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
 
@@ -29,7 +29,6 @@ import tools.jackson.databind.JsonNode;
 class ClusterController implements ClusterApi {
   private static final int MAX_BODY_BYTES = 4 * 1024;
   private static final int MAX_MEMBER_ID = 254;
-  private static final Pattern ADDRESS = Pattern.compile("(\\[[0-9a-fA-F:.%]+]|[^:\\s]+):\\d{1,5}");
 
   private final BodyReader bodyReader;
   private final ClusterAdmin cluster;
@@ -119,10 +118,7 @@ class ClusterController implements ClusterApi {
   public Response add(HttpServletRequest request) {
     requireOperator(request);
     JsonNode body = readBody(request);
-    String address = body.path("address").asString("");
-    if (!ADDRESS.matcher(address).matches()) {
-      throw Problem.badArguments("\"address\" must be a replication address, e.g. host:9641");
-    }
+    String address = parseAddress(body);
     ClusterAdmin.Role role =
         switch (body.path("role").asString("voter")) {
           case "voter", "follower" -> ClusterAdmin.Role.FOLLOWER;
@@ -133,14 +129,29 @@ class ClusterController implements ClusterApi {
   }
 
   @Override
+  public Response update(HttpServletRequest request, String id) {
+    requireOperator(request);
+    JsonNode body = readBody(request);
+    String address = parseAddress(body);
+    if (body.size() > 1) {
+      throw Problem.badArguments("only \"address\" can be changed");
+    }
+    return clusterResponse(awaitChange(cluster.updateAddress(existingMemberId(id), address)), 200);
+  }
+
+  @Override
   public Response remove(HttpServletRequest request, String id) {
     requireOperator(request);
+    awaitChange(cluster.remove(existingMemberId(id)));
+    return Response.of(204);
+  }
+
+  private int existingMemberId(String id) {
     int memberId = id.matches("\\d{1,3}") ? Integer.parseInt(id) : 0;
     if (cluster.view().members().stream().noneMatch(member -> member.id() == memberId)) {
       throw new Problem(404, "NONODE", "no member has ID " + id);
     }
-    awaitChange(cluster.remove(memberId));
-    return Response.of(204);
+    return memberId;
   }
 
   @Override
@@ -182,6 +193,14 @@ class ClusterController implements ClusterApi {
   private JsonNode readBody(HttpServletRequest request) {
     ContentTypes.requireJson(request);
     return JsonFields.dropNulls(Json.parse(bodyReader.read(request, MAX_BODY_BYTES)));
+  }
+
+  private static String parseAddress(JsonNode body) {
+    String address = body.path("address").asString("");
+    if (!MemberAddress.isValid(address)) {
+      throw Problem.badArguments("\"address\" must be a replication address, e.g. host:9641");
+    }
+    return address;
   }
 
   private static int parseMemberId(JsonNode body) {

@@ -118,6 +118,10 @@ final class ClusterSchemas {
       @Schema(example = "host3:9641") String address,
       @Schema(allowableValues = {"voter", "observer"}) String role) {}
 
+  @Api.Sample(name = "to another host", value = "{\"address\":\"host5:9641\"}")
+  @Schema(name = "MemberUpdate")
+  record MemberUpdate(@Schema(example = "host5:9641") String address) {}
+
   @Api.Sample(name = "to member 2", value = "{\"id\":2}")
   @Schema(name = "Leader")
   record Leader(@Schema(example = "2") int id) {}

@@ -16,7 +16,7 @@ class ClusterBootstrapTest {
   private static final String VOTER_LIST = "1@host1:9641,2@host2:9641,3@host3:9641";
 
   private final TestContext context = new TestContext();
-  private final PeerTable peers = new PeerTable(context, List::of);
+  private final PeerTable peers = context.newPeerTable(List::of);
   private final List<String> joined = new ArrayList<>();
   private final ClusterBootstrap bootstrap =
       new ClusterBootstrap(
@@ -37,7 +37,8 @@ class ClusterBootstrapTest {
             false,
             PeerFrame.Echo.NONE,
             "",
-            PeerFrame.Participation.MEMBER);
+            PeerFrame.Participation.MEMBER,
+            List.of());
     assertThat(peers.onHello(hello)).isTrue();
     bootstrap.onHello(hello);
   }

@@ -26,7 +26,7 @@ class LeadershipTransferTest {
 
   private final TestContext context = new TestContext();
   private final RaftNodeImpl raft = mock(RaftNodeImpl.class, RETURNS_DEEP_STUBS);
-  private final PeerTable peers = new PeerTable(context, List::of);
+  private final PeerTable peers = context.newPeerTable(List::of);
   private final LeadershipTransfer transfer = new LeadershipTransfer(context, peers, paused -> {});
   private final CompletableFuture<Void> done = new CompletableFuture<>();
 

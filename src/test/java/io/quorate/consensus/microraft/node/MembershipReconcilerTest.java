@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class MembershipReconcilerTest {
   private final TestContext context = new TestContext();
   private final RaftAssertions assertions = new RaftAssertions(context, failure -> {});
-  private final PeerTable peers = new PeerTable(context, List::of);
+  private final PeerTable peers = context.newPeerTable(List::of);
   private final LeadershipTransfer transfer = new LeadershipTransfer(context, peers, paused -> {});
   private final MembershipReconciler reconciler =
       new MembershipReconciler(context, peers, transfer, assertions, 0, () -> {});

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 class PeerTableTest {
   private final TestContext context = new TestContext();
   private final PeerTable peers =
-      new PeerTable(context, () -> List.of(new Member(4, "host4:9641", Role.VOTER)));
+      context.newPeerTable(() -> List.of(new Member(4, "host4:9641", Role.VOTER)));
 
   private static PeerFrame.Hello hello(
       int id, List<PeerEndpoint> members, boolean responseRequested) {
@@ -39,7 +39,8 @@ class PeerTableTest {
         responseRequested,
         PeerFrame.Echo.NONE,
         "",
-        PeerFrame.Participation.MEMBER);
+        PeerFrame.Participation.MEMBER,
+        List.of());
   }
 
   @Test

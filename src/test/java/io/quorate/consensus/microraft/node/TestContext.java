@@ -5,6 +5,7 @@ import io.quorate.consensus.LogConsumer;
 import io.quorate.consensus.Replicator.Leadership;
 import io.quorate.consensus.Replicator.Member;
 import io.quorate.consensus.Replicator.Role;
+import io.quorate.consensus.microraft.AddressedCluster;
 import io.quorate.consensus.microraft.Simulation;
 import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +89,14 @@ public final class TestContext implements RaftContext, Transport {
     @Override
     public void halt() {
       timers.clear();
+    }
+  }
+
+  PeerTable newPeerTable(Supplier<List<Member>> pendingMembers) {
+    try {
+      return new PeerTable(this, new AddressBook(AddressedCluster.newDisk()), pendingMembers);
+    } catch (IOException e) {
+      throw new AssertionError(e);
     }
   }
 

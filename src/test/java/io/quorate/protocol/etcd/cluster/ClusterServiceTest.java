@@ -89,6 +89,20 @@ class ClusterServiceTest {
   }
 
   @Test
+  void startedMemberMovesToAnUnusedPeerUrl() {
+    add("http://b:2380", false);
+    add("http://c:2380", false);
+    cluster.start(2);
+    var request = MemberUpdateRequest.newBuilder().setID(2).addPeerURLs("http://d:2380");
+
+    assertThat(service.update(request.build(), OPERATOR).join().getMembers(1).getPeerURLsList())
+        .containsExactly("http://d:2380");
+    assertThatThrownBy(
+            () -> service.update(request.setPeerURLs(0, "http://c:2380").build(), OPERATOR).join())
+        .hasMessageContaining("etcdserver: Peer URLs already exists");
+  }
+
+  @Test
   void onlyStartedVoterCannotBeRemoved() {
     add("http://b:2380", false);
 

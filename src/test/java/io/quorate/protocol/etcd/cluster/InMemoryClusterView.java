@@ -81,6 +81,11 @@ public final class InMemoryClusterView implements ClusterView {
   }
 
   @Override
+  public CompletableFuture<View> updateAddress(int id, String address) {
+    return add(id, address, ClusterService.findMember(members, id).role());
+  }
+
+  @Override
   public CompletableFuture<View> remove(int id) {
     members.removeIf(member -> member.id() == id);
     pending.removeIf(member -> member.id() == id);
