@@ -490,6 +490,11 @@ final class OperatorCommands {
           .path("problems")
           .forEach(problem -> problems.append("\n! ").append(problem.asString()));
       print(status, text + problems);
+      printWarnings(status);
+    }
+
+    private void printWarnings(JsonNode status) {
+      status.path("warnings").forEach(warning -> warn(warning.asString()));
     }
 
     /**
@@ -503,6 +508,10 @@ final class OperatorCommands {
               .<Object>map(id -> id.matches("0|[1-9]\\d{0,17}") ? Long.valueOf(id) : id)
               .toList();
       Map<String, Object> body = stopped.isEmpty() ? Map.of() : Map.of("stopped", servers);
+      CliClient.Response before = statusResponse();
+      if (before.status() == 200) {
+        printWarnings(before.json());
+      }
       var cutover =
           CompletableFuture.supplyAsync(
               () ->
@@ -515,7 +524,7 @@ final class OperatorCommands {
       String lastPrinted = "";
       while (true) {
         try {
-          JsonNode result = cutover.get(500, TimeUnit.MILLISECONDS);
+          JsonNode result = cutover.get(100, TimeUnit.MILLISECONDS);
           if (!result.has("took")) {
             throw new CliException(
                 CliException.EXIT_OUTCOME_UNKNOWN,
