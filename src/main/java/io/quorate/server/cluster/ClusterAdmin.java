@@ -305,11 +305,13 @@ public final class ClusterAdmin {
    */
   public CompletableFuture<List<MemberView>> addPending(int id, String address, Role role) {
     Member newMember = member(id, address, role);
-    return CompletableFuture.runAsync(
-            () -> statusTable.pendingMembers().add(newMember), Runnable::run)
-        .thenCompose(registered -> translateFailures(replicator().addMember(newMember)))
-        .thenApply(added -> true)
-        .completeOnTimeout(false, REJECTION_WAIT_MS, TimeUnit.MILLISECONDS)
+    CompletableFuture<Boolean> addition =
+        CompletableFuture.runAsync(() -> statusTable.pendingMembers().add(newMember), Runnable::run)
+            .thenCompose(registered -> translateFailures(replicator().addMember(newMember)))
+            .thenApply(added -> true);
+    return coordinator
+        .environment()
+        .completeOnTimeout(addition, false, REJECTION_WAIT_MS, TimeUnit.MILLISECONDS)
         .exceptionallyCompose(
             failure -> {
               if (Failures.causeOf(failure) instanceof IndeterminateException) {
@@ -417,7 +419,7 @@ public final class ClusterAdmin {
         ? CompletableFuture.completedFuture(view(cluster))
         : CompletableFuture.supplyAsync(
                 () -> awaitView(condition, pollsLeft - 1),
-                CompletableFuture.delayedExecutor(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS))
+                coordinator.environment().delayedExecutor(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS))
             .thenCompose(future -> future);
   }
 
