@@ -98,10 +98,12 @@ class ApiDescription {
     };
   }
 
-  /** Marks an object and a list as nullable, which the annotations cannot express. */
+  /** Marks objects and a list as nullable, which the annotations cannot express. */
   private static void markNullable(Components components) {
-    Schema<?> leader = Objects.requireNonNull(components.getSchemas().get("GroupLeader"));
-    leader.setTypes(new LinkedHashSet<>(List.of("object", "null")));
+    for (String name : List.of("Author", "GroupLeader")) {
+      Schema<?> object = Objects.requireNonNull(components.getSchemas().get(name));
+      object.setTypes(new LinkedHashSet<>(List.of("object", "null")));
+    }
     // Generated Java clients send an unset list as an empty one unless it is nullable.
     Schema<?> operation = Objects.requireNonNull(components.getSchemas().get("Operation"));
     Schema<?> acl = Objects.requireNonNull(operation.getProperties().get("acl"));
