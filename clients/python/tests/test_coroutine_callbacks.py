@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 
 import quorate
 from members import WAIT_SECONDS, WithMembers
@@ -10,6 +11,11 @@ from members import WAIT_SECONDS, WithMembers
 
 async def callback(*_: object) -> None:
     pass
+
+
+class Listener:
+    async def __call__(self, *_: object) -> None:
+        pass
 
 
 class CoroutineCallbacksTest(WithMembers):
@@ -27,6 +33,8 @@ class CoroutineCallbacksTest(WithMembers):
 
         for register in (cache.on_change, lock.when_lost, self.client.on_state):
             self.assertRaises(TypeError, register, callback)
+            self.assertRaises(TypeError, register, Listener())
+            self.assertRaises(TypeError, register, functools.partial(Listener(), 1))
 
     def test_asyncio_client_awaits_listeners_and_error_handlers(self) -> None:
         async def work(client: quorate.AsyncClient) -> None:

@@ -291,9 +291,13 @@ class CoroutineCallbackError(TypeError):
 
 
 def require_blocking(*callbacks: object) -> None:
-    """Rejects ``async def`` callbacks."""
-    if any(map(inspect.iscoroutinefunction, callbacks)):
-        raise CoroutineCallbackError
+    """Rejects ``async def`` callbacks, including objects with an ``async def __call__``."""
+    for callback in callbacks:
+        while isinstance(callback, functools.partial):
+            callback = callback.func
+        for function in (callback, type(callback).__call__):
+            if inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function):
+                raise CoroutineCallbackError
 
 
 def require_completed(result: object) -> None:
