@@ -1,3 +1,5 @@
+import { QuorateError } from './error.js';
+
 /**
  * Builds the `Authorization` header. Error messages never contain credentials.
  *
@@ -19,6 +21,58 @@ export function authorizationOf({ auth, token, user, password }, login) {
     return basic(`${user}:${password ?? ''}`);
   }
   return login ? basic(login) : undefined;
+}
+
+/** Whether the `auth` function threw `AUTHFAILED` itself, which means that no new token will come. */
+function isFinal(cause) {
+  return cause instanceof QuorateError && cause.code === 'AUTHFAILED';
+}
+
+/**
+ * Converts a failure of the `auth` function.
+ *
+ * @param {unknown} cause
+ * @param {{isTimeout?: boolean, outcome?: 'not-applied' | 'unknown'}} details
+ */
+export function authFailure(cause, { isTimeout, outcome }) {
+  if (isFinal(cause)) {
+    return new QuorateError('AUTHFAILED', cause.message, { status: cause.status, outcome, cause });
+  }
+  return new QuorateError('AUTHFAILED', `no token: the auth function ${isTimeout ? 'did not return in time' : 'failed'}`, { outcome, cause });
+}
+
+/** Decides whether watches and unlimited waits outlast a missing or rejected token. */
+export class TokenState {
+  #isRenewable;
+  #logger;
+  #wasAccepted = false;
+  #isFailing = false;
+
+  /** @param {import('../index.js').Options} options */
+  constructor({ auth, logger }) {
+    this.#isRenewable = typeof auth === 'function';
+    this.#logger = logger;
+  }
+
+  onAccepted() {
+    this.#wasAccepted = true;
+    this.#isFailing = false;
+  }
+
+  /**
+   * Logs the first failure of a series. A function that has never returned a valid token is probably misconfigured.
+   *
+   * @param {QuorateError} failure
+   * @returns {boolean} whether to keep waiting
+   */
+  awaitsNewToken(failure) {
+    const isTransient = this.#isRenewable && this.#wasAccepted && !isFinal(failure.cause);
+    if (isTransient && !this.#isFailing) {
+      this.#isFailing = true;
+      this.#logger?.warn?.(`Waiting for a valid token: reason=${failure.message}`);
+    }
+    return isTransient;
+  }
 }
 
 /** Strips trailing newlines, because secrets are often read from files. */

@@ -1,4 +1,5 @@
 import { abortable, onAbort } from './abort.js';
+import { authFailure } from './auth.js';
 import { QuorateError, closedError, errorOf, isFromProxy } from './error.js';
 import { BufferedResponse, chunksOf, isHandshakeFailure, isNeverSent, queryOf, randomKey, statusOf } from './http.js';
 import { Stopwatch, after, backoffMs, sleep } from './time.js';
@@ -6,6 +7,7 @@ import { Stopwatch, after, backoffMs, sleep } from './time.js';
 const ATTEMPT_MS = 5_000;
 const MIN_ATTEMPT_MS = 100;
 const MAX_RETRY_AFTER_MS = 10_000;
+const TOKEN_RETRY_MS = 1_000;
 const KEY = 'Idempotency-Key';
 
 /**
@@ -20,6 +22,7 @@ const KEY = 'Idempotency-Key';
  * @property {number} [tries] maximum number of attempts; if set, an attempt may use the entire timeout
  * @property {boolean} [cleanup] whether to send the request even after the client or the page is closed
  * @property {boolean} [repeatable] whether the request is idempotent without a key
+ * @property {boolean} [tokenOptional] whether a session token authorizes the request, so that only a proxy may need the bearer token
  * @property {boolean} [stream] whether to return the response as soon as its headers arrive
  * @property {number[]} [accept] statuses of 300 or above that are not treated as errors
  * @property {AbortSignal} [signal]
@@ -47,6 +50,9 @@ export class Call {
   #isWrite;
   /** False for a write that is too large for an idempotency key. */
   #canRepeat = true;
+  /** Whether attempts may omit the bearer token, which all but the first then do. */
+  #isTokenOptional;
+  #isFirstAttempt = true;
   #outcome = 'not-applied';
   #begun = new Stopwatch();
 
@@ -63,6 +69,7 @@ export class Call {
     this.#resource = resource;
     this.#request = request;
     this.#isWrite = method !== 'GET' && method !== 'HEAD';
+    this.#isTokenOptional = request.tokenOptional && (typeof members.authorization === 'function' || members.authorization?.startsWith('Bearer '));
     this.#signals = [request.signal, request.cleanup ? undefined : members.closed];
     this.#withinMs = request.withinMs ?? members.timeoutMs + waitMs;
     const shareMs = (this.#withinMs - waitMs) / Math.min(2, members.addresses.length);
@@ -89,9 +96,13 @@ export class Call {
     for (let attempts = 1; ; attempts++) {
       this.#throwIfStopped();
       const member = members.current;
-      const { response, failure, retryAfterMs = 0 } = await this.#attempt(member);
+      const { response, failure, retryAfterMs = 0, needsToken } = await this.#attempt(member);
       if (response) {
         return response;
+      }
+      if (needsToken) {
+        await sleep(TOKEN_RETRY_MS, ...this.#signals);
+        continue;
       }
       if (failure.status !== 429) {
         members.failOver(member, reasonOf(failure));
@@ -120,12 +131,18 @@ export class Call {
     }
   }
 
-  /** @returns {Promise<{response?: BufferedResponse | Stream, failure?: Error, retryAfterMs?: number}>} `failure` is retryable */
+  /** @returns {Promise<{response?: BufferedResponse | Stream, failure?: Error, retryAfterMs?: number, needsToken?: boolean}>} `failure` is retryable */
   async #attempt(member) {
     const headers = { ...this.#headers };
-    const { authorization } = this.#members;
-    if (authorization) {
-      headers.Authorization ??= typeof authorization === 'string' ? authorization : await this.#token();
+    if (this.#members.authorization && !headers.Authorization) {
+      try {
+        Object.assign(headers, await this.#credentials());
+      } catch (failure) {
+        if (failure?.code === 'AUTHFAILED' && this.#awaitsNewToken(failure)) {
+          return { needsToken: true };
+        }
+        throw failure;
+      }
     }
     const earlier = this.#outcome;
     this.#outcome = this.#isWrite ? 'unknown' : earlier;
@@ -137,22 +154,58 @@ export class Call {
       this.#throwIfStopped();
       return { failure: failure instanceof Error ? failure : new Error(String(failure)) };
     }
+    if (headers.Authorization && response.status < 300) {
+      this.#members.tokenState.onAccepted();
+    }
     if (response.status < 300 || response.status === 304 || this.#request.accept?.includes(response.status)) {
       this.#members.state.responded(this.#members.addresses[member]);
       return { response };
     }
-    return this.#rejected(member, response, earlier);
+    return this.#retryWithOtherToken(member, response, earlier, headers) ?? this.#rejected(member, response, earlier);
   }
 
-  async #token() {
+  /** Repeats the request with a new token, without one, or with an omitted one. Returns undefined if none would help. */
+  #retryWithOtherToken(member, response, earlier, { Authorization: sent }) {
+    const failure = errorOf(response);
+    const isRejected = sent && failure.status === 401 && failure.code !== 'NOAUTH' && response.headers.get('WWW-Authenticate') !== 'Quorate-Session';
+    const isRequiredByProxy = !sent && failure.status < 500 && isFromProxy(failure);
+    if (this.#isTokenOptional && (isRejected || isRequiredByProxy)) {
+      this.#outcome = earlier;
+      this.#isTokenOptional = !isRequiredByProxy;
+      return this.#attempt(member);
+    }
+    if (isRejected && this.#awaitsNewToken(failure)) {
+      this.#outcome = earlier;
+      return { needsToken: true };
+    }
+    return undefined;
+  }
+
+  #awaitsNewToken(failure) {
+    return this.#withinMs === Infinity && !this.#request.tries && this.#members.tokenState.awaitsNewToken(failure);
+  }
+
+  /** @returns {Promise<{Authorization?: string}>} */
+  async #credentials() {
+    if (!this.#isTokenOptional) {
+      return { Authorization: await this.#token(this.#withinMs === Infinity ? this.#members.timeoutMs : Infinity) };
+    }
+    const token = this.#isFirstAttempt && (await this.#token(this.#attemptMs / 4).catch(() => this.#throwIfStopped()));
+    this.#isFirstAttempt = false;
+    return token ? { Authorization: token } : {};
+  }
+
+  async #token(withinMs) {
+    if (typeof this.#members.authorization === 'string') {
+      return this.#members.authorization;
+    }
     const { signal, unsubscribe, limit } = this.#attemptSignal();
-    limit(Infinity);
+    limit(withinMs);
     try {
       return await abortable(this.#members.authorization(), signal);
     } catch (cause) {
       this.#throwIfStopped();
-      const message = signal.aborted ? 'the auth function did not return in time' : 'the auth function failed';
-      throw new QuorateError('AUTHFAILED', message, { outcome: this.#outcome, cause });
+      throw authFailure(cause, { isTimeout: signal.aborted, outcome: this.#outcome });
     } finally {
       limit();
       unsubscribe();

@@ -1,3 +1,4 @@
+import { authFailure } from './auth.js';
 import { QuorateError } from './error.js';
 import { after, sleep } from './time.js';
 
@@ -129,7 +130,8 @@ export class Connection extends EventTarget {
   #subscriptions = new Map();
   #lastId = 0;
   #attempts = 0;
-  #isAuthenticated = false;
+  /** The `Authorization` value that the socket sent last. */
+  #authorization;
   /** Closes the socket and fails over to the next member. */
   #fail = () => {};
   #backoffMs = MIN_BACKOFF_MS;
@@ -204,11 +206,15 @@ export class Connection extends EventTarget {
     let { authorization } = this.#members;
     let failure;
     if (typeof authorization === 'function') {
-      authorization = await authorization().catch((cause) => {
-        failure = new QuorateError('AUTHFAILED', 'the auth function failed', { cause });
+      authorization = await this.#token().catch((error) => {
+        failure = error;
       });
     }
     if (attempt !== this.#attempts) {
+      return;
+    }
+    if (failure && this.#members.tokenState.awaitsNewToken(failure)) {
+      this.#scheduleReconnect();
       return;
     }
     if (failure) {
@@ -219,10 +225,28 @@ export class Connection extends EventTarget {
     this.#connect(authorization);
   }
 
+  #token() {
+    return new Promise((resolve, reject) => {
+      const cancel = after(this.#members.timeoutMs, () => reject(authFailure(undefined, { isTimeout: true })));
+      this.#cancel = cancel;
+      this.#members.authorization().then(resolve, (cause) => reject(authFailure(cause, {}))).finally(cancel);
+    });
+  }
+
+  /** Sends a new token before the previous one expires, so that the watches continue without a reconnect. */
+  async #reauthenticate() {
+    const socket = this.#socket;
+    const authorization = await this.#members.authorization().catch(() => {}); // The reconnect after the expiry reports it.
+    if (authorization && authorization !== this.#authorization && socket === this.#socket) {
+      this.#authorization = authorization;
+      this.#send({ op: 'authenticate', authorization });
+    }
+  }
+
   #connect(authorization) {
     const { socket, opened, fail } = this.#members.openSocket('/watch');
     this.#socket = socket;
-    this.#isAuthenticated = false;
+    this.#authorization = authorization;
     this.#fail = () => {
       this.#closeSocket();
       fail();
@@ -244,10 +268,11 @@ export class Connection extends EventTarget {
 
   #onOpen(authorization) {
     this.#lastFrameAtMs = Date.now();
-    this.#backoffMs = MIN_BACKOFF_MS;
     if (authorization) {
       // Browsers cannot set headers on a WebSocket.
       this.#send({ op: 'authenticate', authorization });
+    } else {
+      this.#backoffMs = MIN_BACKOFF_MS;
     }
     this.#subscriptions.forEach((subscription) => this.#sendSubscribe(subscription));
     this.#schedulePing();
@@ -259,9 +284,15 @@ export class Connection extends EventTarget {
   }
 
   #onFrame(frame, chars) {
-    this.#isAuthenticated ||= frame.op === 'authenticated';
-    if (frame.op === 'error' && frame.status === 401 && this.#isAuthenticated && typeof this.#members.authorization === 'function') {
-      this.#fail(); // The token has expired: reconnect with a fresh one.
+    const { tokenState } = this.#members;
+    if (frame.op === 'authenticated') {
+      this.#backoffMs = MIN_BACKOFF_MS;
+      tokenState.onAccepted();
+    }
+    // An error without an ID is the response to `authenticate`.
+    const isTokenError = frame.op === 'error' && (frame.status === 401 || !frame.id);
+    if (isTokenError && tokenState.awaitsNewToken(new QuorateError(frame.code, frame.detail))) {
+      this.#fail(); // Reconnects with the current token.
       return;
     }
     const subscription = this.#subscriptions.get(frame.id);
@@ -320,6 +351,9 @@ export class Connection extends EventTarget {
       } else {
         this.#send({ op: 'ping' });
         this.#schedulePing();
+        if (typeof this.#members.authorization === 'function') {
+          this.#reauthenticate();
+        }
       }
     });
   }

@@ -1,5 +1,5 @@
 import { parseAddresses } from './address.js';
-import { authorizationOf } from './auth.js';
+import { TokenState, authorizationOf } from './auth.js';
 import { Call } from './call.js';
 import { QuorateError } from './error.js';
 import { STATUS } from './http.js';
@@ -31,6 +31,7 @@ export class Members {
     this.logger = options.logger;
     this.state = new ConnectionState(this.addresses, options.logger);
     this.authorization = authorizationOf(options, parsed.find((each) => each.login)?.login);
+    this.tokenState = new TokenState(options);
     if (globalThis.document && this.addresses.every((address) => new URL(address).origin === location.origin)) {
       this.headers[STATUS] = '200';
     }

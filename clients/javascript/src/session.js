@@ -24,6 +24,8 @@ export class Session {
   #cancelDeadline = () => {};
   #unregister;
   #closing;
+  /** The last authentication error since a heartbeat was acknowledged. */
+  #authFailure;
 
   /** @type {Map<string, () => void>} the session's ephemerals, each with a callback for deletion by another client */
   ephemerals = new Map();
@@ -104,7 +106,7 @@ export class Session {
 
   #checkDeadline() {
     if (this.#remainingMs <= 0) {
-      this.lose('no heartbeat was acknowledged in time');
+      this.lose(this.#authFailure ? `heartbeats lacked a valid token or password: ${this.#authFailure.message}` : 'no heartbeat was acknowledged in time');
     }
   }
 
@@ -124,8 +126,12 @@ export class Session {
       try {
         await this.#heartbeat();
         failures = 0;
+        this.#authFailure = undefined;
         await sleep(intervalMs - this.#acknowledged.elapsedMs, signal);
       } catch (e) {
+        if (e.status === 401 || e.code === 'AUTHFAILED') {
+          this.#authFailure = e;
+        }
         const isOverdue = this.#remainingMs <= 0;
         if (e.code === 'SESSIONEXPIRED' || (e.status === 401 && isOverdue)) {
           this.expire();
@@ -159,6 +165,7 @@ export class Session {
       attemptMs: Math.min(MAX_ATTEMPT_MS, this.timeoutMs / HEARTBEATS_PER_TIMEOUT),
       withinMs: this.timeoutMs / 2,
       repeatable: true,
+      tokenOptional: true,
       signal: this.#stopped.signal,
       ...request,
     });

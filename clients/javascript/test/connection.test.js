@@ -165,6 +165,26 @@ test('a socket whose token has expired is replaced by one with the current token
   await q.close();
 });
 
+test('a watch on a socket outlasts a failing auth function and a rejected token', async () => {
+  const tokens = ['old', undefined, 'old', 'new'];
+  const q = await client({ auth: () => tokens.shift() });
+  const event = q.watch('/guarded', { since: '0x5' }).next();
+  const first = await nextSocket();
+  first.open();
+  first.receive({ op: 'authenticated' });
+
+  first.break();
+  const second = await nextSocket();
+  second.open();
+  second.receive({ op: 'error', status: 401, code: 'AUTHFAILED' });
+  const third = await nextSocket();
+  third.open();
+  third.change('/guarded', '0x6.0');
+
+  assert.equal((await event).value.position, '0x6.0');
+  await q.close();
+});
+
 test('a cache on a socket is complete at the bookmark after its snapshot', async () => {
   const q = await client();
   const opening = q.cache('/a');

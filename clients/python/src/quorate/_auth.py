@@ -8,8 +8,8 @@ import inspect
 from collections.abc import Awaitable
 from typing import Callable, Optional, Union
 
-from ._errors import NotAllowedError
-from ._runtime import BlockingCall
+from ._errors import NotAllowedError, QuorateError
+from ._runtime import BlockingCall, log
 
 Credentials = Union[None, str, tuple[str, str], Callable[[], str]]
 AsyncCredentials = Union[Credentials, Callable[[], Awaitable[str]]]
@@ -22,6 +22,8 @@ class Authorization:
         """``login`` is the ``user:password`` part of an address, and is used if ``auth`` is not given."""
         self.fixed = ""
         self.function: Optional[BlockingCall[str]] = None
+        self._was_accepted = False
+        self._is_failing = False
         if callable(auth):
             loop = _running_loop()
             self.function = BlockingCall("quorate-auth", lambda: _call(auth, loop))
@@ -31,6 +33,29 @@ class Authorization:
             self.fixed = _basic(":".join(auth))
         elif login:
             self.fixed = _basic(login)
+
+    @property
+    def is_bearer(self) -> bool:
+        return self.function is not None or self.fixed.startswith("Bearer ")
+
+    def on_accepted(self) -> None:
+        self._was_accepted, self._is_failing = True, False
+
+    def awaits_new_token(self, reason: str, cause: Optional[BaseException]) -> bool:
+        """Returns whether to keep waiting after a missing or rejected token, and logs the first failure of a series.
+
+        A function that has never returned a valid token is probably misconfigured.
+        """
+        is_transient = self.function is not None and self._was_accepted and not _is_final(cause)
+        if is_transient and not self._is_failing:
+            self._is_failing = True
+            log.warning("Waiting for a valid token: reason=%s", reason)
+        return is_transient
+
+
+def _is_final(cause: Optional[BaseException]) -> bool:
+    """Whether the function raised ``AUTHFAILED`` itself, which means that no new token will come."""
+    return isinstance(cause, QuorateError) and cause.code == "AUTHFAILED"
 
 
 def _call(function: Callable[[], Union[str, Awaitable[str]]], loop: Optional[asyncio.AbstractEventLoop]) -> str:
@@ -45,7 +70,8 @@ def _call(function: Callable[[], Union[str, Awaitable[str]]], loop: Optional[asy
             raise TypeError(f"the token must be a string, not {type(token).__name__}")
         return _bearer(token)
     except Exception as e:
-        raise NotAllowedError(f"the auth function failed with {type(e).__name__}", "AUTHFAILED") from e
+        detail = str(e) if _is_final(e) else f"no token: the auth function failed with {type(e).__name__}"
+        raise NotAllowedError(detail, "AUTHFAILED") from e
 
 
 async def _await(token: Awaitable[str]) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import math
 import os
 import random
@@ -25,6 +26,7 @@ MIN_ATTEMPT_SECONDS = 0.1
 MIN_BACKOFF_SECONDS = 0.1
 MAX_BACKOFF_SECONDS = 2.0
 MAX_RETRY_AFTER_SECONDS = 10.0
+TOKEN_RETRY_SECONDS = 1.0
 
 # Long enough to keep the request rate low, short enough to detect an unresponsive member.
 LONG_POLL_SECONDS = 10.0
@@ -131,6 +133,10 @@ class _Retry(Exception):
         self.problem = problem
 
 
+class _AwaitToken(Exception):
+    """An unlimited wait has no valid token, and continues when the auth function returns one."""
+
+
 def _handshake_failure(cause: ssl.SSLError) -> _Retry:
     return _Retry(f"failed the TLS handshake: {cause}; check the tls argument", is_permanent=True)
 
@@ -149,12 +155,14 @@ class Call:
         attempt_seconds: float = ATTEMPT_SECONDS,
         is_idempotent: bool = False,
         is_cleanup: bool = False,
+        is_token_optional: bool = False,
         stop: Sequence[Signal] = (),
     ) -> None:
         """``expect`` lists the success statuses that a member sends, and ``wait`` is the long-poll duration.
 
         An idempotent write needs no idempotency key. A cleanup is sent even after the client is closed. The ``stop``
-        signals abort the call with `Interrupted`.
+        signals abort the call with `Interrupted`. An optional bearer token is sent with the first attempt only, unless
+        a proxy requires it.
         """
         seconds = members.timeout if timeout is None else timeout
         self.sent_at = 0.0  # when the last attempt began
@@ -169,6 +177,9 @@ class Call:
         self._is_write = request.method not in ("GET", "HEAD")
         has_key = any(name.lower() == "idempotency-key" for name, _ in request.headers)
         self._key = uuid.uuid4().hex if self._is_write and not is_idempotent and not has_key else ""
+        self._is_token_optional = is_token_optional and members.authorization.is_bearer
+        self._is_first_attempt = True
+        self._sent_authorization = ""
         self._is_repeatable = True
         self._may_be_applied = False
         self._is_stream = False
@@ -203,6 +214,9 @@ class Call:
             self._retry_after = 0.0
             try:
                 return await self._attempt(index)
+            except _AwaitToken:
+                await sleep(TOKEN_RETRY_SECONDS, *self._signals)
+                continue
             except _Retry as retry:
                 failures[address] = (f"{address} {retry}", retry.is_permanent)
                 problem = retry.problem
@@ -257,6 +271,8 @@ class Call:
             return await self._rejected(index, response, earlier)
         if self._expect and response.status not in self._expect:
             raise bad_response(request.method, response.status, f"has status {response.status}")
+        if self._sent_authorization:
+            self._members.authorization.on_accepted()
         self._members.state.responded(endpoint.address)
         return response
 
@@ -266,23 +282,40 @@ class Call:
             headers.append(("Idempotency-Key", self._key))
         if self._wait:
             headers.append(("Prefer", f"wait={self._wait}"))
-        source = self._members.authorization
-        authorization = await self._token() if source.function else source.fixed
-        if authorization:
-            headers.append(("Authorization", authorization))
+        self._sent_authorization = await self._authorization()
+        if self._sent_authorization:
+            headers.append(("Authorization", self._sent_authorization))
         return self._request._replace(headers=headers)
 
-    async def _token(self) -> str:
-        function = self._members.authorization.function
-        assert function is not None
+    async def _authorization(self) -> str:
+        if self._is_token_optional:
+            if self._is_first_attempt:
+                self._is_first_attempt = False
+                with contextlib.suppress(QuorateError):
+                    return await self._token(self._attempt_seconds / 4)
+            return ""
         try:
-            return await race(function(), self._deadline.left, *self._signals)
+            return await self._token(self._members.timeout if self._deadline.left == math.inf else self._deadline.left)
+        except QuorateError as e:
+            self._await_new_token(str(e), e.__cause__)
+            raise
+
+    def _await_new_token(self, reason: str, cause: Optional[BaseException]) -> None:
+        if self._deadline.left == math.inf and self._members.authorization.awaits_new_token(reason, cause):
+            raise _AwaitToken
+
+    async def _token(self, seconds: float) -> str:
+        source = self._members.authorization
+        if source.function is None:
+            return source.fixed
+        try:
+            return await race(source.function(), seconds, *self._signals)
         except QuorateError as e:
             raise error(str(e), e.code, may_be_applied=self._may_be_applied) from e.__cause__
         except Interrupted:
             if any(signal.is_set for signal in self._signals):
                 raise
-            detail = "the auth function did not return in time"
+            detail = "no token: the auth function did not return in time"
             raise error(detail, "AUTHFAILED", may_be_applied=self._may_be_applied) from None
 
     async def _connect(self, endpoint: Endpoint) -> Connection:
@@ -305,6 +338,14 @@ class Call:
         status = response.status
         self._may_be_applied = earlier or (self._is_write and problem.may_be_applied)
         reason = f"responded with {status}: {problem.detail}"
+        is_about_session = response.headers.get("www-authenticate") == "Quorate-Session"
+        if self._sent_authorization and status == 401 and problem.code != "NOAUTH" and not is_about_session:
+            if self._is_token_optional:
+                return await self._attempt(index)
+            self._await_new_token(problem.detail, None)
+        elif self._is_token_optional and not self._sent_authorization and status < 500 and not problem.is_from_member:
+            self._is_token_optional = False  # A proxy requires it.
+            return await self._attempt(index)
         if status in (502, 503, 504) or (status in (404, 408, 500) and not problem.is_from_member):
             raise _Retry(reason, is_permanent=status == 404 and not state.has_connected, problem=problem)
         if problem.is_from_member:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import logging
 import math
 import os
 from collections.abc import Sequence
@@ -117,7 +118,9 @@ class Session:
             except Interrupted:
                 pass
             except QuorateError as e:
-                log.debug("Heartbeat failed: session=%s, reason=%s", self.id, e)
+                is_new_auth_failure = failures == 0 and (e.status == 401 or e.code == "AUTHFAILED")
+                level = logging.WARNING if is_new_auth_failure else logging.DEBUG
+                log.log(level, "Heartbeat failed: session=%s, reason=%s", self.id, e)
                 is_overdue = self._check_deadline()
                 if e.code == "SESSIONEXPIRED" or (e.status == 401 and is_overdue):
                     self.expire()
@@ -150,5 +153,6 @@ class Session:
             expect=(status,),
             is_idempotent=True,
             is_cleanup=closes,
+            is_token_optional=True,
             stop=() if closes else (self.closing,),
         )

@@ -15,6 +15,8 @@ import javax.net.ssl.SSLException;
  * as specified in {@code clients/RULES.md}. Single-use and not thread-safe.
  */
 final class Call {
+  static final long TOKEN_RETRY_MS = 1_000;
+
   private static final long MAX_ATTEMPT_MS = 5_000;
   private static final long MIN_ATTEMPT_MS = 200;
 
@@ -40,6 +42,10 @@ final class Call {
   /** Whether the write is sent without an idempotency key and therefore must not arrive twice. */
   private boolean isAtMostOnce;
 
+  /** Whether attempts may omit the bearer token, which all but the first then do. */
+  private boolean isTokenOptional;
+
+  private int attempts;
   private int failures;
 
   /** Number of consecutive failures that indicate a misconfiguration. */
@@ -53,6 +59,7 @@ final class Call {
     this.cluster = cluster;
     this.connectionTracker = cluster.connectionTracker;
     this.request = request;
+    this.isTokenOptional = request.isTokenOptional && cluster.credentials.isBearer();
     this.sinceStart = cluster.stopwatches.get();
     this.timeoutMs =
         (request.totalTimeout.isZero()
@@ -157,8 +164,11 @@ final class Call {
   /** Returns empty if the request should be retried. */
   private Optional<Response> attempt(int member) throws InterruptedException {
     try {
-      request.headers(cluster.credentials.headers(Math.max(1, remainingMs())));
+      authenticate();
     } catch (QuorateException e) {
+      if (awaitsNewToken(e)) {
+        return Optional.empty();
+      }
       throw withOutcome(e);
     }
     boolean wasPossiblyApplied = mayBeApplied;
@@ -188,10 +198,55 @@ final class Call {
             sinceSent));
   }
 
+  private void authenticate() throws InterruptedException {
+    Credentials credentials = cluster.credentials;
+    if (isTokenOptional) {
+      request.headers.remove(Credentials.HEADER);
+      request.headers(
+          attempts++ == 0
+              ? credentials.headersIfAvailable(attemptTimeoutMs() / 4)
+              : credentials.headersWithoutToken());
+    } else {
+      long limitMs = request.retriesForever() ? cluster.timeout.toMillis() : remainingMs();
+      request.headers(credentials.headers(Math.max(1, limitMs)));
+    }
+  }
+
+  private boolean awaitsNewToken(QuorateException failure) {
+    boolean waits = request.retriesForever() && cluster.credentials.awaitsNewToken(failure);
+    if (waits) {
+      retryAfterMs = TOKEN_RETRY_MS;
+    }
+    return waits;
+  }
+
+  /**
+   * Returns whether to repeat the request with a new token, without one, or with an omitted one.
+   */
+  private boolean retriesWithOtherToken(Response response) {
+    if (isTokenOptional && !request.headers.containsKey(Credentials.HEADER)) {
+      boolean isRequiredByProxy =
+          !response.isSuccess() && response.status() < 500 && response.code().isEmpty();
+      isTokenOptional = !isRequiredByProxy;
+      return isRequiredByProxy;
+    }
+    if (response.rejectsCredentials()) {
+      return isTokenOptional || awaitsNewToken(QuorateException.of(response));
+    }
+    if (response.isSuccess()) {
+      cluster.credentials.onAccepted();
+    }
+    return false;
+  }
+
   private Optional<Response> handle(int member, Response response) {
     boolean isFromMember = response.isSuccess() || response.code().isPresent();
     if (isFromMember && (!response.isRetryable() || response.status() == TOO_MANY_REQUESTS)) {
       connectionTracker.onResponse(member);
+    }
+    if (retriesWithOtherToken(response)) {
+      lastFailure = QuorateException.of(response);
+      return Optional.empty();
     }
     if (response.isSuccess() || request.acceptedErrors.stream().anyMatch(response::hasError)) {
       return Optional.of(response);

@@ -6,25 +6,41 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
  * Supplies the authentication headers of each request. Trailing line breaks are stripped from
- * secrets, which are often read from files. Error messages never contain a secret.
+ * secrets, which are often read from files. Error messages never contain a secret. Thread-safe.
  */
 final class Credentials {
+  static final String HEADER = "Authorization";
+
   private final Map<String, String> headers;
   private final Optional<Supplier<String>> tokenSupplier;
+  private final Consumer<QuorateException> failureListener;
+  private final AtomicBoolean isFailing = new AtomicBoolean();
+  private volatile boolean wasAccepted;
+
+  /** The latest call of the supplier for {@link #headersIfAvailable}. Guarded by this. */
+  private Future<String> optionalToken = CompletableFuture.completedFuture("");
 
   /**
    * @param tokenSupplier returns the current bearer token, which overrides the {@code
    *     Authorization} entry of {@code headers}
    */
-  Credentials(Map<String, String> headers, Optional<Supplier<String>> tokenSupplier) {
+  Credentials(
+      Map<String, String> headers,
+      Optional<Supplier<String>> tokenSupplier,
+      Consumer<QuorateException> failureListener) {
+    this.failureListener = failureListener;
     this.headers = headers;
     this.tokenSupplier = tokenSupplier;
   }
@@ -39,18 +55,84 @@ final class Credentials {
     if (tokenSupplier.isEmpty()) {
       return headers;
     }
-    var token = new FutureTask<>(() -> bearer(tokenSupplier.get().get()));
-    Thread.ofVirtual().name("quorate-token").start(token);
+    Future<String> token = callSupplier();
     try {
-      var withToken = new HashMap<>(headers);
-      withToken.put("Authorization", token.get(timeoutMs, TimeUnit.MILLISECONDS));
-      return withToken;
-    } catch (ExecutionException e) {
-      throw authFailed("the token function failed", e);
-    } catch (TimeoutException e) {
-      throw authFailed("the token function did not return within " + timeoutMs + " ms", e);
+      return withToken(token, timeoutMs);
     } finally {
       token.cancel(true);
+    }
+  }
+
+  /**
+   * Like {@link #headers}, but omits a token that is not available in time. The supplier keeps
+   * running, because an interrupted refresh can lose a single-use refresh token.
+   */
+  Map<String, String> headersIfAvailable(long timeoutMs) throws InterruptedException {
+    try {
+      return tokenSupplier.isEmpty() ? headers : withToken(sharedCall(), timeoutMs);
+    } catch (QuorateException e) {
+      return headersWithoutToken();
+    }
+  }
+
+  Map<String, String> headersWithoutToken() {
+    var others = new HashMap<>(headers);
+    others.remove(HEADER);
+    return others;
+  }
+
+  boolean isBearer() {
+    return tokenSupplier.isPresent() || headers.getOrDefault(HEADER, "").startsWith("Bearer ");
+  }
+
+  /** Records that a member has accepted the credentials. */
+  void onAccepted() {
+    wasAccepted = true;
+    isFailing.set(false);
+  }
+
+  /**
+   * Returns whether a wait should continue after a missing or rejected token, and if so, reports
+   * the first failure of a series. A supplier that has never produced a valid token is probably
+   * misconfigured.
+   */
+  boolean awaitsNewToken(QuorateException failure) {
+    boolean isTransient = tokenSupplier.isPresent() && wasAccepted && !isFinal(failure.getCause());
+    if (isTransient && !isFailing.getAndSet(true)) {
+      failureListener.accept(failure);
+    }
+    return isTransient;
+  }
+
+  private static boolean isFinal(Throwable thrownBySupplier) {
+    return thrownBySupplier instanceof QuorateException error
+        && error.errorCode() == ErrorCode.AUTHFAILED;
+  }
+
+  private synchronized Future<String> sharedCall() {
+    if (optionalToken.isDone()) {
+      optionalToken = callSupplier();
+    }
+    return optionalToken;
+  }
+
+  private Future<String> callSupplier() {
+    var token = new FutureTask<>(() -> bearer(tokenSupplier.orElseThrow().get()));
+    Thread.ofVirtual().name("quorate-token").start(token);
+    return token;
+  }
+
+  private Map<String, String> withToken(Future<String> token, long timeoutMs)
+      throws InterruptedException {
+    try {
+      var withToken = new HashMap<>(headers);
+      withToken.put(HEADER, token.get(timeoutMs, TimeUnit.MILLISECONDS));
+      return withToken;
+    } catch (ExecutionException e) {
+      throw authFailed(
+          isFinal(e.getCause()) ? Call.reason(e.getCause()) : "the token function failed", e);
+    } catch (TimeoutException e) {
+      throw authFailed("the token function did not return within " + timeoutMs + " ms", e);
     }
   }
 

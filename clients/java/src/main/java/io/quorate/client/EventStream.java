@@ -25,6 +25,7 @@ final class EventStream implements Flow.Subscriber<String>, AutoCloseable {
   private static final Message END_OF_STREAM = new Message("", Optional.empty(), "");
 
   private final ConnectionTracker connectionTracker;
+  private final Credentials credentials;
   private final int member;
   private final CompletableFuture<HttpResponse<byte[]>> response;
   private final BlockingQueue<Message> messages = new LinkedBlockingQueue<>();
@@ -63,6 +64,7 @@ final class EventStream implements Flow.Subscriber<String>, AutoCloseable {
 
   EventStream(ClusterClient cluster, Request request) {
     connectionTracker = cluster.connectionTracker;
+    credentials = cluster.credentials;
     member = connectionTracker.currentMember();
     response = cluster.stream(member, request, this::bodySubscriber);
     // A successful response completes before its last lines are delivered, so only onComplete may
@@ -93,6 +95,7 @@ final class EventStream implements Flow.Subscriber<String>, AutoCloseable {
     sinceLastActivity = Stopwatch.begin();
     if (!isAccepted && (line.startsWith(":") || line.startsWith("event:"))) {
       isAccepted = true;
+      credentials.onAccepted();
       connectionTracker.onResponse(member);
     }
     if (line.isEmpty() && !event.isEmpty()) {

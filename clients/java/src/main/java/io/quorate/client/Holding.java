@@ -162,7 +162,7 @@ public final class Holding extends Znodes implements AutoCloseable {
       cluster.connectionTracker.log(
           Level.WARNING,
           "Lock lost: path=%s, fencingToken=%s, cause=%s"
-              .formatted(path, fencingToken, newLoss.cause()));
+              .formatted(path, fencingToken, describe(newLoss)));
     }
   }
 
@@ -222,6 +222,15 @@ public final class Holding extends Znodes implements AutoCloseable {
     return session.isAlive() ? Optional.empty() : Optional.of(sessionLoss());
   }
 
+  /** Describes a loss of this lock, including the authentication error if one caused it. */
+  public String describe(Loss lost) {
+    return session
+        .authFailure()
+        .filter(failure -> lost.cause() == Cause.SILENCE)
+        .map(failure -> "heartbeats lacked a valid token or password: " + failure.getMessage())
+        .orElseGet(lost.cause()::toString);
+  }
+
   /**
    * Registers a callback for the loss of the lock. It runs before another client can acquire the
    * lock, except when an operator revokes the lock: then another client can acquire it at the same
@@ -246,7 +255,7 @@ public final class Holding extends Znodes implements AutoCloseable {
   @Override
   Map<String, String> writeHeaders() {
     if (!isHeld()) {
-      String reason = loss().map(lost -> "is lost: " + lost.cause()).orElse("was released");
+      String reason = loss().map(lost -> "is lost: " + describe(lost)).orElse("was released");
       throw QuorateException.notApplied(ErrorCode.FENCED, path + " " + reason);
     }
     return Map.of("Quorate-Holding", header());

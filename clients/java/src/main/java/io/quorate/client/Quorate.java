@@ -69,6 +69,7 @@ public final class Quorate extends Znodes implements AutoCloseable {
     private Optional<SSLContext> tls = Optional.empty();
     private Optional<Supplier<String>> tokenSupplier = Optional.empty();
     private Optional<System.Logger> logger = Optional.empty();
+    private Consumer<QuorateException> tokenWaitListener = failure -> {};
     private boolean isShortLived;
     private Duration session = Duration.ofSeconds(15);
     private Optional<Duration> timeToStop = Optional.empty();
@@ -109,9 +110,22 @@ public final class Quorate extends Znodes implements AutoCloseable {
     /**
      * Authenticates with a rotating bearer token, which overrides other credentials. The supplier
      * is called before each attempt and from several threads, so it should cache the token.
+     *
+     * <p>Once a token has been accepted, watches and waits without a timeout outlast a failing
+     * supplier or a rejected token. To make them fail, throw a {@link QuorateException} with the
+     * code {@code AUTHFAILED}.
      */
     public Connection auth(Supplier<String> currentToken) {
       tokenSupplier = Optional.of(currentToken);
+      return this;
+    }
+
+    /**
+     * Sets a listener that receives the cause when a watch or a wait begins to wait for a valid
+     * token.
+     */
+    public Connection onTokenWait(Consumer<QuorateException> listener) {
+      tokenWaitListener = listener;
       return this;
     }
 
@@ -207,11 +221,18 @@ public final class Quorate extends Znodes implements AutoCloseable {
           isShortLived
               ? logger
               : logger.or(() -> Optional.of(System.getLogger("io.quorate.client")));
+      var tracker = new ConnectionTracker(List.copyOf(addresses), log);
+      Consumer<QuorateException> logTokenWait =
+          failure ->
+              tracker.log(
+                  System.Logger.Level.WARNING,
+                  "Waiting for a valid token: reason=" + failure.getMessage());
       var cluster =
           new ClusterClient(
               new Transport(tls, isShortLived),
-              new ConnectionTracker(List.copyOf(addresses), log),
-              new Credentials(Map.copyOf(headers), tokenSupplier),
+              tracker,
+              new Credentials(
+                  Map.copyOf(headers), tokenSupplier, logTokenWait.andThen(tokenWaitListener)),
               timeout,
               stopwatches);
       var sessionConfig = new Session.Config(session, timeToStop);

@@ -25,6 +25,7 @@ final class Request {
   int waitSeconds;
   boolean isAtMostOnce;
   boolean outlivesClose;
+  boolean isTokenOptional;
 
   /** Whether the request comes from {@link Quorate#send}, which has its own retry limits. */
   boolean isRaw;
@@ -121,6 +122,19 @@ final class Request {
   Request outlivingClose() {
     outlivesClose = true;
     return this;
+  }
+
+  /**
+   * Marks a request that its session token authorizes, so that only a proxy may need the bearer
+   * token.
+   */
+  Request tokenOptional() {
+    isTokenOptional = true;
+    return this;
+  }
+
+  boolean retriesForever() {
+    return totalTimeout.equals(FOREVER);
   }
 
   /** Lists the error codes that are returned to the caller as responses instead of being thrown. */

@@ -34,6 +34,13 @@ record Response(
     return code().filter(error.name()::equals).isPresent();
   }
 
+  /** Whether a member or a proxy rejected the {@code Authorization} header. */
+  boolean rejectsCredentials() {
+    return status == 401
+        && !hasError(ErrorCode.NOAUTH)
+        && !headers.allValues("WWW-Authenticate").contains("Quorate-Session");
+  }
+
   /** Whether a retry may succeed, on another member or later on the same one. */
   boolean isRetryable() {
     return switch (status) {

@@ -55,6 +55,7 @@ final class Session implements AutoCloseable {
 
   private volatile Stopwatch sinceLastHeartbeat;
   private volatile Cause lossCause = Cause.SILENCE;
+  private volatile Optional<QuorateException> authFailure = Optional.empty();
   private volatile boolean lost;
   private volatile boolean expired;
   private volatile boolean stopped;
@@ -151,10 +152,10 @@ final class Session implements AutoCloseable {
             Request.of(method, "/sessions/" + id)
                 .headers(headers)
                 .idempotent()
+                .tokenOptional()
                 .accept(ErrorCode.SESSIONEXPIRED, ErrorCode.AUTHFAILED)
                 .timeouts(Duration.ofMillis(attemptTimeoutMs), Duration.ofMillis(totalTimeoutMs)));
-    if (response.hasError(ErrorCode.AUTHFAILED)
-        && !response.headers().allValues("WWW-Authenticate").contains("Quorate-Session")) {
+    if (response.rejectsCredentials()) {
       throw QuorateException.of(response);
     }
     return response;
@@ -181,6 +182,11 @@ final class Session implements AutoCloseable {
 
   private long remainingMs() {
     return validityMs - sinceLastHeartbeat.elapsedMs();
+  }
+
+  /** Returns the last authentication error since a heartbeat was acknowledged. */
+  Optional<QuorateException> authFailure() {
+    return authFailure;
   }
 
   Cause lossCause() {
@@ -238,18 +244,21 @@ final class Session implements AutoCloseable {
         markExpired();
         return;
       }
+      authFailure = Optional.empty();
       if (!renew(response.sinceLastAttempt())) {
         markLost(Cause.SILENCE);
         sinceLastHeartbeat = response.sinceLastAttempt();
       }
       listeners().forEach(Listener::alive);
     } catch (QuorateException e) {
+      boolean isAuthFailure = e.status() == 401 || e.errorCode() == ErrorCode.AUTHFAILED;
+      if (isAuthFailure) {
+        authFailure = Optional.of(e);
+      }
       // The local deadline determines whether the session is lost.
       if (!stopped) {
         cluster.connectionTracker.log(
-            e.status() == 401 || e.errorCode() == ErrorCode.AUTHFAILED
-                ? Level.WARNING
-                : Level.DEBUG,
+            isAuthFailure ? Level.WARNING : Level.DEBUG,
             "Heartbeat failed: session=" + id + ", reason=" + e.getMessage());
       }
     }
@@ -353,6 +362,7 @@ final class Session implements AutoCloseable {
               Request.of("DELETE", "/sessions/" + id)
                   .headers(headers)
                   .idempotent()
+                  .tokenOptional()
                   .outlivingClose()
                   .timeouts(Duration.ofSeconds(2), Duration.ofMillis(timeoutMs / 2)));
     } catch (QuorateException e) {

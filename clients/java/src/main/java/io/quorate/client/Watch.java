@@ -161,7 +161,16 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
         sleep(Math.min(MIN_BACKOFF_MS, Math.min(delayMs, remainingMs)));
         continue;
       }
-      EventStream current = stream.orElseGet(this::openStream);
+      EventStream current;
+      try {
+        current = stream.orElseGet(this::openStream);
+      } catch (QuorateException e) {
+        if (e.errorCode() != ErrorCode.AUTHFAILED) {
+          throw e;
+        }
+        backOffForNewToken(e);
+        continue;
+      }
       Optional<EventStream.Message> message =
           current.next(Math.min(ACCEPT_TIMEOUT_MS, remainingMs));
       if (message.isPresent()) {
@@ -213,6 +222,14 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     cluster.connectionTracker.failOverFrom(current.member());
   }
 
+  private void backOffForNewToken(QuorateException failure) {
+    if (!cluster.credentials.awaitsNewToken(failure)) {
+      throw failure;
+    }
+    sinceFailure = Stopwatch.begin();
+    backoffMs = Call.TOKEN_RETRY_MS;
+  }
+
   private boolean isClosed() {
     return closed || cluster.isClosed();
   }
@@ -257,6 +274,10 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     failures = broken.isAccepted() ? 0 : failures + 1;
     sinceFailure = Stopwatch.begin();
     backoffMs = Math.max(MIN_BACKOFF_MS, cluster.connectionTracker.backoffMs(failures));
+    if (rejection.isPresent() && rejection.get().rejectsCredentials()) {
+      backOffForNewToken(QuorateException.of(rejection.get()));
+      return;
+    }
     if (rejection.isPresent() && !rejection.get().isRetryable()) {
       throw QuorateException.of(rejection.get());
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how a lock holder detects the loss of its lock, and how much time it then has to stop. */
 class HoldingTest {
-  private static Quorate.Connection withClock(AtomicLong nowMs, FakeMember member) {
+  static Quorate.Connection withClock(AtomicLong nowMs, FakeMember member) {
     return QuorateTest.to(member)
         .stopwatches(
             () -> {
