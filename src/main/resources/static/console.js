@@ -10,9 +10,11 @@ import { Pages } from './console/pages.js';
 import { ROOT, ofHash, parentOf, tidy, toHash } from './console/paths.js';
 import { Search } from './console/search.js';
 import { signIn } from './console/signin.js';
+import * as sso from './console/sso.js';
 import { Tree } from './console/tree.js';
 import { Watch } from './console/watch.js';
 
+const signInFailure = await sso.complete().catch((failure) => failure);
 const client = await Client.begin();
 const watch = new Watch(client);
 const tree = new Tree(client, watch, byId('tree'));
@@ -80,7 +82,7 @@ node.addEventListener('event', ({ detail }) => {
 
 function showConnection() {
   const chip = byId('connection');
-  if (watch.state === 'live' && client.isRefused) {
+  if (watch.state !== 'lost' && client.isRefused) {
     chip.dataset.state = 'lost';
     chip.textContent = 'not watching';
     chip.title = 'Your token was rejected, so live updates have stopped. Sign in again.';
@@ -113,15 +115,20 @@ client.addEventListener('stale', ({ detail }) => {
 
 // Who asks
 
-client.addEventListener('user', () => {
+function showUser() {
   byId('credentials').textContent = client.isRefused ? `${client.user}: sign in again` : client.user ?? 'Sign in';
   showConnection();
-});
-byId('credentials').addEventListener('click', () => signIn(client, () => {
+}
+client.addEventListener('user', showUser);
+function reloadAll() {
   tree.start();
   node.reload();
   pages.again();
-}));
+}
+byId('credentials').addEventListener('click', () => signIn(client, reloadAll));
+if (signInFailure) {
+  signIn(client, reloadAll, signInFailure);
+}
 client.addEventListener('session', () => {
   const chip = byId('session');
   chip.hidden = !client.session;
@@ -195,4 +202,4 @@ showPane(ofHash(location.hash) && ofHash(location.hash) !== ROOT ? 'node' : 'tre
 
 keepCluster(client);
 keepTime();
-client.resume().then(() => tree.start()).then(follow);
+client.resume().then(showUser).then(() => tree.start()).then(follow);

@@ -1,22 +1,42 @@
 /** Quorate as the page uses it: by the client that all programs in JavaScript may use. */
 
+import { byId, notice } from './dom.js';
 import { QuorateError, connect } from './quorate/index.js';
+import * as sso from './sso.js';
 
-/** With TLS the browser shows its certificate. Without, it would send a password that it keeps by itself. */
-const CREDENTIALS = location.protocol === 'https:' ? 'same-origin' : 'omit';
 const STALE_FOR_MS = 5_000;
 /** Copying a large subtree, or a question, may take so long. */
 const LONGEST = '10m';
 const TRIES = 5;
 /** Where operators find the metrics when the actuator has a port of its own. */
 const DIAGNOSTICS = 'diagnostics/metrics';
-const KEPT = 'signed in';
+const KEPT = sso.OTHER_CREDENTIALS;
 
-/** @param credentials `{user, password}`, `{token}` or null */
+/** Returns the current token, and shows the reason while there is none. */
+async function ssoToken() {
+  try {
+    const token = await sso.accessToken();
+    showTokenProblem('');
+    return token;
+  } catch (failure) {
+    showTokenProblem(sso.currentUser() ? failure.message : '');
+    throw failure;
+  }
+}
+
+function showTokenProblem(text) {
+  const banner = byId('token-problem');
+  if (banner.textContent !== text) { // An alert is read aloud each time that it is drawn.
+    banner.textContent = text;
+    banner.hidden = !text;
+  }
+}
+
+/** @param credentials `{user, password}`, `{token}`, `{isSso}` or null */
 function connected(credentials) {
-  const { user, password, token } = credentials ?? {};
+  const { user, password, token, isSso } = credentials ?? {};
   return connect(address('.').href, {
-    ...(token ? { token } : { user, password }), credentials: CREDENTIALS, socket: true, session: '30s', check: false,
+    ...(token ? { token } : { user, password }), auth: isSso ? ssoToken : undefined, socket: true, session: '30s', check: false,
   });
 }
 
@@ -26,7 +46,7 @@ function connected(credentials) {
  * somebody has signed in or out, or the token is refused; `session` when there is another one.
  */
 export class Client extends EventTarget {
-  /** `{user, password}` or `{user, token}`, `user` being what the page calls the token's owner; or null. */
+  /** `{user, password}`, `{user, token}` or `{user, isSso}`, `user` being what the page calls the token's owner; or null. */
   #credentials;
   #quorate;
   /** Clients of earlier callers, which own ephemeral znodes. */
@@ -47,7 +67,7 @@ export class Client extends EventTarget {
 
   /** With the credentials that this tab has kept. */
   static async begin() {
-    const credentials = JSON.parse(sessionStorage.getItem(KEPT));
+    const credentials = sso.currentUser() ? { user: sso.currentUser(), isSso: true } : JSON.parse(sessionStorage.getItem(KEPT));
     return new Client(credentials, await connected(credentials));
   }
 
@@ -126,7 +146,11 @@ export class Client extends EventTarget {
     } else if (before !== quorate) {
       before.close();
     }
-    if (credentials) {
+    if (!credentials?.isSso) {
+      showTokenProblem('');
+      sso.signOut().then((warning) => warning && notice(warning, 'bad'));
+    }
+    if (credentials && !credentials.isSso) {
       sessionStorage.setItem(KEPT, JSON.stringify(credentials));
     } else {
       sessionStorage.removeItem(KEPT);
@@ -145,7 +169,7 @@ export class Client extends EventTarget {
 
   /** Whether a token, not a password, says who asks. */
   get hasToken() {
-    return Boolean(this.#credentials?.token);
+    return Boolean(this.#credentials?.token || this.#credentials?.isSso);
   }
 
   /** Id of the session that owns the page's ephemeral znodes; undefined while there is none. */
@@ -279,6 +303,10 @@ function explained(failure) {
   }
   if (failure.code === 'CLOSED') {
     return new DOMException('The signed-in user changed.', 'AbortError');
+  }
+  if (failure.code === 'AUTHFAILED' && failure.status === 0) {
+    // The provider is unreachable, not the member. 424 is Failed Dependency.
+    return new QuorateError(failure.code, failure.cause.message, { status: 424, outcome: failure.outcome });
   }
   if (failure.status === 0) {
     return new QuorateError(failure.code, 'This member is not responding.', { outcome: failure.outcome });

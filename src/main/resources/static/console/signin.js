@@ -2,15 +2,19 @@
 
 import { button, byId, dialog, el, notice, put } from './dom.js';
 import { dropAllDrafts } from './drafts.js';
+import * as sso from './sso.js';
 
 /** For a page that shows more to those who have signed in. */
 export function signInButton() {
   return button('Sign in', () => byId('credentials').click(), { class: 'primary' });
 }
 
-/** @param changed called when the caller has become somebody else */
-export function signIn(client, changed) {
-  dialog('Sign in', (form, close) => {
+/**
+ * @param changed called when the caller has become somebody else
+ * @param earlierFailure the error of a sign-in with the provider, to show
+ */
+export function signIn(client, changed, earlierFailure) {
+  dialog(client.user && !client.isRefused ? 'Account' : 'Sign in', (form, close) => {
     const user = el('input', { id: 'user', type: 'text', value: client.hasToken ? '' : client.user ?? '', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' });
     const password = el('input', { id: 'password', type: 'password', autocomplete: 'off' });
     const token = el('input', { id: 'token', type: 'password', autocomplete: 'off', spellcheck: 'false' });
@@ -19,7 +23,30 @@ export function signIn(client, changed) {
       close();
       changed();
     };
+    const show = ({ message }) => {
+      line.hidden = false;
+      line.textContent = `${message[0].toUpperCase()}${message.slice(1).replace(/[^.]$/, '$&.')}`;
+    };
+    const account = el('p', { id: 'account', hidden: !client.user }, sso.describeUser(client.user, []));
+    const submit = el('button', { type: 'submit', class: 'primary' }, 'Sign in');
+    if (earlierFailure) {
+      show({ message: `Sign-in failed: ${earlierFailure.message}` });
+    }
+    if (client.hasToken) {
+      client.status('identity?consistency=local').then(({ identities }) => {
+        account.textContent = sso.describeUser(client.user, identities);
+      }, ({ message }) => {
+        account.textContent = message;
+      });
+    }
+    sso.fetchSettings().then((settings) => {
+      if (settings && (!sso.currentUser() || client.isRefused)) {
+        account.after(button('Sign in with SSO', () => sso.begin(settings).catch(show), { id: 'sso', class: 'primary', title: settings.issuer }));
+        submit.classList.remove('primary');
+      }
+    }, show);
     put(form, [
+      account,
       el('p', { class: 'quiet' }, 'Credentials are kept in this tab until you close it or sign out.'),
       field('User', user),
       field('Password', password),
@@ -32,7 +59,7 @@ export function signIn(client, changed) {
           left();
         }, { id: 'sign-out' }),
         button('Cancel', close),
-        el('button', { type: 'submit', class: 'primary' }, 'Sign in'))]);
+        submit)]);
     form.addEventListener('submit', async (event) => {
       event.preventDefault();
       const bearer = token.value.trim().replace(/^Bearer\s+/i, '');
@@ -44,8 +71,7 @@ export function signIn(client, changed) {
         await (bearer ? client.signIn({ user: subject(bearer), token: bearer }) : withPassword(client, name, password.value));
         left();
       } catch (failure) {
-        line.hidden = false;
-        line.textContent = `${failure.message[0].toUpperCase()}${failure.message.slice(1).replace(/[^.]$/, '$&.')}`;
+        show(failure);
       }
     });
   });

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * All configuration keys, each with its name, default, format and description. The table in
@@ -311,6 +312,22 @@ public final class ConfigKeys {
           HttpConfiguration.HOSTS_FORMAT,
           "Host names accepted in the `Host` header. IP addresses, `localhost`, this machine's host"
               + " name and the names in `quorate.members` are always accepted");
+
+  static final ConfigKey<Optional<String>> LOGIN_CLIENT_ID =
+      define(
+          "quorate.login.client-id",
+          "",
+          text("a client ID").orEmpty(),
+          "Public OpenID Connect client with which the console, Swagger UI and `quorate login`"
+              + " sign in. Requires `spring.security.oauth2.resourceserver.jwt.issuer-uri`");
+
+  static final ConfigKey<List<String>> LOGIN_SCOPES =
+      define(
+          "quorate.login.scopes",
+          "openid,profile,offline_access",
+          ValueFormats.list(
+              Pattern.compile("[!-~]+"), "`openid,groups,…`", "a comma-separated list of scopes"),
+          "OAuth scopes that a sign-in requests");
 
   static final ConfigKey<Integer> ZOOKEEPER_PORT =
       define(

@@ -2,6 +2,7 @@ package io.quorate.config;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
@@ -13,13 +14,17 @@ import java.util.regex.Pattern;
  * @param corsOrigins browser origins that may read responses
  * @param allowedHosts names accepted in the {@code Host} header, in addition to the member's own;
  *     {@code *} for any
+ * @param loginClientId the OpenID Connect client with which users sign in
+ * @param loginScopes the scopes that a sign-in requests
  */
 public record HttpConfiguration(
     Duration maxSessionTimeout,
     DefaultAcl defaultAcl,
     List<String> allowedOrigins,
     List<String> corsOrigins,
-    List<String> allowedHosts) {
+    List<String> allowedHosts,
+    Optional<String> loginClientId,
+    List<String> loginScopes) {
 
   static final ValueFormat<List<String>> ORIGINS_FORMAT =
       ValueFormats.list(
@@ -49,6 +54,8 @@ public record HttpConfiguration(
         values.get(ConfigKeys.DEFAULT_ACL),
         values.get(ConfigKeys.ALLOWED_ORIGINS),
         values.get(ConfigKeys.CORS_ORIGINS),
-        values.get(ConfigKeys.ALLOWED_HOSTS));
+        values.get(ConfigKeys.ALLOWED_HOSTS),
+        values.get(ConfigKeys.LOGIN_CLIENT_ID),
+        values.get(ConfigKeys.LOGIN_SCOPES));
   }
 }

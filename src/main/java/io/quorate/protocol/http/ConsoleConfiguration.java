@@ -1,5 +1,6 @@
 package io.quorate.protocol.http;
 
+import io.quorate.protocol.http.access.LoginSettings;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import org.springframework.context.annotation.Configuration;
@@ -16,26 +17,38 @@ class ConsoleConfiguration implements WebMvcConfigurer {
 
   /**
    * Allows same-origin resources only, with no inline code or framing, because the console can
-   * delete subtrees.
+   * delete subtrees. The placeholder is for the origin of the sign-in provider.
    */
   private static final String CONTENT_SECURITY_POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src"
-          + " 'self';"
+          + " 'self'%s;"
           // The client runs its timers in a worker, because browsers throttle timers on hidden
           // pages.
           + " worker-src 'self' blob:;"
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+  private final String contentSecurityPolicy;
+
+  ConsoleConfiguration(LoginSettings login) {
+    String provider =
+        login
+            .client()
+            .map(LoginSettings.PublicClient::issuer)
+            .map(issuer -> " " + issuer.getScheme() + "://" + issuer.getRawAuthority())
+            .orElse("");
+    contentSecurityPolicy = CONTENT_SECURITY_POLICY.formatted(provider);
+  }
 
   @Override
   public void addInterceptors(InterceptorRegistry registry) {
     registry.addInterceptor(new HeaderInterceptor()).addPathPatterns(CONSOLE_PATHS);
   }
 
-  private static final class HeaderInterceptor implements HandlerInterceptor {
+  private final class HeaderInterceptor implements HandlerInterceptor {
     @Override
     public boolean preHandle(
         HttpServletRequest request, HttpServletResponse response, Object handler) {
-      response.setHeader("Content-Security-Policy", CONTENT_SECURITY_POLICY);
+      response.setHeader("Content-Security-Policy", contentSecurityPolicy);
       response.setHeader("X-Content-Type-Options", "nosniff");
       response.setHeader("Referrer-Policy", "no-referrer");
       // Browsers revalidate on every load, so a page never mixes files of two releases.

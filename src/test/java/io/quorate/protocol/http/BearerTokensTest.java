@@ -114,6 +114,15 @@ class BearerTokensTest {
   }
 
   @Test
+  void signInIsOffWithoutAClientId() {
+    assertThat(server.http().get("/login").status()).isEqualTo(404);
+    assertThat(server.http().get("/console.js").header("Content-Security-Policy"))
+        .contains("connect-src 'self';");
+    assertThat(server.http().get("/swagger-ui/swagger-initializer.js").text())
+        .doesNotContain("console/");
+  }
+
+  @Test
   void everyResourceRejectsForgedToken() {
     for (String resource :
         List.of("/znodes/a", "/diff?from=0x0", "/cluster", "/policies", "/watch", "/locks/a")) {

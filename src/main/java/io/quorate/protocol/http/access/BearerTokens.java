@@ -8,7 +8,6 @@ import io.quorate.security.auth.EtcdTokens;
 import io.quorate.server.Clock;
 import io.quorate.state.tree.Identity;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -19,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.env.Environment;
 import org.springframework.security.oauth2.core.OAuth2Error;
 import org.springframework.security.oauth2.jwt.BadJwtException;
 import org.springframework.security.oauth2.jwt.Jwt;
@@ -41,7 +39,6 @@ import org.springframework.stereotype.Component;
  */
 @Component
 public final class BearerTokens {
-  private static final String PROPERTY_PREFIX = "spring.security.oauth2.resourceserver.jwt.";
   private static final String SCHEME = "Bearer ";
   private static final String ETCD_TOKEN_REVOKED =
       "the etcd token has expired or was revoked; get a new one from /v3/auth/authenticate";
@@ -65,8 +62,7 @@ public final class BearerTokens {
   private final EtcdBearerTokens etcdTokens;
   private final Authenticator authenticator;
   private final Clock clock;
-  private final String subjectClaim;
-  private final String groupsClaim;
+  private final JwtSettings settings;
 
   /** LRU cache of verified tokens. Guarded by itself. */
   private final Map<String, CachedToken> cache =
@@ -86,14 +82,12 @@ public final class BearerTokens {
       EtcdBearerTokens etcdTokens,
       Authenticator authenticator,
       Clock clock,
-      Environment environment) {
+      JwtSettings settings) {
     this.decoder = Optional.ofNullable(decoder.getIfAvailable());
     this.etcdTokens = etcdTokens;
     this.authenticator = authenticator;
     this.clock = clock;
-    this.subjectClaim = environment.getProperty(PROPERTY_PREFIX + "principal-claim-name", "sub");
-    this.groupsClaim =
-        environment.getProperty(PROPERTY_PREFIX + "authorities-claim-name", "groups");
+    this.settings = settings;
   }
 
   /**
@@ -162,7 +156,7 @@ public final class BearerTokens {
 
   private Jwt decode(String token) {
     if (decoder.isEmpty()) {
-      throw invalidToken("bearer tokens are not enabled; set " + PROPERTY_PREFIX + "issuer-uri");
+      throw invalidToken("bearer tokens are not enabled; set " + JwtSettings.PREFIX + "issuer-uri");
     }
     try {
       return decoder.get().decode(token);
@@ -192,13 +186,13 @@ public final class BearerTokens {
   }
 
   private Bearer toBearer(Jwt token) {
-    String subject = token.getClaimAsString(subjectClaim);
+    String subject = token.getClaimAsString(settings.subjectClaim());
     if (subject == null || subject.isBlank()) {
-      throw invalidToken("it has no \"" + subjectClaim + "\" claim");
+      throw invalidToken("it has no \"" + settings.subjectClaim() + "\" claim");
     }
     var identities =
         new LinkedHashSet<Identity>(authenticator.identitiesOf(new Identity("jwt", subject)));
-    List<String> groups = groups(token.getClaims().get(groupsClaim));
+    List<String> groups = settings.groups(token);
     if (groups.size() > MAX_GROUPS) {
       throw invalidToken("it has more than " + MAX_GROUPS + " groups");
     }
@@ -208,18 +202,6 @@ public final class BearerTokens {
     return new Bearer(
         List.copyOf(identities),
         expiresAt == null ? Long.MAX_VALUE : expiresAt.toEpochMilli() + CLOCK_SKEW_MS);
-  }
-
-  /** Parses the groups claim, which is a list of names or a single name. */
-  private static List<String> groups(@Nullable Object claim) {
-    var groups = new ArrayList<String>();
-    if (claim instanceof String name) {
-      groups.add(name);
-    } else if (claim instanceof Iterable<?> names) {
-      names.forEach(each -> groups.add(String.valueOf(each)));
-    }
-    groups.removeIf(String::isBlank);
-    return groups;
   }
 
   /** Builds the {@code invalid_token} error of RFC 6750, section 3. */

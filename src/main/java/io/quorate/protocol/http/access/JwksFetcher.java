@@ -1,7 +1,13 @@
 package io.quorate.protocol.http.access;
 
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.proc.JWSVerificationKeySelector;
+import com.nimbusds.jose.proc.SecurityContext;
+import io.quorate.server.Clock;
 import io.quorate.server.limit.RateLimiter;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.util.Set;
 import org.springframework.boot.security.oauth2.server.resource.autoconfigure.JwkSetUriJwtDecoderBuilderCustomizer;
 import org.springframework.http.HttpRequest;
 import org.springframework.http.client.ClientHttpRequestExecution;
@@ -25,8 +31,19 @@ final class JwksFetcher
   /** Verifying the first token takes 2 requests. */
   private static final int REQUESTS_PER_SECOND = 5;
 
+  /** After a timeout, requests fail at once for this long instead of queueing behind each other. */
+  private static final long TIMEOUT_BACKOFF_MS = 15_000;
+
+  private final Set<JWSAlgorithm> algorithms;
+  private final Clock clock;
+  private volatile long retryAtMs = Long.MIN_VALUE;
   private final RateLimiter rateLimiter =
       new RateLimiter(REQUESTS_PER_SECOND, 0, 0, System::nanoTime);
+
+  JwksFetcher(JwtSettings settings, Clock clock) {
+    this.algorithms = settings.algorithms();
+    this.clock = clock;
+  }
 
   @Override
   public void customize(JwkSetUriJwtDecoderBuilder decoder) {
@@ -36,6 +53,15 @@ final class JwksFetcher
     var rest = new RestTemplate(requestFactory);
     rest.getInterceptors().add(this);
     decoder.restOperations(rest);
+    // Spring would accept only the algorithms of the keys that were published at the first request.
+    decoder.jwtProcessorCustomizer(
+        processor -> {
+          var selector =
+              (JWSVerificationKeySelector<SecurityContext>) processor.getJWSKeySelector();
+          processor.setJWSKeySelector(
+              new JWSVerificationKeySelector<>(
+                  algorithms, new LastKnownKeys(selector.getJWKSource(), clock)));
+        });
   }
 
   @Override
@@ -45,6 +71,14 @@ final class JwksFetcher
       throw new IOException(
           "JWKS request rate limit reached; the keys were requested a moment ago");
     }
-    return execution.execute(request, body);
+    if (clock.monotonicMs() < retryAtMs) {
+      throw new IOException("the previous request to the provider timed out");
+    }
+    try {
+      return execution.execute(request, body);
+    } catch (SocketTimeoutException e) {
+      retryAtMs = clock.monotonicMs() + TIMEOUT_BACKOFF_MS;
+      throw e;
+    }
   }
 }

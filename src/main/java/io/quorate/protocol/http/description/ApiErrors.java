@@ -145,6 +145,7 @@ final class ApiErrors {
       case NOT_FOUND ->
           hasParameter(operation, "path", "id", "Quorate-Holding")
               || path.startsWith("/mirror")
+              || path.equals("/login")
               || OPTIONAL_RESOURCES.contains(operation.getTags().getFirst());
       case CONFLICT -> isWrite;
       case GONE ->

@@ -22,7 +22,7 @@ import org.springframework.security.oauth2.jwt.JwtDecoderInitializationException
 class JwksFetcherTest {
   @Test
   void requestsToProviderAreRateLimited() throws IOException {
-    var fetcher = new JwksFetcher();
+    var fetcher = new JwksFetcher(new JwtSettings(new StandardEnvironment()), mock());
     HttpRequest request = mock(HttpRequest.class);
     ClientHttpRequestExecution provider = mock(ClientHttpRequestExecution.class);
 
@@ -54,7 +54,7 @@ class JwksFetcherTest {
             mock(),
             new Authenticator(Optional.empty()),
             mock(),
-            new StandardEnvironment());
+            new JwtSettings(new StandardEnvironment()));
 
     assertThatThrownBy(() -> tokens.verify("Bearer x", true)).hasMessageContaining("no such host");
   }

@@ -1,0 +1,41 @@
+package io.quorate.protocol.http.policy;
+
+import io.quorate.protocol.http.access.LoginSettings;
+import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.exchange.RequestTarget;
+import io.quorate.protocol.http.exchange.Response;
+import jakarta.servlet.http.HttpServletRequest;
+import java.util.List;
+import java.util.Map;
+import org.springframework.stereotype.Controller;
+
+/** Serves {@code GET /login}. */
+@Controller
+class LoginController implements LoginApi {
+  private final LoginSettings settings;
+
+  LoginController(LoginSettings settings) {
+    this.settings = settings;
+  }
+
+  @Override
+  public Response loginProvider(HttpServletRequest request) {
+    RequestTarget.of(request, List.of());
+    LoginSettings.PublicClient client =
+        settings
+            .client()
+            .orElseThrow(
+                () ->
+                    new Problem(
+                        404, "NONODE", "sign-in is not configured; set quorate.login.client-id"));
+    return Response.of(200)
+        .json(
+            Map.of(
+                "issuer",
+                client.issuer().toString(),
+                "clientId",
+                client.id(),
+                "scopes",
+                client.scopes()));
+  }
+}
