@@ -52,6 +52,7 @@
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <re2j.version>1.8</re2j.version>
     <picocli.version>4.7.7</picocli.version>
+    <oauth2-oidc-sdk.version>11.39</oauth2-oidc-sdk.version>
     <vertx.version>5.2.3</vertx.version>
     <awssdk.version>2.59.7</awssdk.version>
     <errorprone.version>2.52.0</errorprone.version>
@@ -183,6 +184,13 @@
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
+    </dependency>
+
+    <!-- The OAuth flows of "quorate login". -->
+    <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>oauth2-oidc-sdk</artifactId>
+      <version>${oauth2-oidc-sdk.version}</version>
     </dependency>
 
     <!-- For tests of other programs, which bring their own: see docs/using/embedded.md. -->

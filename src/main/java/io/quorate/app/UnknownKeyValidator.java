@@ -52,6 +52,8 @@ final class UnknownKeyValidator
           "QUORATE_FENCE",
           "QUORATE_USER",
           "QUORATE_TOKEN",
+          "QUORATE_TOKEN_FILE",
+          "QUORATE_TOKEN_COMMAND",
           "QUORATE_TRUSTED",
           "QUORATE_CERTIFICATE",
           "QUORATE_KEY");

@@ -7,6 +7,7 @@ import io.quorate.cli.client.ControlCharacters;
 import io.quorate.cli.client.Printer;
 import io.quorate.cli.client.Printer.OutputFormat;
 import io.quorate.cli.client.ProcessArguments;
+import io.quorate.cli.login.LoginStore;
 import io.quorate.client.QuorateException;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -298,10 +299,14 @@ public final class Cli {
             WriteCommands.Delete.class,
             WriteCommands.Txn.class,
             OperatorCommands.Restore.class,
-            PurgeCommand.class,
             PurgeCommand.class));
     groups.put(
-        "Access control commands:", byName(WriteCommands.AclCommand.class, PolicyCommands.class));
+        "Access control commands:",
+        byName(
+            LoginCommands.Login.class,
+            LoginCommands.Logout.class,
+            WriteCommands.AclCommand.class,
+            PolicyCommands.class));
     groups.put(
         "Subtree commands:",
         byName(
@@ -396,7 +401,15 @@ public final class Cli {
   }
 
   CliClient client() {
-    return new CliClient(ConnectionSettings.of(server, user));
+    ConnectionSettings settings = connectionSettings();
+    return new CliClient(
+        settings.hasCredentials()
+            ? settings
+            : settings.withTokens(LoginStore.ofUser().tokensFor(settings.servers())));
+  }
+
+  ConnectionSettings connectionSettings() {
+    return ConnectionSettings.of(server, user);
   }
 
   boolean isJson() {

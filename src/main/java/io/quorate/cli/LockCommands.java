@@ -75,11 +75,14 @@ final class LockCommands {
       }
     }
 
-    /** Sends a request. If its session has expired, the Java client retries with a new one. */
-    Response sendInSession(Request request) {
-      Response response = client().sendUnchecked(request);
-      if (response.status() == HTTP_GONE) {
-        throw QuorateException.of(HTTP_GONE, response.body());
+    /**
+     * See {@link CliClient#poll}. If the session has expired, the Java client retries with a new
+     * one.
+     */
+    Optional<Response> pollInSession(Request request) {
+      Optional<Response> response = client().poll(request);
+      if (response.isPresent() && response.get().status() == HTTP_GONE) {
+        throw QuorateException.of(HTTP_GONE, response.get().body());
       }
       return response;
     }
@@ -207,7 +210,14 @@ final class LockCommands {
         }
         Request request =
             Request.of("POST", CliClient.target("/locks", path)).headers(sessionHeaders).json(body);
-        Response response = sendInSession(noWait ? request : request.longPoll(wait));
+        Optional<Response> polled = pollInSession(noWait ? request : request.longPoll(wait));
+        if (polled.isEmpty()) {
+          if (noWait) {
+            throw CliException.failed("cannot acquire " + path + " without a valid token");
+          }
+          continue;
+        }
+        Response response = polled.get();
         if (response.status() == 201) {
           return toLockNode(response.json());
         }
@@ -303,13 +313,19 @@ final class LockCommands {
       while (true) {
         // Joining is idempotent: the same session gets the same znode.
         Request join = Request.of("POST", group).headers(sessionHeaders).json(body);
-        JsonNode joined = sendInSession(join).requireSuccess().json();
+        Optional<Response> polled = pollInSession(join);
+        if (polled.isEmpty()) {
+          continue;
+        }
+        JsonNode joined = polled.get().requireSuccess().json();
         if (joined.path("leader").asBoolean(false)) {
           return toLockNode(joined);
         }
-        etag =
-            ReadCommands.longPoll(client(), group + "?view=leader", etag, POLL_TIMEOUT)
-                .header("ETag");
+        Request leaderChange =
+            Request.of("GET", group + "?view=leader")
+                .header("If-None-Match", etag)
+                .longPoll(POLL_TIMEOUT);
+        etag = client().poll(leaderChange).map(response -> response.header("ETag")).orElse(null);
       }
     }
   }

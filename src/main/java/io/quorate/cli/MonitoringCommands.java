@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -65,10 +66,15 @@ final class MonitoringCommands {
     @Override
     public Integer call() throws InterruptedException {
       boolean isLive = !once && printer().isInteractive() && !cli.isJson();
+      List<CliClient> members = client().servers().stream().map(client()::forServer).toList();
       do {
         var activities = new ArrayList<JsonNode>();
-        for (URI server : client().servers()) {
-          activities.add(client().forServer(server).send(Request.of("GET", "/activity")).json());
+        for (CliClient member : members) {
+          Optional<CliClient.Response> response;
+          do {
+            response = member.poll(Request.of("GET", "/activity"));
+          } while (response.isEmpty());
+          activities.add(response.get().requireSuccess().json());
         }
         if (cli.isJson()) {
           activities.forEach(printer()::json);

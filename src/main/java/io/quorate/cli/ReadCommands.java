@@ -11,7 +11,6 @@ import io.quorate.cli.client.RemoteZnode;
 import io.quorate.cli.client.Secrets;
 import io.quorate.cli.subtree.SubtreeReader;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -326,14 +325,5 @@ final class ReadCommands {
       }
       return Cli.EXIT_OK;
     }
-  }
-
-  /**
-   * Long-polls {@code target}. Returns when its ETag differs from {@code etag}, or after {@code
-   * wait}.
-   */
-  static Response longPoll(CliClient client, String target, @Nullable String etag, Duration wait) {
-    return client.sendUnchecked(
-        Request.of("GET", target).header("If-None-Match", etag).longPoll(wait));
   }
 }

@@ -92,7 +92,7 @@ final class SupervisedProcess implements AutoCloseable {
       Optional<Loss> loss = awaitExitOrLoss(tree, holding, name);
       if (loss.isPresent()) {
         tree.terminate(this::killDeadlineMs);
-        throw CliException.failed(loss.get().cause() + "; " + name + " was terminated");
+        throw CliException.failed(holding.describe(loss.get()) + "; " + name + " was terminated");
       }
       return tree.root().exitValue();
     } catch (IOException e) {

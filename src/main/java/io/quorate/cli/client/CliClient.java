@@ -1,5 +1,6 @@
 package io.quorate.cli.client;
 
+import io.quorate.client.ErrorCode;
 import io.quorate.client.Quorate;
 import io.quorate.client.QuorateException;
 import io.quorate.client.RawResponse;
@@ -11,6 +12,9 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -27,6 +31,8 @@ public final class CliClient {
 
   private final ConnectionSettings settings;
   private final Quorate quorate;
+  private volatile boolean wasTokenAccepted;
+  private volatile boolean isWaitingForToken;
 
   public CliClient(ConnectionSettings settings) {
     this.settings = settings;
@@ -191,26 +197,78 @@ public final class CliClient {
 
   /** Like {@link #send}, but returns an error response instead of throwing. */
   public Response sendUnchecked(Request request) {
-    Response response;
     try {
-      response =
-          new Response(
-              quorate
-                  .withTimeout(request.timeout)
-                  .send(
-                      request.method,
-                      request.target,
-                      request.headers,
-                      request.body,
-                      request.options));
+      return exchange(request);
     } catch (QuorateException e) {
-      String message = String.valueOf(e.getMessage());
-      if (message.contains("certification path")) {
-        message += ". Set QUORATE_TRUSTED to the file with the CA certificate";
-      } else if (e.outcome() == QuorateException.Outcome.NOT_APPLIED) {
-        message += ". Use --server to specify other members";
+      throw withRemedy(e);
+    }
+  }
+
+  /**
+   * Like {@link #sendUnchecked}, for a request that a long-running command repeats.
+   *
+   * @return empty, after a pause, if the token has expired and a new one may still come
+   */
+  public Optional<Response> poll(Request request) {
+    boolean canWait = settings.tokens().isPresent() && wasTokenAccepted;
+    QuorateException failure;
+    try {
+      Response response = exchange(request);
+      if (!canWait
+          || response.status() != 401
+          || response.header("WWW-Authenticate").equals("Quorate-Session")) {
+        isWaitingForToken = false;
+        return Optional.of(response);
       }
-      throw CliException.of(e, 0, message);
+      failure = response.raw.error().orElseThrow();
+    } catch (QuorateException e) {
+      boolean isFinal = e.getCause() instanceof QuorateException; // see TokenSource.finalFailure
+      if (!canWait || e.errorCode() != ErrorCode.AUTHFAILED || isFinal) {
+        throw withRemedy(e);
+      }
+      failure = e;
+    }
+    if (!isWaitingForToken) {
+      isWaitingForToken = true;
+      onTokenWait(failure);
+    }
+    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(TokenSource.MIN_RELOAD_INTERVAL_MS));
+    return Optional.empty();
+  }
+
+  private void onTokenWait(QuorateException failure) {
+    settings.tokens().ifPresent(TokenSource::onRejected);
+    System.err.println(
+        "quorate: waiting for a valid token: "
+            + ControlCharacters.escapeLine(CliException.describe(failure)));
+  }
+
+  private static CliException withRemedy(QuorateException failure) {
+    if (failure.errorCode() == ErrorCode.AUTHFAILED) {
+      return CliException.of(failure);
+    }
+    String message = String.valueOf(failure.getMessage());
+    if (message.contains("certification path")) {
+      message += ". Set QUORATE_TRUSTED to the file with the CA certificate";
+    } else if (failure.outcome() == QuorateException.Outcome.NOT_APPLIED) {
+      message += ". Use --server to specify other members";
+    }
+    return CliException.of(failure, 0, message);
+  }
+
+  private Response exchange(Request request) {
+    var response =
+        new Response(
+            quorate
+                .withTimeout(request.timeout)
+                .send(
+                    request.method,
+                    request.target,
+                    request.headers,
+                    request.body,
+                    request.options));
+    if (response.status() != 401) {
+      wasTokenAccepted = true;
     }
     if (response.status() < 400 && response.raw.error().isPresent()) {
       throw CliException.of(
@@ -242,7 +300,8 @@ public final class CliClient {
   /** Returns a client with the same credentials that uses only {@code server}. */
   public CliClient forServer(URI server) {
     return new CliClient(
-        new ConnectionSettings(List.of(server), settings.credentials(), settings.tls()));
+        new ConnectionSettings(
+            List.of(server), settings.credentials(), settings.tokens(), settings.tls()));
   }
 
   /**
@@ -263,6 +322,7 @@ public final class CliClient {
       var connection = Quorate.to(servers().stream().map(URI::toString).toArray(String[]::new));
       settings.tls().ifPresent(connection::tls);
       settings.credentials().forEach(connection::header);
+      settings.tokens().ifPresent(tokens -> connection.auth(tokens).onTokenWait(this::onTokenWait));
       return connection.shortLived();
     } catch (IllegalArgumentException e) {
       throw CliException.failed(String.valueOf(e.getMessage()));

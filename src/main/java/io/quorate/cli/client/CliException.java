@@ -38,7 +38,18 @@ public final class CliException extends RuntimeException {
 
   /** Converts a failure of the Java client. */
   public static CliException of(QuorateException thrown) {
-    return of(thrown, thrown.status(), thrown.getMessage() + " (" + thrown.code() + ")");
+    return of(thrown, thrown.status(), describe(thrown) + " (" + thrown.code() + ")");
+  }
+
+  /** Returns the message of a failure, or that of the {@link TokenSource} that caused it. */
+  static String describe(QuorateException thrown) {
+    for (Throwable cause = thrown.getCause(); cause != null; cause = cause.getCause()) {
+      if (cause instanceof CliException) {
+        boolean isUnknown = thrown.outcome() == QuorateException.Outcome.UNKNOWN;
+        return cause.getMessage() + (isUnknown ? "; the write may have been applied" : "");
+      }
+    }
+    return String.valueOf(thrown.getMessage());
   }
 
   /** Creates an exception whose exit status reflects the outcome of {@code thrown}. */

@@ -1,5 +1,6 @@
 package io.quorate.cli.client;
 
+import io.quorate.cli.client.TokenSource.Token;
 import io.quorate.security.tls.CertificateChainAndKey;
 import io.quorate.security.tls.Pem;
 import io.quorate.security.tls.TlsManagers;
@@ -18,7 +19,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -28,16 +31,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * The servers and credentials of a command. In order of precedence they come from the command's
  * options, the environment ({@code QUORATE_SERVER}, {@code QUORATE_USER}, {@code QUORATE_TOKEN},
- * {@code QUORATE_TRUSTED}, {@code QUORATE_CERTIFICATE}, {@code QUORATE_KEY}), and {@code
- * ~/.config/quorate/config} (see {@link SettingsFile}).
+ * {@code QUORATE_TOKEN_FILE}, {@code QUORATE_TOKEN_COMMAND}, {@code QUORATE_TRUSTED}, {@code
+ * QUORATE_CERTIFICATE}, {@code QUORATE_KEY}), and {@code ~/.config/quorate/config} (see {@link
+ * SettingsFile}).
  *
  * @param servers base URLs, at least one
  * @param credentials authentication headers
+ * @param tokens the source of a token that can change while the command runs
  * @param tls the TLS context with the configured CAs and client certificate; empty if neither is
  *     set
  */
 public record ConnectionSettings(
-    List<URI> servers, Map<String, String> credentials, Optional<SSLContext> tls) {
+    List<URI> servers,
+    Map<String, String> credentials,
+    Optional<TokenSource> tokens,
+    Optional<SSLContext> tls) {
+  private static final List<String> TOKEN_SETTINGS =
+      List.of("token", "token-file", "token-command");
   private static final String DEFAULT_SERVER = "http://localhost:8080";
 
   /**
@@ -61,7 +71,7 @@ public record ConnectionSettings(
   public static ConnectionSettings of(@Nullable String server, @Nullable String user) {
     Map<String, String> environment = ProcessArguments.environment();
     boolean isServerSpecified = server != null || environment.containsKey("QUORATE_SERVER");
-    return of(server, user, environment, SettingsFile.read(isServerSpecified));
+    return of(server, user, environment, () -> SettingsFile.read(isServerSpecified));
   }
 
   public static ConnectionSettings of(
@@ -69,6 +79,16 @@ public record ConnectionSettings(
       @Nullable String user,
       Map<String, String> environment,
       Map<String, String> file) {
+    return of(server, user, environment, () -> file);
+  }
+
+  static ConnectionSettings of(
+      @Nullable String server,
+      @Nullable String user,
+      Map<String, String> environment,
+      Supplier<Map<String, String>> currentFile) {
+    Map<String, String> file = currentFile.get();
+    Optional<Supplier<Token>> tokenLoader = Optional.empty();
     var credentials = new HashMap<String, String>();
     List<URI> servers = new ArrayList<>();
     String serverList = resolve(server, environment, file, "server");
@@ -82,7 +102,8 @@ public record ConnectionSettings(
       }
       servers.add(url);
     }
-    String token = resolve(null, environment, file, "token");
+    String tokenSetting = tokenSetting(environment, file);
+    String token = resolve(null, environment, file, tokenSetting);
     String userAndPassword = resolve(user, environment, file, "user");
     if (userAndPassword == null && urlUserInfo != null) {
       userAndPassword = URLDecoder.decode(urlUserInfo.replace("+", "%2B"), StandardCharsets.UTF_8);
@@ -96,14 +117,73 @@ public record ConnectionSettings(
           "Basic "
               + Base64.getEncoder()
                   .encodeToString(userAndPassword.getBytes(StandardCharsets.UTF_8)));
+    } else if (token != null && tokenSetting.equals("token-file")) {
+      tokenLoader = Optional.of(() -> TokenLoaders.fromFile(expandHome(token)));
+    } else if (token != null && tokenSetting.equals("token-command")) {
+      tokenLoader =
+          Optional.of(() -> TokenLoaders.fromCommand(token, TokenLoaders.COMMAND_TIMEOUT));
     } else if (token != null) {
       if (!token.chars().allMatch(c -> c > ' ' && c < 127)) {
         throw CliException.failed("the token contains invalid characters, such as a space");
       }
       credentials.put("Authorization", "Bearer " + token);
+      if (!environment.containsKey(variable("token"))) {
+        tokenLoader = Optional.of(() -> reloadToken(file, currentFile.get()));
+      }
     }
     return new ConnectionSettings(
-        List.copyOf(servers), credentials, createSslContext(environment, file));
+        List.copyOf(servers),
+        credentials,
+        tokenLoader.map(loader -> new TokenSource(loader, System::currentTimeMillis)),
+        createSslContext(environment, file));
+  }
+
+  /** Whether a password or a token is configured. */
+  public boolean hasCredentials() {
+    return !credentials.isEmpty() || tokens.isPresent();
+  }
+
+  /** Returns these settings with {@code source} instead of the configured password or token. */
+  public ConnectionSettings withTokens(Optional<TokenSource> source) {
+    return new ConnectionSettings(servers, Map.of(), source, tls);
+  }
+
+  /**
+   * Returns the token setting that applies. Any of them in the environment overrides all in the
+   * file.
+   */
+  private static String tokenSetting(Map<String, String> environment, Map<String, String> file) {
+    List<String> names =
+        TOKEN_SETTINGS.stream().filter(name -> environment.containsKey(variable(name))).toList();
+    String location = names.isEmpty() ? "the configuration file" : "the environment";
+    if (names.isEmpty()) {
+      names = TOKEN_SETTINGS.stream().filter(file::containsKey).toList();
+    }
+    if (names.size() > 1) {
+      throw CliException.failed(
+          location + " sets " + String.join(" and ", names) + "; keep one of them");
+    }
+    return names.isEmpty() ? "token" : names.getFirst();
+  }
+
+  /** A file that now names another server has that server's token, which must not be sent here. */
+  private static Token reloadToken(Map<String, String> atStart, Map<String, String> current) {
+    String token = current.get("token");
+    if (token == null || !Objects.equals(atStart.get("server"), current.get("server"))) {
+      throw CliException.failed("the configuration file no longer has a token for this server");
+    }
+    return TokenLoaders.uncached(token);
+  }
+
+  private static String variable(String name) {
+    return "QUORATE_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
+  }
+
+  /** Expands a leading {@code ~/}, because no shell does so for a path from the settings file. */
+  private static Path expandHome(String name) {
+    return name.startsWith("~/")
+        ? ProcessArguments.home().resolve(name.substring(2))
+        : ProcessArguments.path(name);
   }
 
   private static @Nullable String resolve(
@@ -114,7 +194,7 @@ public record ConnectionSettings(
     if (optionValue != null) {
       return sanitize("--" + name, optionValue);
     }
-    String variable = "QUORATE_" + name.toUpperCase(Locale.ROOT);
+    String variable = variable(name);
     String value = environment.get(variable);
     return value != null ? sanitize(variable, value) : file.get(name);
   }
@@ -130,7 +210,8 @@ public record ConnectionSettings(
     if (!name.toLowerCase(Locale.ROOT).endsWith("user")) { // a password may end with a space
       text = SURROUNDING_WHITESPACE.matcher(text).replaceAll("");
     }
-    if (text.matches("(?s)\".*\"|'.*'") && text.length() > 1) {
+    boolean isShellCommand = name.toLowerCase(Locale.ROOT).endsWith("command");
+    if (!isShellCommand && text.matches("(?s)\".*\"|'.*'") && text.length() > 1) {
       text = text.substring(1, text.length() - 1);
     }
     if (text.isEmpty()) {
@@ -212,15 +293,8 @@ public record ConnectionSettings(
     T parse(byte[] pem) throws IOException, GeneralSecurityException;
   }
 
-  /**
-   * Reads a PEM file. Expands a leading {@code ~/}, because no shell does so for a path from the
-   * settings file.
-   */
   private static <T> T readPem(String name, PemParser<T> parser) throws GeneralSecurityException {
-    Path file =
-        name.startsWith("~/")
-            ? ProcessArguments.home().resolve(name.substring(2))
-            : ProcessArguments.path(name);
+    Path file = expandHome(name);
     try {
       return parser.parse(Files.readAllBytes(file));
     } catch (FileSystemException e) {

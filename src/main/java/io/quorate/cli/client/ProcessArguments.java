@@ -91,7 +91,7 @@ public final class ProcessArguments {
   }
 
   /** The home directory of the user who runs this process. */
-  static Path home() {
+  public static Path home() {
     String home = System.getProperty("user.home", ".");
     return path(isLossless(home) ? home : environment().getOrDefault("HOME", home));
   }

@@ -18,10 +18,18 @@ import java.util.regex.Pattern;
  */
 final class SettingsFile {
   private static final List<String> NAMES =
-      List.of("server", "user", "token", "trusted", "certificate", "key");
+      List.of(
+          "server",
+          "user",
+          "token",
+          "token-file",
+          "token-command",
+          "trusted",
+          "certificate",
+          "key");
 
   private static final Pattern LINE =
-      Pattern.compile("(?i)(?:quorate[_.])?([a-z]+)(?:\\s*[=:]\\s*|\\s+)(.*)");
+      Pattern.compile("(?i)(?:quorate[_.])?([a-z_-]+)(?:\\s*[=:]\\s*|\\s+)(.*)");
 
   /** The escapes that {@code java.util.Properties} writes. Any other backslash is literal. */
   private static final Pattern ESCAPED = Pattern.compile("\\\\(?:u([0-9a-fA-F]{4})|([\\\\:=#! ]))");
@@ -58,15 +66,20 @@ final class SettingsFile {
         continue;
       }
       Matcher parts = LINE.matcher(line);
-      if (!parts.matches() || !NAMES.contains(parts.group(1).toLowerCase(Locale.ROOT))) {
+      if (!parts.matches() || !NAMES.contains(nameOf(parts))) {
         throw CliException.failed(
             location + " is invalid; it must begin with one of " + String.join("=, ", NAMES) + "=");
       }
-      String name = parts.group(1).toLowerCase(Locale.ROOT);
-      settings.put(
-          name, ConnectionSettings.sanitize(location + ", " + name, unescape(parts.group(2))));
+      String name = nameOf(parts);
+      // The backslashes of a command belong to the shell.
+      String value = name.equals("token-command") ? parts.group(2) : unescape(parts.group(2));
+      settings.put(name, ConnectionSettings.sanitize(location + ", " + name, value));
     }
     return settings;
+  }
+
+  private static String nameOf(Matcher line) {
+    return line.group(1).toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   private static String unescape(String value) {

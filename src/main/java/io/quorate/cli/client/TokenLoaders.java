@@ -1,0 +1,124 @@
+package io.quorate.cli.client;
+
+import io.quorate.cli.client.TokenSource.Token;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Loads the tokens of {@code token-file} and {@code token-command}. No error message contains a
+ * token.
+ */
+final class TokenLoaders {
+  static final int MAX_TOKEN_BYTES = 64 * 1024;
+
+  /** Below the request timeout, so that the error names the command. */
+  static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(25);
+
+  /** How long a command's token is cached if it is not a JWT with an expiry. */
+  private static final long OPAQUE_TOKEN_CACHE_MS = 60_000;
+
+  private TokenLoaders() {}
+
+  /** Returns a token that is read again for each request, and kept if that fails. */
+  static Token uncached(String value) {
+    return new Token(value, Long.MIN_VALUE, Long.MAX_VALUE);
+  }
+
+  static Token fromFile(Path file) {
+    try (InputStream in = Files.newInputStream(file)) {
+      return uncached(parse("the token file " + file, in.readNBytes(MAX_TOKEN_BYTES + 1)));
+    } catch (IOException e) {
+      throw CliException.failed(
+          "the token file " + file + " cannot be read: " + CliException.reason(e));
+    }
+  }
+
+  static Token fromCommand(String command, Duration timeout) {
+    String value = parse("the output of the token command", run(command, timeout));
+    long nowMs = System.currentTimeMillis();
+    return expiresAtMs(value)
+        .map(expiresAtMs -> Token.expiring(value, nowMs, expiresAtMs))
+        .orElseGet(() -> new Token(value, nowMs + OPAQUE_TOKEN_CACHE_MS, Long.MAX_VALUE));
+  }
+
+  private static byte[] run(String command, Duration timeout) {
+    boolean isWindows = System.getProperty("os.name", "").startsWith("Windows");
+    var builder =
+        new ProcessBuilder(
+            isWindows ? List.of("cmd", "/c", command) : List.of("sh", "-c", command));
+    Process process;
+    try {
+      process = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    } catch (IOException e) {
+      throw CliException.failed("the token command cannot be run: " + e.getMessage());
+    }
+    try {
+      return CompletableFuture.supplyAsync(
+              () -> output(process),
+              Thread.ofPlatform().daemon().name("quorate-token-command")::start)
+          .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+          .join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof CliException failure
+          ? failure
+          : CliException.failed(
+              "the token command did not finish within " + timeout.toSeconds() + " s");
+    } finally {
+      if (process.isAlive()) {
+        process.descendants().forEach(ProcessHandle::destroyForcibly);
+        process.destroyForcibly();
+      }
+    }
+  }
+
+  private static byte[] output(Process process) {
+    try (InputStream in = process.getInputStream()) {
+      process.getOutputStream().close();
+      byte[] output = in.readNBytes(MAX_TOKEN_BYTES + 1);
+      if (output.length <= MAX_TOKEN_BYTES && process.onExit().join().exitValue() != 0) {
+        throw CliException.failed(
+            "the token command failed with exit status " + process.exitValue());
+      }
+      return output;
+    } catch (IOException e) {
+      throw CliException.failed(
+          "the output of the token command cannot be read: " + e.getMessage());
+    }
+  }
+
+  private static String parse(String source, byte[] content) {
+    String token = new String(content, StandardCharsets.UTF_8).replace("\ufeff", "").strip();
+    if (content.length > MAX_TOKEN_BYTES || !token.matches("[!-~]+")) {
+      throw CliException.failed(
+          source + " must be one token of at most 64 KB, without spaces or other text");
+    }
+    return token;
+  }
+
+  /** Reads the {@code exp} claim. Only the member verifies the token. */
+  private static Optional<Long> expiresAtMs(String token) {
+    String[] parts = token.split("\\.", -1);
+    if (parts.length != 3) {
+      return Optional.empty();
+    }
+    try {
+      JsonNode expiry =
+          CliJson.MAPPER.readTree(Base64.getUrlDecoder().decode(parts[1])).path("exp");
+      return expiry.isNumber() ? Optional.of((long) (expiry.asDouble() * 1_000)) : Optional.empty();
+    } catch (IllegalArgumentException | JacksonException notJwt) {
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,60 @@
+package io.quorate.cli.login;
+
+import com.nimbusds.oauth2.sdk.Scope;
+import com.nimbusds.oauth2.sdk.TokenResponse;
+import com.nimbusds.oauth2.sdk.device.DeviceAuthorizationRequest;
+import com.nimbusds.oauth2.sdk.device.DeviceAuthorizationResponse;
+import com.nimbusds.oauth2.sdk.device.DeviceAuthorizationSuccessResponse;
+import com.nimbusds.oauth2.sdk.device.DeviceCodeGrant;
+import io.quorate.cli.client.CliException;
+import java.net.URI;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** The device authorization flow (RFC 8628), for a machine without a browser. */
+public final class DeviceFlow {
+  private static final long SLOW_DOWN_SECONDS = 5;
+
+  private DeviceFlow() {}
+
+  /**
+   * @param prompt receives the instruction for the user
+   */
+  public static Grant signIn(Provider provider, List<String> scopes, Consumer<String> prompt)
+      throws InterruptedException {
+    URI endpoint =
+        Provider.requireSecure(
+            "device authorization endpoint", provider.metadata.getDeviceAuthorizationEndpointURI());
+    DeviceAuthorizationResponse response =
+        Provider.send(
+            new DeviceAuthorizationRequest(endpoint, provider.clientId, Scope.parse(scopes))
+                .toHTTPRequest(),
+            DeviceAuthorizationResponse::parse);
+    if (!response.indicatesSuccess()) {
+      throw Provider.signInFailure(response.toErrorResponse().getErrorObject());
+    }
+    DeviceAuthorizationSuccessResponse device = response.toSuccessResponse();
+    URI page =
+        Objects.requireNonNullElse(
+            device.getVerificationURIComplete(), device.getVerificationURI());
+    prompt.accept(
+        "to sign in, open " + page + " on any device and confirm the code " + device.getUserCode());
+    long intervalSeconds = Math.max(1, device.getInterval());
+    for (long waitedSeconds = 0;
+        waitedSeconds < device.getLifetime();
+        waitedSeconds += intervalSeconds) {
+      TimeUnit.SECONDS.sleep(intervalSeconds);
+      TokenResponse tokens = provider.requestTokens(new DeviceCodeGrant(device.getDeviceCode()));
+      String error =
+          tokens.indicatesSuccess() ? "" : tokens.toErrorResponse().getErrorObject().getCode();
+      if ("slow_down".equals(error)) {
+        intervalSeconds += SLOW_DOWN_SECONDS;
+      } else if (!"authorization_pending".equals(error)) {
+        return provider.toGrant(tokens, null);
+      }
+    }
+    throw CliException.failed("the code has expired; run \"quorate login --device\" again");
+  }
+}
