@@ -24,6 +24,7 @@ public enum Prerequisite {
   PYTHON("Python 3.9 or newer: put python3 on the PATH"),
   PYTEST("pytest: python3 -m pip install pytest"),
   NODE("Node.js 20 or newer: put node on the PATH"),
+  NPM("npm, with access to a registry: put npm on the PATH"),
   CURL("curl: put it on the PATH"),
   C_COMPILER("a C compiler: put cc on the PATH"),
   UNIX_TOOLS("bash, tar and gzip on a Unix system: install them"),
@@ -89,6 +90,7 @@ public enum Prerequisite {
       case PYTHON -> succeeds("python3 -c 'import sys; sys.exit(sys.version_info < (3, 9))'");
       case PYTEST -> succeeds("python3 -c 'import pytest'");
       case NODE -> succeeds("node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)'");
+      case NPM -> succeeds("command -v npm");
       case CURL -> succeeds("command -v curl");
       case C_COMPILER -> succeeds("echo '#include <time.h>' | cc -E -");
       case UNIX_TOOLS ->
