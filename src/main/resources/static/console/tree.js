@@ -159,7 +159,7 @@ export class Tree extends EventTarget {
     try {
       zxid = await children.open();
     } catch (failure) {
-      if (failure.status === 0 && path === ROOT) {
+      if ([0, 424].includes(failure.status) && path === ROOT) {
         await new Promise((resolve) => setTimeout(resolve, 2000));
         return this.#load(path);
       }
@@ -371,7 +371,7 @@ export class Tree extends EventTarget {
       element.removeAttribute('aria-expanded');
     }
     element.dataset.path = row.path ?? '';
-    twist.className = `twist${row.branch ? ' open' : ''}${opening ? ' busy' : ''}`;
+    twist.className = `twist${row.branch ? ' open' : ''}${opening ? ' opening' : ''}`;
     name.textContent = row.path === null ? '' : row.name;
     mark.textContent = row.stat?.ephemeralOwner ? 'ephemeral' : '';
     count.textContent = childCount > 0 ? childCount.toLocaleString('en') : '';
