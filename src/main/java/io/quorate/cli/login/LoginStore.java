@@ -5,14 +5,13 @@ import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.ProcessArguments;
 import io.quorate.cli.client.TokenSource;
 import io.quorate.cli.client.TokenSource.Token;
+import io.quorate.storage.files.AtomicFiles;
 import io.quorate.storage.files.LockedFile;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -209,11 +208,8 @@ public final class LoginStore {
   }
 
   private void write(List<Entry> entries) throws IOException {
-    Path temporary = directory.resolve("tokens.json.new");
-    try (OutputStream out = OwnerOnlyFiles.overwrite(temporary)) {
-      out.write(CliJson.MAPPER.writeValueAsBytes(entries));
-    }
-    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    AtomicFiles.replace(
+        file, directory.resolve("tokens.json.new"), CliJson.MAPPER.writeValueAsBytes(entries));
   }
 
   private static List<String> normalize(List<URI> servers) {
