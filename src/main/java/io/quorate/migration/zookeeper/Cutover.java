@@ -1,6 +1,7 @@
 package io.quorate.migration.zookeeper;
 
 import io.quorate.migration.zookeeper.Ensemble.Server;
+import io.quorate.migration.zookeeper.LearnerConnection.ProbeScope;
 import io.quorate.server.Coordinator;
 import io.quorate.state.Command;
 import io.quorate.state.Migration.DigestCheck;
@@ -22,6 +23,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -35,10 +37,10 @@ import org.slf4j.LoggerFactory;
  * completes the migration once no write can be lost and the ensemble can no longer elect a leader.
  *
  * <p>The order matters. Without a majority of its voters the ensemble commits nothing. Its leader
- * detects this within one tick and closes its connections, discarding anything it has not sent.
- * During that window the leader is probed repeatedly, because a probe's reply follows every
- * transaction that the leader has committed. If the connection closes before the first reply, the
- * final zxid is unconfirmed and one server must be restarted.
+ * checks for that once per tick, and then closes its connections, discarding anything it has not
+ * sent. Until then it can confirm its final zxid; otherwise one server must be restarted. A server
+ * that stops just before the check leaves no time for this. The leader pings every half tick and
+ * checks only then, so an instruction to stop a server is published right after a ping.
  *
  * <p>A server whose state {@link ServerProbe} cannot determine counts as running when deciding
  * whether the ensemble could elect a leader. The ensemble is known to have lost its current leader
@@ -48,10 +50,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Cutover {
   private static final Logger LOG = LoggerFactory.getLogger(Cutover.class);
-  private static final long POLL_INTERVAL_MS = 250;
-
-  /** Poll interval when stopping one more server would leave the ensemble without a majority. */
-  private static final long FAST_POLL_INTERVAL_MS = 20;
+  private static final long POLL_INTERVAL_MS = 5;
 
   /**
    * Time allowed for the leader to process acknowledgements that arrived before a follower stopped.
@@ -65,13 +64,18 @@ final class Cutover {
   private final EnsembleFollower follower;
   private final Map<Server, ServerProbe> serverProbes = new HashMap<>();
   private final Set<Long> confirmedStopped = ConcurrentHashMap.newKeySet();
-  private volatile List<String> problems = List.of();
+  private volatile List<String> problems = MigrationService.PREPARING_CUTOVER;
 
-  /** The latest probe sent to the leader since the ensemble lost its majority. */
-  private @Nullable LeaderProbe leaderProbe;
+  /** The instruction that the leader's next ping publishes, and since when it has been due. */
+  private String dueInstruction = "";
 
-  /** Send time of the latest probe that the leader replied to; 0 if none. */
-  private long lastRepliedProbeNanos;
+  private long dueSinceNanos;
+
+  /** The loss of the majority that {@link #syncReply} and {@link #probeReply} refer to. */
+  private long probedLossNanos;
+
+  private @Nullable CompletableFuture<Long> syncReply;
+  private @Nullable CompletableFuture<Long> probeReply;
 
   /** Whether the leader has replied to a probe after losing its majority. */
   private volatile boolean finalZxidConfirmed;
@@ -83,12 +87,6 @@ final class Cutover {
 
   /** The server whose shutdown cost the ensemble its majority. */
   private @Nullable Server lastStopped;
-
-  private record LeaderProbe(long sentNanos, CompletableFuture<Long> reply) {
-    boolean hasReply() {
-      return reply.isDone() && !reply.isCompletedExceptionally();
-    }
-  }
 
   Cutover(Coordinator coordinator, EnsembleFollower follower) {
     this.coordinator = coordinator;
@@ -116,7 +114,8 @@ final class Cutover {
   void run() {
     try {
       while (follower.isCutoverInProgress()) {
-        TimeUnit.MILLISECONDS.sleep(poll());
+        poll();
+        TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -125,37 +124,35 @@ final class Cutover {
     }
   }
 
-  /**
-   * Checks which servers are running and advances the cutover.
-   *
-   * @return milliseconds until the next poll
-   */
-  private long poll() {
+  /** Checks which servers are running and advances the cutover. */
+  private void poll() {
     Ensemble ensemble = follower.ensemble();
     updateServerProbes(ensemble.voters());
     if (!serverProbes.values().stream().allMatch(ServerProbe::hasResult)) {
-      return FAST_POLL_INTERVAL_MS;
+      return;
     }
     long now = System.nanoTime();
     List<Server> running = votersMatching(ensemble, ServerProbe::isRunning);
     List<Server> undetermined =
         votersMatching(ensemble, server -> !server.isRunning() && !server.hasStopped(now));
     if (ensemble.hasMajority(running)) {
-      leaderProbe = null;
-      lastRepliedProbeNanos = 0;
+      discardReplies();
       finalZxidConfirmed = false;
       leaderSteppedDown = false;
       lastStopped = null;
       previouslyRunning = running;
-      problems =
-          follower.isInSync()
-              ? List.of(describeNextStop(ensemble, running) + describeUndetermined(undetermined))
-              : List.of(
-                  "not in sync with the ensemble's leader: let its servers run until replication"
-                      + " resumes");
-      return setPollInterval(
-          isOneStopFromMajorityLoss(ensemble, running) ? FAST_POLL_INTERVAL_MS : POLL_INTERVAL_MS);
+      if (follower.isInSync()) {
+        publishAfterPing(describeNextStop(ensemble, running), undetermined, now);
+      } else {
+        dueInstruction = "";
+        problems =
+            List.of(
+                "not in sync with the ensemble's leader: let its servers run until replication"
+                    + " resumes");
+      }
+      return;
     }
+    dueInstruction = "";
     if (lastStopped == null) {
       lastStopped =
           previouslyRunning.stream()
@@ -164,9 +161,7 @@ final class Cutover {
               .orElse(null);
     }
     long majorityLostNanos = majorityLostAtNanos(ensemble, running);
-    probeLeader();
-    finalZxidConfirmed =
-        lastRepliedProbeNanos != 0 && lastRepliedProbeNanos - majorityLostNanos >= ACK_GRACE_NANOS;
+    finalZxidConfirmed = confirmFinalZxid(majorityLostNanos, now);
     leaderSteppedDown =
         !follower.isConnected() && (leaderSteppedDown || hasLeaderSteppedDown(running));
     // Ignore operator confirmations here, since they may be wrong: a leader that keeps serving has
@@ -176,7 +171,10 @@ final class Cutover {
     boolean hasLeader =
         (!ensemble.isComplete() || ensemble.hasMajority(possiblyRunning)) && !leaderSteppedDown;
     if (!finalZxidConfirmed) {
-      if (!follower.isConnected()) {
+      if (follower.isConnected()) {
+        problems =
+            List.of("waiting for the ensemble's leader to confirm its last write: let it run");
+      } else {
         problems =
             List.of(
                 "the ensemble's leader stopped serving before it confirmed its last write, so the"
@@ -197,7 +195,18 @@ final class Cutover {
     } else if (!follower.isConnected()) {
       finish(majorityLostNanos);
     }
-    return setPollInterval(FAST_POLL_INTERVAL_MS);
+  }
+
+  private void publishAfterPing(String instruction, List<Server> undetermined, long nowNanos) {
+    if (!instruction.equals(dueInstruction)) {
+      dueInstruction = instruction;
+      dueSinceNanos = nowNanos;
+    }
+    if (follower.wasPingedAfter(dueSinceNanos)) {
+      problems = List.of(instruction + describeUndetermined(undetermined));
+    } else if (!problems.equals(MigrationService.PREPARING_CUTOVER)) {
+      problems = List.of("waiting for the next heartbeat of the ensemble's leader");
+    }
   }
 
   private void updateServerProbes(List<Server> voters) {
@@ -214,7 +223,7 @@ final class Cutover {
     for (Server voter : voters) {
       if (!serverProbes.containsKey(voter)) {
         var serverProbe = new ServerProbe(voter);
-        serverProbe.start(FAST_POLL_INTERVAL_MS);
+        serverProbe.start();
         serverProbes.put(voter, serverProbe);
       }
       if (confirmedStopped.remove(voter.id())) {
@@ -229,19 +238,6 @@ final class Cutover {
 
   private List<Server> votersMatching(Ensemble ensemble, Predicate<ServerProbe> condition) {
     return ensemble.voters().stream().filter(server -> condition.test(probeOf(server))).toList();
-  }
-
-  private long setPollInterval(long ms) {
-    serverProbes.values().forEach(serverProbe -> serverProbe.setPollInterval(ms));
-    return ms;
-  }
-
-  private static boolean isOneStopFromMajorityLoss(Ensemble ensemble, List<Server> running) {
-    return running.stream()
-        .anyMatch(
-            stopping ->
-                !ensemble.hasMajority(
-                    running.stream().filter(server -> !server.equals(stopping)).toList()));
   }
 
   /**
@@ -264,14 +260,36 @@ final class Cutover {
     return nanos;
   }
 
-  private void probeLeader() {
-    LeaderProbe current = leaderProbe;
-    if (current != null && current.hasReply()) {
-      lastRepliedProbeNanos = current.sentNanos;
+  /**
+   * Requests the final zxid in two ways, and returns whether either has a reply. A sync needs no
+   * grace period, because later proposals cannot reach a majority. It is never replied to if an
+   * earlier proposal cannot either, which is likely under load.
+   */
+  private boolean confirmFinalZxid(long majorityLostNanos, long nowNanos) {
+    if (majorityLostNanos != probedLossNanos) {
+      probedLossNanos = majorityLostNanos;
+      discardReplies();
     }
-    if (current == null || current.hasReply() || current.reply.isDone() && follower.isInSync()) {
-      leaderProbe = new LeaderProbe(System.nanoTime(), follower.probe());
+    if (needsRequest(syncReply)) {
+      syncReply = follower.probe(ProbeScope.PROPOSED);
     }
+    if (nowNanos - majorityLostNanos >= ACK_GRACE_NANOS && needsRequest(probeReply)) {
+      probeReply = follower.probe(ProbeScope.COMMITTED);
+    }
+    return hasArrived(syncReply) || hasArrived(probeReply);
+  }
+
+  private boolean needsRequest(@Nullable CompletableFuture<Long> reply) {
+    return (reply == null || reply.isCompletedExceptionally()) && follower.isInSync();
+  }
+
+  private static boolean hasArrived(@Nullable CompletableFuture<Long> reply) {
+    return reply != null && reply.state() == Future.State.SUCCESS;
+  }
+
+  private void discardReplies() {
+    syncReply = null;
+    probeReply = null;
   }
 
   private boolean hasLeaderSteppedDown(List<Server> running) {
@@ -347,7 +365,7 @@ final class Cutover {
   private void finish(long majorityLostNanos) {
     State state = coordinator.state();
     if (state.zxid() < follower.lastReceivedZxid()) {
-      lastRepliedProbeNanos = 0; // some received transactions did not reach this cluster's log
+      discardReplies(); // some received transactions did not reach this cluster's log
       return;
     }
     if (state.migration().digestCheck() == DigestCheck.DIFFERENT) {

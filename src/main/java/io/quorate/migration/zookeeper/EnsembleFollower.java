@@ -146,13 +146,15 @@ public final class EnsembleFollower implements AutoCloseable {
     Connection active = connection;
     Cutover activeCutover = cutover;
     String lastProblem = problem;
-    return new Report(
-        lagTransactions(),
-        activeCutover != null
-            ? activeCutover.problems()
-            : active == null && lastProblem != null && shouldFollow()
-                ? List.of(lastProblem)
-                : List.of());
+    List<String> problems = List.of();
+    if (activeCutover != null) {
+      problems = activeCutover.problems();
+    } else if (active == null && lastProblem != null && shouldFollow()) {
+      problems = List.of(lastProblem);
+    } else if (isCutoverInProgress()) {
+      problems = MigrationService.PREPARING_CUTOVER;
+    }
+    return new Report(lagTransactions(), problems);
   }
 
   /**
@@ -502,6 +504,12 @@ public final class EnsembleFollower implements AutoCloseable {
         : active.learner.leader();
   }
 
+  /** Whether the ensemble's leader has pinged the current connection since {@code nanos}. */
+  boolean wasPingedAfter(long nanos) {
+    Connection active = connection;
+    return active != null && active.learner.wasPingedAfter(nanos);
+  }
+
   /** Returns the time at which the last connection closed. */
   long disconnectedAtNanos() {
     return disconnectedAtNanos;
@@ -517,10 +525,9 @@ public final class EnsembleFollower implements AutoCloseable {
 
   /**
    * Probes the ensemble's leader. The future completes with the last applied zxid once everything
-   * that the ensemble committed before this call has been applied. It fails if the connection
-   * closes first.
+   * in the scope has been applied. It fails if the connection closes first.
    */
-  CompletableFuture<Long> probe() {
+  CompletableFuture<Long> probe(LearnerConnection.ProbeScope scope) {
     Connection active = connection;
     var probe = new CompletableFuture<Long>();
     if (active == null
@@ -531,7 +538,7 @@ public final class EnsembleFollower implements AutoCloseable {
     long probeId = lastProbeId.incrementAndGet();
     probes.put(probeId, probe);
     try {
-      active.learner.probe(probeId);
+      active.learner.probe(probeId, scope);
     } catch (IOException e) {
       probes.remove(probeId);
       probe.completeExceptionally(e);

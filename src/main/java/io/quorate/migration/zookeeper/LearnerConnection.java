@@ -20,8 +20,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +46,7 @@ final class LearnerConnection implements AutoCloseable {
   private static final int COMMIT = 4;
   private static final int PING = 5;
   private static final int REVALIDATE = 6;
+  private static final int SYNC = 7;
   private static final int INFORM = 8;
   private static final int COMMIT_AND_ACTIVATE = 9;
   private static final int NEW_LEADER = 10;
@@ -95,6 +98,18 @@ final class LearnerConnection implements AutoCloseable {
   private volatile @Nullable Server leader;
   private volatile boolean upToDate;
   private volatile long lastPacketNanos = System.nanoTime();
+  private volatile long lastPingNanos = System.nanoTime();
+
+  /** The probe IDs of the syncs in flight. Their replies have no ID, and arrive in order. */
+  private final Queue<Long> pendingSyncs = new ConcurrentLinkedQueue<>();
+
+  /** The transactions that precede the reply to a probe. */
+  enum ProbeScope {
+    /** Those that the leader has committed when it receives the probe. */
+    COMMITTED,
+    /** Also those that it has proposed by then. The reply waits until they are committed. */
+    PROPOSED
+  }
 
   /** Wraps a socket in TLS. */
   interface TlsWrapper {
@@ -301,6 +316,7 @@ final class LearnerConnection implements AutoCloseable {
         }
         case PING -> {
           if (upToDate) { // during the sync, older leaders treat a ping as a missing ACK
+            lastPingNanos = lastPacketNanos;
             send(PING, packet.zxid, encodePing(heartbeats.drain()));
           }
         }
@@ -309,6 +325,8 @@ final class LearnerConnection implements AutoCloseable {
                 new EnsembleMessage(
                     EnsembleMessage.Kind.PROBE_REPLY,
                     new JuteInput(packet.requireData()).readLong()));
+        case SYNC ->
+            spool.put(new EnsembleMessage(EnsembleMessage.Kind.PROBE_REPLY, pendingSyncs.remove()));
         default -> {}
       }
     }
@@ -324,13 +342,29 @@ final class LearnerConnection implements AutoCloseable {
   }
 
   /**
-   * Sends a probe by revalidating a session that does not exist. The reply, a {@link
-   * EnsembleMessage.Kind#PROBE_REPLY} with the same ID, follows every transaction that the leader
-   * had committed by then.
+   * Sends a probe: a revalidation or a sync for a session that does not exist. The reply is a
+   * {@link EnsembleMessage.Kind#PROBE_REPLY} with the same ID.
    */
-  void probe(long probeId) throws IOException {
-    send(
-        REVALIDATE, NO_ZXID, JuteOutput.toBytes(session -> session.writeLong(probeId).writeInt(0)));
+  void probe(long probeId, ProbeScope scope) throws IOException {
+    if (scope == ProbeScope.COMMITTED) {
+      send(
+          REVALIDATE,
+          NO_ZXID,
+          JuteOutput.toBytes(session -> session.writeLong(probeId).writeInt(0)));
+      return;
+    }
+    byte[] sync =
+        JuteOutput.toBytes(
+            request ->
+                request.writeLong(probeId).writeInt(0).writeInt(OpCode.SYNC).writeString("/"));
+    synchronized (out) {
+      pendingSyncs.add(probeId);
+      send(REQUEST, NO_ZXID, sync);
+    }
+  }
+
+  boolean wasPingedAfter(long nanos) {
+    return lastPingNanos - nanos > 0;
   }
 
   private byte[] encodePing(Map<Long, Integer> sessions) throws IOException {

@@ -16,6 +16,10 @@ import java.util.concurrent.CompletableFuture;
 
 /** The operator's migration operations, available on any member. Thread-safe and non-blocking. */
 public final class MigrationService {
+  /** The status of a cutover while it is too early to stop the first server. */
+  public static final List<String> PREPARING_CUTOVER =
+      List.of("preparing the cutover: let the ensemble's servers run");
+
   private final Coordinator coordinator;
   private final MigrationMonitor monitor;
 

@@ -33,6 +33,9 @@ final class ServerProbe implements AutoCloseable {
    */
   private static final long MAX_CONNECTION_AGE_NANOS = TimeUnit.SECONDS.toNanos(8);
 
+  /** Short throughout, because several servers may be stopped at once. */
+  private static final long POLL_INTERVAL_MS = 20;
+
   private static final int CONNECT_TIMEOUT_MS = 500;
   private static final long NEVER = Long.MIN_VALUE;
 
@@ -47,7 +50,6 @@ final class ServerProbe implements AutoCloseable {
   }
 
   private final Server server;
-  private volatile long pollIntervalMs;
   private volatile boolean closed;
 
   // Confined to the polling thread.
@@ -67,20 +69,15 @@ final class ServerProbe implements AutoCloseable {
     this.server = server;
   }
 
-  void start(long initialIntervalMs) {
-    pollIntervalMs = initialIntervalMs;
+  void start() {
     Thread.ofVirtual().name("quorate-migration-witness").start(this::run);
-  }
-
-  void setPollInterval(long intervalMs) {
-    pollIntervalMs = intervalMs;
   }
 
   private void run() {
     try {
       while (!closed) {
         poll();
-        TimeUnit.MILLISECONDS.sleep(pollIntervalMs);
+        TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -345,6 +345,39 @@ class EnsembleFollowerTest {
             });
   }
 
+  /** The leader may step down at its next ping, so only a new ping leaves time to confirm. */
+  @Test
+  void instructionThatCostsTheMajorityWaitsForLeadersPing() throws Exception {
+    migrations.startCutover(false).join();
+    awaitProblem("stop server 2 ");
+    ensemble.stopPinging();
+    server.coordinator().sync().join(); // follows the pings in flight
+
+    ensemble.stop(2);
+
+    awaitProblem("waiting for the next heartbeat");
+    ensemble.ping();
+    awaitProblem("stop server 3 ");
+  }
+
+  /** Such a leader never replies to the probe that follows the grace period. */
+  @Test
+  void idleLeaderThatStepsDownWithinGracePeriodConfirmsLastWrite() throws Exception {
+    ensemble.becomeIdle();
+    ensemble.dropRevalidations();
+    migrations.startCutover(false).join();
+    awaitProblem("stop server 2 ");
+    ensemble.commitWithoutSending();
+
+    ensemble.stop(2);
+    ensemble.stop(3);
+    awaitProblem("stop server 1 ");
+    ensemble.stop(1);
+
+    State state = awaitState(current -> current.migration().stage() == Stage.DONE);
+    assertThat(state.migration().digest()).isEqualTo(ensemble.rig().tree.getTreeDigest());
+  }
+
   private void awaitProblem(String fragment) throws InterruptedException {
     awaitState(state -> problems().stream().anyMatch(problem -> problem.contains(fragment)));
   }

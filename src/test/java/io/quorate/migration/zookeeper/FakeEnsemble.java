@@ -14,6 +14,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +29,9 @@ import org.jspecify.annotations.Nullable;
 public final class FakeEnsemble implements AutoCloseable {
   private static final int SIZE = 3;
   private static final int REQUEST = 1;
+  private static final int PING = 5;
   private static final int REVALIDATE = 6;
+  private static final int SYNC = 7;
   private static final int INFORM = 8;
   private static final int NEW_LEADER = 10;
   private static final int UP_TO_DATE = 12;
@@ -48,6 +53,8 @@ public final class FakeEnsemble implements AutoCloseable {
   private boolean repliesToRequests = true;
   private boolean droppedRequest;
   private boolean reportsMembership = true;
+  private boolean hasUncommittedProposal = true;
+  private final ScheduledExecutorService pinger = Executors.newSingleThreadScheduledExecutor();
 
   public FakeEnsemble(long seed) throws IOException {
     rig = new DataTreeRig(new Random(seed));
@@ -56,6 +63,27 @@ public final class FakeEnsemble implements AutoCloseable {
     for (int i = 0; i < SIZE; i++) {
       addServer();
     }
+    pinger.scheduleWithFixedDelay(this::ping, 0, 20, TimeUnit.MILLISECONDS);
+  }
+
+  /** Ends the periodic pings, so that the test decides when the leader's tick begins. */
+  public void stopPinging() {
+    pinger.close();
+  }
+
+  public synchronized void ping() {
+    try {
+      if (observer != null) {
+        send(observer, PING, rig.zxid(), null);
+      }
+    } catch (IOException e) {
+      // The observer disconnected.
+    }
+  }
+
+  /** Makes the leader reply to syncs. By default a proposal that lacks a majority blocks them. */
+  synchronized void becomeIdle() {
+    hasUncommittedProposal = false;
   }
 
   /** Adds a server. The leader reports it only to observers that connect afterwards. */
@@ -164,7 +192,12 @@ public final class FakeEnsemble implements AutoCloseable {
     } else if (packet.type == REQUEST) {
       long session = data.readLong();
       int cxid = data.readInt();
-      if (data.readInt() == OpCode.CREATE_SESSION) {
+      int type = data.readInt();
+      if (type == OpCode.SYNC) {
+        replyToSync();
+        return;
+      }
+      if (type == OpCode.CREATE_SESSION) {
         rig.openSession(session, cxid, data.readInt());
       } else {
         rig.commitError(session, cxid, BAD_VERSION);
@@ -178,6 +211,13 @@ public final class FakeEnsemble implements AutoCloseable {
           REVALIDATE,
           0,
           JuteOutput.toBytes(out -> out.writeLong(session).writeBoolean(false)));
+    }
+  }
+
+  private void replyToSync() throws IOException {
+    if (!hasUncommittedProposal && observer != null) {
+      sendCommitted();
+      send(observer, SYNC, 0, null);
     }
   }
 
@@ -253,7 +293,7 @@ public final class FakeEnsemble implements AutoCloseable {
    *
    * @param id the server's ID, starting at 1, which is the leader
    */
-  synchronized void stop(int id) throws IOException {
+  public synchronized void stop(int id) throws IOException {
     servers.get(id - 1).close();
     if (id == 1) {
       leaderSocket.close();
@@ -277,6 +317,7 @@ public final class FakeEnsemble implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    stopPinging();
     for (int id = 1; id <= servers.size(); id++) {
       stop(id);
       reservedQuorumPorts.get(id - 1).close();

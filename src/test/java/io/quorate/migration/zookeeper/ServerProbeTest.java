@@ -78,11 +78,11 @@ class ServerProbeTest {
     var port = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     try (var sawRunning = newProbe(new ServerAddress("127.0.0.1", port.getLocalPort()));
         var neverSawRunning = newProbe(new ServerAddress("127.0.0.1", port.getLocalPort()))) {
-      sawRunning.start(1);
+      sawRunning.start();
       await().until(sawRunning::isRunning);
       port.close();
       await().until(() -> !sawRunning.isRunning());
-      neverSawRunning.start(1);
+      neverSawRunning.start();
       await().until(neverSawRunning::hasResult);
 
       assertThat(sawRunning.hasStopped(System.nanoTime())).isTrue();
