@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 
 /**
  * Reports the progress of a migration on any member. Only the leader follows the source, so the
@@ -30,6 +31,11 @@ public final class MigrationMonitor {
 
     List<String> problems();
 
+    /** Returns what the operator must know before the cutover, although it does not block it. */
+    default List<String> warnings() {
+      return List.of();
+    }
+
     /** Records an operator's confirmation that a server of the source has stopped permanently. */
     void confirmStopped(long id);
   }
@@ -40,8 +46,10 @@ public final class MigrationMonitor {
    * @param state this member's state
    * @param lagTransactions the source's transactions or revisions that the leader has not applied
    * @param problems messages for the operator
+   * @param warnings see {@link Follower#warnings}
    */
-  public record Status(State state, long lagTransactions, List<String> problems) {}
+  public record Status(
+      State state, long lagTransactions, List<String> problems, List<String> warnings) {}
 
   /** Creates the monitor and registers its RPC handler. */
   public MigrationMonitor(QuorateServer server) {
@@ -80,21 +88,21 @@ public final class MigrationMonitor {
             (response, failure) ->
                 failure == null
                     ? status(response)
-                    : new Status(coordinator.state(), 0, List.of("this cluster has no leader")));
+                    : new Status(
+                        coordinator.state(), 0, List.of("this cluster has no leader"), List.of()));
   }
 
   private Status status(byte[] response) {
     State state = coordinator.state();
     if (response.length == 0) { // from a leader that runs an older version
-      return new Status(state, 0, List.of());
+      return new Status(state, 0, List.of(), List.of());
     }
     try (var in = new DataInputStream(new ByteArrayInputStream(response))) {
       long lagTransactions = in.readLong();
-      var problems = new ArrayList<String>();
-      for (int i = in.readUnsignedByte(); i > 0; i--) {
-        problems.add(in.readUTF());
-      }
-      return new Status(state, lagTransactions, problems);
+      List<String> problems = readMessages(in);
+      // Older leaders send no warnings.
+      return new Status(
+          state, lagTransactions, problems, in.available() > 0 ? readMessages(in) : List.of());
     } catch (IOException e) {
       throw new UncheckedIOException("cannot decode the leader's response", e);
     }
@@ -106,18 +114,31 @@ public final class MigrationMonitor {
       long id = stopped.getLong();
       followers.forEach(follower -> follower.confirmStopped(id));
     }
-    List<String> problems =
-        followers.stream().flatMap(follower -> follower.problems().stream()).toList();
     var bytes = new ByteArrayOutputStream();
     try (var out = new DataOutputStream(bytes)) {
       out.writeLong(lagTransactions());
-      out.writeByte(problems.size());
-      for (String problem : problems) {
-        out.writeUTF(problem);
-      }
+      writeMessages(out, Follower::problems);
+      writeMessages(out, Follower::warnings);
     } catch (IOException e) {
       throw new UncheckedIOException("in-memory write failed", e);
     }
     return bytes.toByteArray();
+  }
+
+  private void writeMessages(DataOutputStream out, Function<Follower, List<String>> kind)
+      throws IOException {
+    List<String> messages = followers.stream().map(kind).flatMap(List::stream).toList();
+    out.writeByte(messages.size());
+    for (String message : messages) {
+      out.writeUTF(message);
+    }
+  }
+
+  private static List<String> readMessages(DataInputStream in) throws IOException {
+    var messages = new ArrayList<String>();
+    for (int i = in.readUnsignedByte(); i > 0; i--) {
+      messages.add(in.readUTF());
+    }
+    return messages;
   }
 }

@@ -43,6 +43,10 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
   /** A cutover that keeps failing for this long is cancelled, so that etcd does not stay frozen. */
   private static final long CUTOVER_RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  private static final String V2_ADVICE =
+      ". v2 keys are not migrated, and Quorate serves only v3: list them with"
+          + " \"ETCDCTL_API=2 etcdctl ls -r\", and move their applications to v3 before the cutover";
+
   private final Coordinator coordinator;
   private final EtcdConnector connector;
   private final SnapshotDownloader downloader;
@@ -50,6 +54,7 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
       Thread.ofVirtual().name("quorate-migration-etcd").unstarted(this::run);
   private final Set<Long> confirmedStopped = ConcurrentHashMap.newKeySet();
   private volatile List<String> problems = List.of();
+  private volatile List<String> warnings = List.of();
   private volatile long sourceRevision;
 
   /**
@@ -86,6 +91,11 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
   }
 
   @Override
+  public List<String> warnings() {
+    return hasWork() ? warnings : List.of();
+  }
+
+  @Override
   public void confirmStopped(long id) {
     confirmedStopped.add(id);
   }
@@ -111,6 +121,7 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
           lead();
         } else {
           problems = List.of();
+          warnings = List.of();
           confirmedStopped.clear();
         }
         MigrationLog.sleep(
@@ -156,6 +167,7 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
     private int failures;
     private int copies;
     private boolean needsCopy;
+    private long stalledRevision;
     private long lastProgressNanos = System.nanoTime();
 
     Session(MigrationLog log, EtcdCluster cluster, List<String> urls) {
@@ -182,6 +194,10 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
     private void onFailure(IOException failure) throws IOException {
       failures++;
       needsCopy |= failure instanceof CompactedException;
+      if (failure instanceof KeyReplicator.WatchStalledException stall) {
+        needsCopy |= stall.revision == stalledRevision;
+        stalledRevision = stall.revision;
+      }
       String reason = String.valueOf(failure.getMessage());
       if (log.stage() != Stage.TAKING_OVER) {
         lastProgressNanos = System.nanoTime();
@@ -213,10 +229,15 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
         problems = List.of();
         return;
       }
+      if (log.stage() != Stage.TAKING_OVER) {
+        checkForV2(source);
+      }
       try (var replicator = new KeyReplicator(log, source, downloader)) {
         if (log.stage() == Stage.COPYING || needsCopy) {
           copy(replicator);
         }
+        sourceRevision = replicator.sourceRevision();
+        replicator.catchUpTo(sourceRevision); // a problem is solved only once the watch delivers
         problems = List.of();
         follow(source, replicator);
         if (!log.etcd().freeze().mayBeActive()) {
@@ -224,6 +245,27 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
         }
         cutover.freezeAndVerify(source, replicator);
       }
+    }
+
+    private void checkForV2(EtcdEndpoint source) {
+      List<String> current;
+      try {
+        current =
+            source.servesV2()
+                ? List.of(source.url() + " serves the v2 API" + V2_ADVICE)
+                : List.of();
+      } catch (IOException e) {
+        current =
+            List.of(
+                "cannot determine whether etcd serves the v2 API ("
+                    + e.getMessage()
+                    + ")"
+                    + V2_ADVICE);
+      }
+      if (!current.equals(warnings)) {
+        current.forEach(warning -> LOG.warn("Importing from etcd: {}", warning));
+      }
+      warnings = current;
     }
 
     private void copy(KeyReplicator replicator) throws IOException {

@@ -50,6 +50,20 @@ final class KeyReplicator implements AutoCloseable {
 
   private boolean isLayoutExact;
 
+  /** The watch does not deliver a revision that etcd has. */
+  static final class WatchStalledException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    final long revision;
+
+    WatchStalledException(String url, long revision) {
+      super(
+          "the watch on %s has stalled at revision %d; if a retry stalls too, a new snapshot is loaded"
+              .formatted(url, revision));
+      this.revision = revision;
+    }
+  }
+
   KeyReplicator(MigrationLog log, EtcdEndpoint source, SnapshotDownloader downloader) {
     this.log = log;
     this.source = source;
@@ -115,7 +129,7 @@ final class KeyReplicator implements AutoCloseable {
     while (log.keys().revision() < revision) {
       idlePolls = poll(revision) ? 0 : idlePolls + 1;
       if (idlePolls > MAX_IDLE_POLLS) {
-        throw new IOException("the watch on " + source.url() + " has stalled");
+        throw new WatchStalledException(source.url(), log.keys().revision() + 1);
       }
     }
   }

@@ -45,7 +45,9 @@ final class ShutdownMonitor implements AutoCloseable {
     this.frozenRevision = frozenRevision;
     for (Member member : etcd.members()) {
       if (member.url().isEmpty()) {
-        observations.put(member.id(), new Observation(Liveness.UNKNOWN, "it has never responded"));
+        observations.put(
+            member.id(),
+            new Observation(Liveness.UNKNOWN, "it has never responded at a URL of its own"));
       } else {
         EtcdEndpoint endpoint = cluster.endpoint(member.url());
         repeat(() -> observations.put(member.id(), probe(endpoint)));

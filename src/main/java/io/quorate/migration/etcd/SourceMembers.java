@@ -6,20 +6,29 @@ import io.quorate.state.EtcdMigration.Member;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
  * Finds the members of the source cluster. A member is identified by the ID in its responses, never
- * by its address: several URLs may lead to one member, and an advertised one may lead nowhere.
+ * by its address: several URLs may lead to one member, and an advertised one may lead nowhere. Not
+ * thread-safe.
  */
 final class SourceMembers {
   private final EtcdCluster cluster;
   private final List<String> configuredUrls;
+
+  /**
+   * URLs that lead to several members. A load balancer or Kubernetes Service refuses connections
+   * once the frozen members fail their health checks, so it says nothing about whether one runs.
+   */
+  private final Set<String> sharedUrls = new HashSet<>();
 
   SourceMembers(EtcdCluster cluster, List<String> configuredUrls) {
     this.cluster = cluster;
@@ -53,8 +62,8 @@ final class SourceMembers {
   }
 
   /**
-   * Lists the members, each with a URL at which it responds now or has responded before. Advertised
-   * URLs are preferred, because a configured one may be a load balancer.
+   * Lists the members, each with a URL of its own at which it responds now or has responded before.
+   * Advertised URLs are preferred, because a configured one may be a load balancer.
    */
   List<Member> discover(EtcdEndpoint source, List<Member> known) throws IOException {
     List<EtcdEndpoint.Member> listed = source.members();
@@ -67,7 +76,7 @@ final class SourceMembers {
                     url,
                     CompletableFuture.supplyAsync(
                         () -> responderAt(url), Thread::startVirtualThread)));
-    var members = new ArrayList<Member>();
+    var reachedAt = new LinkedHashMap<EtcdEndpoint.Member, List<String>>();
     for (EtcdEndpoint.Member member : listed) {
       Stream<String> responding =
           responders.entrySet().stream()
@@ -75,12 +84,22 @@ final class SourceMembers {
               .map(Map.Entry::getKey);
       Stream<String> earlier =
           known.stream().filter(old -> old.id() == member.id()).map(Member::url);
-      members.add(
-          new Member(
-              member.id(),
-              member.name(),
-              Stream.concat(responding, earlier).findFirst().orElse("")));
+      reachedAt.put(member, Stream.concat(responding, earlier).toList());
     }
+    var seen = new HashSet<String>();
+    reachedAt.forEach(
+        (member, urls) ->
+            Stream.concat(advertisedUrls(member), urls.stream())
+                .distinct()
+                .filter(url -> !seen.add(url))
+                .forEach(sharedUrls::add));
+    var members = new ArrayList<Member>();
+    reachedAt.forEach(
+        (member, urls) -> {
+          String own =
+              urls.stream().filter(url -> !sharedUrls.contains(url)).findFirst().orElse("");
+          members.add(new Member(member.id(), member.name(), own));
+        });
     members.sort(Comparator.comparing(Member::name).thenComparingLong(Member::id));
     return members;
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.migration.MigrationMonitor;
 import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
 import io.quorate.state.EtcdMigration;
@@ -333,6 +334,61 @@ class EtcdFollowerTest {
     assertKeysAreReadOnly();
     follower.confirmStopped(3);
     awaitStage(Stage.DONE);
+  }
+
+  @Test
+  void serviceUrlThatRefusesConnectionsDoesNotStandForRunningMember() throws Exception {
+    etcd.sharedUrls = List.of("http://service:2379");
+    etcd.membersByUrl.put("http://service:2379", 2L);
+    follow();
+    freeze();
+
+    etcd.membersByUrl.remove("http://service:2379"); // frozen members are not ready
+    etcd.stopped.addAll(List.of(1L, 3L));
+
+    awaitProblem("stop e2 (http://e2:2379) now");
+    assertKeysAreReadOnly();
+  }
+
+  @Test
+  void loadBalancerThatLedToTwoMembersStandsForNeither() throws Exception {
+    String balancer = "http://balancer:2379";
+    var members = new SourceMembers(etcd, List.of(balancer));
+    etcd.membersByUrl.clear();
+    List<EtcdMigration.Member> known = List.of();
+
+    for (long id : FakeEtcd.MEMBER_IDS) {
+      etcd.membersByUrl.put(balancer, id);
+      known = members.discover(etcd.endpoint(balancer), known);
+    }
+
+    assertThat(known).map(EtcdMigration.Member::url).containsExactly("", "", "");
+  }
+
+  @Test
+  void revisionThatNoWatchDeliversIsReportedAndThenCopied() throws Exception {
+    follow();
+    etcd.undeliverableRevision = etcd.keys().revision() + 1;
+
+    etcd.write(put("c"));
+
+    awaitProblem("stalled at revision " + etcd.undeliverableRevision);
+    awaitFollower(() -> state().keys().digest() == etcd.keys().digest());
+    assertThat(etcd.snapshots).hasValue(2);
+    assertThat(follower.problems()).isEmpty();
+  }
+
+  @Test
+  void v2ApiIsReportedAsWarning() throws Exception {
+    var monitor = new MigrationMonitor(server.server);
+    monitor.register(follower);
+    etcd.servesV2 = true;
+
+    follow();
+
+    MigrationMonitor.Status status = monitor.status().join();
+    assertThat(status.warnings()).singleElement().asString().contains("v2 keys are not migrated");
+    assertThat(status.problems()).isEmpty();
   }
 
   @Test

@@ -20,6 +20,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 
 /** An in-memory etcd of three members, e1 to e3, at {@code http://e1:2379} and so on. */
 final class FakeEtcd implements EtcdCluster {
@@ -40,6 +41,14 @@ final class FakeEtcd implements EtcdCluster {
 
   /** Makes the hash wrong while an alarm is active. */
   volatile boolean corruptsFrozenHash;
+
+  /** URLs that every member advertises before its own. */
+  volatile List<String> sharedUrls = List.of();
+
+  /** A revision that no watch delivers; 0 for none. */
+  volatile long undeliverableRevision;
+
+  volatile boolean servesV2;
 
   private volatile KeySpace keys = KeySpace.EMPTY;
 
@@ -113,7 +122,13 @@ final class FakeEtcd implements EtcdCluster {
     public List<Member> members() throws IOException {
       local();
       return MEMBER_IDS.stream()
-          .map(id -> new Member(id, "e" + id, List.of("http://e" + id + ":2379")))
+          .map(
+              id ->
+                  new Member(
+                      id,
+                      "e" + id,
+                      Stream.concat(sharedUrls.stream(), Stream.of("http://e" + id + ":2379"))
+                          .toList()))
           .toList();
     }
 
@@ -134,6 +149,11 @@ final class FakeEtcd implements EtcdCluster {
     @Override
     public boolean hasAccounts() throws IOException {
       return !linearizable().accounts().isUnused();
+    }
+
+    @Override
+    public boolean servesV2() {
+      return servesV2;
     }
 
     @Override
@@ -196,7 +216,7 @@ final class FakeEtcd implements EtcdCluster {
             throw new CompactedException("compacted");
           }
           KeySpace.RevisionCursor history = current.eventsFrom(next);
-          if (!history.next()) {
+          if (next == undeliverableRevision || !history.next()) {
             MigrationLog.sleep(Math.min(timeoutMs, 10));
             return List.of();
           }

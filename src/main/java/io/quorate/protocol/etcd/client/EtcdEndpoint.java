@@ -94,6 +94,9 @@ public interface EtcdEndpoint {
   /** Returns whether there is a user or a role. Needs the role {@code root}. */
   boolean hasAccounts() throws IOException;
 
+  /** Returns whether the member serves the v2 API, whose keys are in no snapshot and no watch. */
+  boolean servesV2() throws IOException;
+
   /** Returns the member IDs that have an active {@code CORRUPT} alarm. */
   Set<Long> corruptAlarms() throws IOException;
 

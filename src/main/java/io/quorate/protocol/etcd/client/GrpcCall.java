@@ -9,6 +9,7 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
+import io.vertx.grpc.common.GrpcStatus;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
@@ -28,7 +29,7 @@ final class GrpcCall<A extends Message> implements AutoCloseable {
   /** Limit on the HTTP/2 frames, of typically 16 KB, that wait for the reader. */
   private static final int MAX_BUFFERED_FRAMES = 256;
 
-  private static final int MAX_MESSAGE_BYTES = 256 << 20;
+  static final int MAX_MESSAGE_BYTES = 256 << 20;
   private static final int HTTP2_CANCEL = 8;
 
   private final String url;
@@ -36,6 +37,15 @@ final class GrpcCall<A extends Message> implements AutoCloseable {
   private final Future<HttpClientRequest> request;
   private final BlockingQueue<Received> received = new LinkedBlockingQueue<>();
   private boolean hasEnded;
+
+  /** A response exceeds the size limit of its call. */
+  static final class ResponseTooLargeException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    ResponseTooLargeException(String message) {
+      super(message);
+    }
+  }
 
   private sealed interface Received {}
 
@@ -53,10 +63,11 @@ final class GrpcCall<A extends Message> implements AutoCloseable {
       Future<HttpClientRequest> request,
       Message message,
       A prototype,
+      int maxMessageBytes,
       boolean halfClose) {
     this.url = url;
     this.request = request;
-    decoder = new GrpcMessageDecoder<>(prototype, MAX_MESSAGE_BYTES);
+    decoder = new GrpcMessageDecoder<>(prototype, maxMessageBytes);
     request.onComplete(
         opened -> send(opened, GrpcMessageDecoder.frame(message), halfClose), this::onFailure);
   }
@@ -128,7 +139,10 @@ final class GrpcCall<A extends Message> implements AutoCloseable {
       }
       return message;
     } catch (EtcdException e) {
-      throw new IOException(url + " sent an invalid response: " + e.text(), e);
+      String message = url + " sent an invalid response: " + e.text();
+      throw e.status() == GrpcStatus.RESOURCE_EXHAUSTED
+          ? new ResponseTooLargeException(message)
+          : new IOException(message, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while waiting for " + url);

@@ -17,11 +17,15 @@ import io.vertx.core.net.KeyCertOptions;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.core.net.TrustOptions;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509KeyManager;
 
@@ -40,6 +44,9 @@ public final class GrpcEtcdCluster implements EtcdCluster {
   private final Options options;
   private final Vertx vertx;
   private final HttpClientAgent http;
+
+  /** For requests other than gRPC: on a plaintext port, etcd takes all HTTP/2 for gRPC. */
+  private final HttpClientAgent http1;
 
   /** Valid on all members; empty until etcd has asked for a login. */
   private volatile String token = "";
@@ -88,13 +95,21 @@ public final class GrpcEtcdCluster implements EtcdCluster {
             .setInitialSettings(new Http2Settings().setInitialWindowSize(STREAM_WINDOW_BYTES));
     options.trustManager().map(TrustOptions::wrap).ifPresent(settings::setTrustOptions);
     options.keyManager().map(KeyCertOptions::wrap).ifPresent(settings::setKeyCertOptions);
+    http = newClient(settings);
+    http1 =
+        newClient(
+            new HttpClientOptions(settings)
+                .setProtocolVersion(HttpVersion.HTTP_1_1)
+                .setUseAlpn(false));
+  }
+
+  private HttpClientAgent newClient(HttpClientOptions settings) {
     // The calls report a connection's failure; Vert.x would also log it as an error.
-    http =
-        vertx
-            .httpClientBuilder()
-            .with(settings)
-            .withConnectHandler(connection -> connection.exceptionHandler(failure -> {}))
-            .build();
+    return vertx
+        .httpClientBuilder()
+        .with(settings)
+        .withConnectHandler(connection -> connection.exceptionHandler(failure -> {}))
+        .build();
   }
 
   @Override
@@ -109,16 +124,15 @@ public final class GrpcEtcdCluster implements EtcdCluster {
    */
   <A extends Message> GrpcCall<A> start(String url, String method, Message request, A prototype)
       throws IOException {
-    URI uri = URI.create(url);
+    return start(url, method, request, prototype, GrpcCall.MAX_MESSAGE_BYTES);
+  }
+
+  <A extends Message> GrpcCall<A> start(
+      String url, String method, Message request, A prototype, int maxMessageBytes)
+      throws IOException {
     RequestOptions call =
-        new RequestOptions()
+        requestTo(url, "/etcdserverpb." + method)
             .setMethod(HttpMethod.POST)
-            .setSsl(uri.getScheme().equals("https"))
-            .setServer(resolve(uri))
-            .setHost(uri.getHost())
-            .setPort(uri.getPort())
-            .setURI("/etcdserverpb." + method)
-            .setConnectTimeout(CONNECT_TIMEOUT_MS)
             .putHeader("content-type", "application/grpc")
             .putHeader("te", "trailers");
     String current = token;
@@ -126,7 +140,49 @@ public final class GrpcEtcdCluster implements EtcdCluster {
       call.putHeader("token", current);
     }
     return new GrpcCall<>(
-        url, http.request(call), request, prototype, !method.equals("Watch/Watch"));
+        url,
+        http.request(call),
+        request,
+        prototype,
+        maxMessageBytes,
+        !method.equals("Watch/Watch"));
+  }
+
+  /** Returns the status of a GET request, without reading the body. */
+  int httpStatus(String url, String path, long timeoutMs) throws IOException {
+    try {
+      return http1
+          .request(requestTo(url, path).setIdleTimeout(timeoutMs))
+          .compose(
+              request ->
+                  request
+                      .send()
+                      .map(
+                          response -> {
+                            response.exceptionHandler(closed -> {});
+                            request.connection().close();
+                            return response.statusCode();
+                          }))
+          .toCompletionStage()
+          .toCompletableFuture()
+          .get(timeoutMs, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new IOException(url + path + " did not respond", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for " + url);
+    }
+  }
+
+  private static RequestOptions requestTo(String url, String path) throws IOException {
+    URI uri = URI.create(url);
+    return new RequestOptions()
+        .setSsl(uri.getScheme().equals("https"))
+        .setServer(resolve(uri))
+        .setHost(uri.getHost())
+        .setPort(uri.getPort())
+        .setURI(path)
+        .setConnectTimeout(CONNECT_TIMEOUT_MS);
   }
 
   /** Uses the JDK's resolver, like every other connection of a member. */

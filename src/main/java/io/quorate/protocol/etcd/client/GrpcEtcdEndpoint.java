@@ -235,7 +235,7 @@ final class GrpcEtcdEndpoint implements EtcdEndpoint {
 
   @Override
   public void snapshot(SnapshotSink sink) throws IOException {
-    revision(); // renews the token, and checks the cluster ID, which the chunks do not carry
+    prepareStream();
     try (var call =
         cluster.start(
             url,
@@ -252,16 +252,43 @@ final class GrpcEtcdEndpoint implements EtcdEndpoint {
 
   @Override
   public Watch watch(long fromRevision) throws IOException {
-    revision(); // renews the token
+    return new GrpcWatch(this, fromRevision);
+  }
+
+  GrpcCall<WatchResponse> startWatch(long fromRevision, boolean fragment) throws IOException {
+    prepareStream();
     var create =
         WatchCreateRequest.newBuilder()
             .setKey(ZERO)
             .setRangeEnd(ZERO)
             .setStartRevision(fromRevision)
-            .setFragment(true);
+            .setFragment(fragment);
     var request = WatchRequest.newBuilder().setCreateRequest(create).build();
-    return new GrpcWatch(
-        this, cluster.start(url, "Watch/Watch", request, WatchResponse.getDefaultInstance()));
+    return cluster.start(
+        url,
+        "Watch/Watch",
+        request,
+        WatchResponse.getDefaultInstance(),
+        fragment ? GrpcCall.MAX_MESSAGE_BYTES : GrpcWatch.MAX_UNFRAGMENTED_BYTES);
+  }
+
+  /**
+   * Logs in if necessary, because a stream is not retried, and checks the cluster ID, which the
+   * chunks of a snapshot do not carry.
+   */
+  private void prepareStream() throws IOException {
+    revision();
+    hasAccounts(); // needs the role root, whereas the user of a client certificate may only read
+  }
+
+  @Override
+  public boolean servesV2() throws IOException {
+    int status = cluster.httpStatus(url, "/v2/keys/", TIMEOUT_MS);
+    return switch (status) {
+      case 200, 401, 403 -> true;
+      case 404 -> false;
+      default -> throw new IOException(url + "/v2/keys/ responded with HTTP status " + status);
+    };
   }
 
   private <A extends Message> A call(String method, Message request, A prototype)

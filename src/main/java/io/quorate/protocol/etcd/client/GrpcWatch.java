@@ -13,22 +13,33 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 
-/** Regroups the responses of a watch stream, which may split a revision, into whole revisions. */
+/**
+ * Regroups the responses of a watch stream, which may split a revision, into whole revisions.
+ *
+ * <p>etcd's time to build a fragment is quadratic in its number of events, so a large delete takes
+ * minutes. Fragments are therefore requested only after a response has exceeded {@link
+ * #MAX_UNFRAGMENTED_BYTES}.
+ */
 final class GrpcWatch implements EtcdEndpoint.Watch {
+  static final int MAX_UNFRAGMENTED_BYTES = 16 << 20;
+
   private final GrpcEtcdEndpoint endpoint;
-  private final GrpcCall<WatchResponse> call;
   private final Queue<List<Event>> complete = new ArrayDeque<>();
   private List<Event> partial = new ArrayList<>();
+  private GrpcCall<WatchResponse> call;
+  private boolean isFragmented;
+  private long firstIncompleteRevision;
 
-  GrpcWatch(GrpcEtcdEndpoint endpoint, GrpcCall<WatchResponse> call) {
+  GrpcWatch(GrpcEtcdEndpoint endpoint, long fromRevision) throws IOException {
     this.endpoint = endpoint;
-    this.call = call;
+    firstIncompleteRevision = fromRevision;
+    call = endpoint.startWatch(fromRevision, isFragmented);
   }
 
   @Override
   public List<Event> nextRevision(long timeoutMs) throws IOException {
     while (complete.isEmpty()) {
-      Optional<WatchResponse> response = call.poll(timeoutMs);
+      Optional<WatchResponse> response = poll(timeoutMs);
       if (call.hasEnded()) {
         throw new IOException(endpoint.url() + " ended the watch");
       }
@@ -38,6 +49,20 @@ final class GrpcWatch implements EtcdEndpoint.Watch {
       accept(endpoint.verified(response.get()));
     }
     return complete.remove();
+  }
+
+  private Optional<WatchResponse> poll(long timeoutMs) throws IOException {
+    try {
+      return call.poll(timeoutMs);
+    } catch (GrpcCall.ResponseTooLargeException e) {
+      if (isFragmented) {
+        throw e;
+      }
+      call.close();
+      isFragmented = true;
+      call = endpoint.startWatch(firstIncompleteRevision, isFragmented);
+      return call.poll(timeoutMs);
+    }
   }
 
   private void accept(WatchResponse response) throws IOException {
@@ -70,6 +95,7 @@ final class GrpcWatch implements EtcdEndpoint.Watch {
   }
 
   private void endRevision() {
+    firstIncompleteRevision = partial.getFirst().keyValue().modRevision() + 1;
     complete.add(partial);
     partial = new ArrayList<>();
   }
