@@ -104,6 +104,8 @@ function progress(client, status) {
         el('b', {}, title), el('span', { class: 'quiet' }, meaning)))),
     problems.length > 0 && card(phase === 'taking-over' ? 'Next steps' : 'Blocking issues', null,
       el('ul', { class: 'todo', id: 'migration-problems' }, problems.map((problem) => el('li', {}, problem)))),
+    status.warnings?.length > 0 && card('Warnings', null,
+      el('ul', { class: 'todo', id: 'migration-warnings' }, status.warnings.map((warning) => el('li', {}, warning)))),
     card('Status', [
       isOpen && button('Abandon…', () => decide(client, 'Abandon migration', givenUp,
         'DELETE', 'migration', [quorate('migrate', '--abandon')]), { class: 'small danger', id: 'migration-abandon' }),

@@ -63,6 +63,14 @@ class MigrationController implements MigrationApi {
           + " writes to both clusters; remove this cluster's addresses from them, then send DELETE"
           + " /migration?release=true";
 
+  private static final String AUTO_SYNC_WARNING =
+      "a client with auto-sync or member discovery replaces its endpoints with etcd's member list,"
+          + " and will not find this cluster: turn that off before the cutover, or restart the client after it";
+
+  private static final String STOP_TIMING_WARNING =
+      "stop each ZooKeeper server as soon as the cutover names it, best from a script; a later stop"
+          + " occasionally blocks writes until that server is started again";
+
   private final HttpAuthenticator authenticator;
   private final BodyReader bodyReader;
   private final OperatorAuthorizer operators;
@@ -312,7 +320,11 @@ class MigrationController implements MigrationApi {
   }
 
   private Response statusResponse(int status) {
+    Stage before = coordinator.state().migration().stage();
     MigrationMonitor.Status current = await(migrations.status());
+    if (current.state().migration().stage() != before) {
+      current = await(migrations.status()); // the leader may have described the earlier stage
+    }
     if (current.state().migration().stage() == Stage.NONE) {
       throw new Problem(
           404,
@@ -332,7 +344,11 @@ class MigrationController implements MigrationApi {
         switch (migration.stage()) {
           case NONE, COPYING -> "copying";
           case FOLLOWING -> copy == null ? "following" : "copying";
-          case TAKING_OVER -> "taking-over";
+          // Scripts stop ZooKeeper's servers on this phase, so it waits for the first instruction.
+          case TAKING_OVER ->
+              status.problems().equals(MigrationService.PREPARING_CUTOVER)
+                  ? "following"
+                  : "taking-over";
           case DONE -> "done";
           case LEAVING -> "leaving";
           case ABANDONED -> "abandoned";
@@ -355,6 +371,11 @@ class MigrationController implements MigrationApi {
     document.put("digest", migration.digestCheck().name().toLowerCase(Locale.ROOT));
     boolean isLockedOut = migration.stage() == Stage.ABANDONED && !isUnfreezing(migration);
     document.put("problems", isLockedOut ? List.of(LOCKED_OUT) : status.problems());
+    if (migration.isFollowing() || migration.isFollowingEtcd()) {
+      var warnings = new ArrayList<>(status.warnings());
+      warnings.add(etcd == null ? STOP_TIMING_WARNING : AUTO_SYNC_WARNING);
+      document.put("warnings", warnings);
+    }
     return document;
   }
 }

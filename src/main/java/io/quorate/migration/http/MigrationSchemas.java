@@ -87,6 +87,8 @@ final class MigrationSchemas {
           String digest,
       @Schema(description = "Problems that block the migration, each with its remedy.")
           List<String> problems,
+      @Schema(description = "What to check before the cutover. Warnings do not block it.")
+          List<String> warnings,
       @Schema(description = "The write downtime. Present only after the cutover.", example = "1.8s")
           String took) {}
 

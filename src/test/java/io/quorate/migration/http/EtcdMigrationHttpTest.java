@@ -55,7 +55,7 @@ class EtcdMigrationHttpTest {
       RawHttpClient http = operator(server);
 
       assertThat(http.get("/migration").text())
-          .contains("\"phase\":\"copying\"", "\"revision\":1")
+          .contains("\"phase\":\"copying\"", "\"revision\":1", "auto-sync")
           .doesNotContain("s3cr3t", "zxid");
       assertThat(http.get("/backup").text()).contains("quorate.operators").doesNotContain("s3cr3t");
       assertThat(http.post("/migration/finish", "{\"stopped\":[\"e2\"]}").text())

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.quorate.migration.zookeeper.EnsembleFollower;
 import io.quorate.migration.zookeeper.FakeEnsemble;
+import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.testing.Waits;
@@ -18,20 +19,7 @@ class MigrationHttpTest {
   void digestMismatchIsReportedAndBlocksCutover() throws Exception {
     try (var ensemble = new FakeEnsemble(9);
         var server = WebServer.start()) {
-      server.bean(EnsembleFollower.class).start();
-      ensemble.commit(50);
-      RawHttpClient.RawResponse started =
-          server
-              .http()
-              .as("admin:secret")
-              .with("Content-Type", "application/json")
-              .post(
-                  "/migration",
-                  "{\"from\":\"%s\",\"quorum\":\"%s\"}"
-                      .formatted(ensemble.addresses(), ensemble.quorum()));
-      assertThat(started.status()).isEqualTo(202);
-      awaitStatusContains(server, "\"phase\":\"following\"");
-      awaitStatusContains(server, "\"digest\":\"equal\"");
+      follow(server, ensemble);
 
       ensemble.injectDivergence();
       ensemble.commit(1);
@@ -41,6 +29,32 @@ class MigrationHttpTest {
           server.http().as("admin:secret").post("/migration/finish", "");
       assertThat(finished.status()).isEqualTo(409);
       assertThat(finished.text()).contains("differs from the ensemble's");
+      server.bean(EnsembleFollower.class).close();
+    }
+  }
+
+  @Test
+  void followersMayBeKilledTogetherAsSoonAsPhaseIsTakingOver() throws Exception {
+    try (var ensemble = new FakeEnsemble(9);
+        var server = WebServer.start()) {
+      ensemble.stopPinging();
+      follow(server, ensemble);
+      RawHttpClient http = server.http().as("admin:secret");
+
+      server.bean(MigrationService.class).startCutover(false).join();
+
+      assertThat(http.get("/migration").text()).contains("\"phase\":\"following\"");
+      await()
+          .until(
+              () -> {
+                ensemble.ping();
+                return http.get("/migration").text().contains("taking-over");
+              });
+      ensemble.stop(2);
+      ensemble.stop(3);
+      awaitStatusContains(server, "stop server 1 ");
+      ensemble.stop(1);
+      awaitStatusContains(server, "\"phase\":\"done\"");
       server.bean(EnsembleFollower.class).close();
     }
   }
@@ -79,6 +93,23 @@ class MigrationHttpTest {
       assertThat(response.status()).isEqualTo(400);
       assertThat(response.text()).contains("a list of ZooKeeper server IDs");
     }
+  }
+
+  private static void follow(WebServer server, FakeEnsemble ensemble) throws Exception {
+    server.bean(EnsembleFollower.class).start();
+    ensemble.commit(50);
+    RawHttpClient.RawResponse started =
+        server
+            .http()
+            .as("admin:secret")
+            .with("Content-Type", "application/json")
+            .post(
+                "/migration",
+                "{\"from\":\"%s\",\"quorum\":\"%s\"}"
+                    .formatted(ensemble.addresses(), ensemble.quorum()));
+    assertThat(started.status()).isEqualTo(202);
+    awaitStatusContains(server, "\"phase\":\"following\"");
+    awaitStatusContains(server, "\"digest\":\"equal\"");
   }
 
   private static void awaitStatusContains(WebServer server, String fragment) {
