@@ -3,6 +3,7 @@ package io.quorate.cli;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.etcd.EtcdSettings;
 import io.quorate.cli.etcd.EtcdSettingsFile;
+import io.quorate.cli.etcd.EtcdSettingsReader;
 import io.quorate.cli.etcd.EtcdTranslator;
 import io.quorate.cli.etcd.Translation;
 import io.quorate.config.EtcdFlags;
@@ -36,7 +37,8 @@ final class EtcdConfigCommand extends CliCommand {
       paramLabel = "FILE",
       description =
           "A flag list, env file, systemd unit, etcd YAML file or Kubernetes manifest; - for"
-              + " standard input. Later files override earlier ones.")
+              + " standard input. Pass a unit with its drop-ins and environment files, in any order."
+              + " Otherwise later files override earlier ones.")
   List<Path> files = new ArrayList<>();
 
   @Option(
@@ -47,11 +49,11 @@ final class EtcdConfigCommand extends CliCommand {
 
   @Override
   public Integer call() {
-    var settings = new EtcdSettings();
-    files.forEach(file -> read(file, settings));
+    EtcdSettings settings =
+        EtcdSettingsReader.read(files.stream().map(EtcdConfigCommand::read).toList());
     overrides.forEach(
         (name, value) -> {
-          if (!EtcdFlags.isKnown(name)) {
+          if (!EtcdFlags.isKnown(name) && !settings.has(name)) {
             throw CliException.failed(
                 "--set expects an etcd flag without dashes, such as data-dir, not " + name);
           }
@@ -72,9 +74,9 @@ final class EtcdConfigCommand extends CliCommand {
     return Cli.EXIT_OK;
   }
 
-  private void read(Path file, EtcdSettings settings) {
+  private static EtcdSettingsFile read(Path file) {
     try (InputStream in = file.toString().equals("-") ? System.in : Files.newInputStream(file)) {
-      EtcdSettingsFile.read(in, files.size() == 1, settings);
+      return EtcdSettingsFile.read(file.toString(), in);
     } catch (FileSystemException e) {
       throw CliException.of(e);
     } catch (IOException e) {

@@ -1,5 +1,6 @@
 package io.quorate.cli.etcd;
 
+import io.quorate.cli.client.CliException;
 import io.quorate.storage.files.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -7,26 +8,25 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Reads a file of etcd settings, and detects its format from its first significant line. */
-public final class EtcdSettingsFile {
+/**
+ * A file of etcd settings, whose format is detected from its contents.
+ *
+ * @param name the path as the operator gave it
+ */
+public record EtcdSettingsFile(String name, String text) {
   static final int MAX_BYTES = 1 << 20;
 
   private static final Pattern YAML_START =
       Pattern.compile("---(\\s.*)?|%YAML.*|\\{.*|[\"']?[\\w.-]+[\"']?\\s*:(\\s.*)?");
 
-  private static final Pattern EXTERNAL_VARIABLES =
-      Pattern.compile("(?m)^[\\h-]*(EnvironmentFile\\h*=|\"?envFrom\"?\\h*:)");
-
-  private EtcdSettingsFile() {}
+  private static final Pattern UNIT_LINE =
+      Pattern.compile(
+          "(?m)^\\h*(\\[(Unit|Service|Install)]|(ExecStart|Environment|EnvironmentFile)\\h*=)");
 
   /**
-   * Adds the file's settings, which override those that are already set.
-   *
-   * @param isOnlyFile whether to reject a file that takes variables from another
-   * @throws IOException with the line and the remedy, if the file is malformed
+   * @throws IOException if the file is too large, or not text
    */
-  public static void read(InputStream in, boolean isOnlyFile, EtcdSettings settings)
-      throws IOException {
+  public static EtcdSettingsFile read(String name, InputStream in) throws IOException {
     byte[] bytes = in.readNBytes(MAX_BYTES + 1);
     if (bytes.length > MAX_BYTES) {
       throw new IOException("larger than 1 MB, so it is not a configuration file");
@@ -39,21 +39,37 @@ public final class EtcdSettingsFile {
               .map(line -> line.replaceAll("\\p{Zs}", " ").replaceAll("\\p{Cf}", ""))
               .toList();
     }
-    String text = String.join("\n", lines);
-    if (isOnlyFile && EXTERNAL_VARIABLES.matcher(text).find()) {
-      throw new IOException(
-          "it takes variables from EnvironmentFile or envFrom; pass those as a second file");
-    }
-    boolean isYaml =
-        lines.stream()
-            .map(String::strip)
-            .filter(line -> !line.isEmpty() && !line.startsWith("#"))
-            .limit(1)
-            .anyMatch(YAML_START.asMatchPredicate());
-    if (isYaml) {
-      YamlReader.read(text, settings);
-    } else {
-      FlagTextReader.read(text, settings);
+    return new EtcdSettingsFile(name, String.join("\n", lines));
+  }
+
+  String baseName() {
+    return name.substring(name.lastIndexOf('/') + 1);
+  }
+
+  boolean isYaml() {
+    return text.lines()
+        .map(String::strip)
+        .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+        .limit(1)
+        .anyMatch(YAML_START.asMatchPredicate());
+  }
+
+  /** Whether this is a systemd unit or a drop-in. */
+  boolean isUnit() {
+    return !isYaml() && UNIT_LINE.matcher(text).find();
+  }
+
+  /** Consumes the text of a file. */
+  interface Parser {
+    void parse(String text) throws IOException;
+  }
+
+  /** Runs the parser, and adds the file's name to its error. */
+  void parseWith(Parser parser) {
+    try {
+      parser.parse(text);
+    } catch (IOException e) {
+      throw CliException.failed("cannot read " + name + ": " + e.getMessage());
     }
   }
 }

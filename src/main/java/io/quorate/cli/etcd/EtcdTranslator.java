@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Translates the settings of one etcd member. The result opens no port to more hosts than etcd
@@ -35,6 +36,7 @@ public final class EtcdTranslator {
    * @throws CliException if a value is invalid, or the result would be less secure
    */
   public static Translation translate(EtcdSettings etcd, Optional<String> secret) {
+    etcd.requireUnderstood();
     if (etcd.isEmpty()) {
       throw CliException.failed(
           "found no settings of etcd. Pass its flags, its ETCD_ variables, its YAML configuration"
@@ -44,6 +46,10 @@ public final class EtcdTranslator {
       throw CliException.failed(
           "with config-file, etcd ignores all other settings. Translate that file instead: "
               + etcd.text("config-file", ""));
+    }
+    if (!etcd.text("proxy", "off").matches("off|false")) {
+      throw CliException.failed(
+          "this etcd is a proxy, not a member. Point its clients at the members, or use quorate.observers");
     }
     return new EtcdTranslator(etcd).translate(secret);
   }
@@ -65,6 +71,7 @@ public final class EtcdTranslator {
     result.put("server.address", "127.0.0.1");
     result.put("quorate.zookeeper.port", -1);
     result.put("quorate.zookeeper.secure-port", -1);
+    etcd.notes().forEach(result::note);
     etcd.unreadNames().forEach(name -> result.note(name, EtcdFlags.advice(name)));
     return result;
   }
@@ -78,7 +85,9 @@ public final class EtcdTranslator {
 
   /** A subdirectory, because in a container only etcd's own directory is on a volume. */
   private void translateDataDirectory() {
-    String directory = etcd.text("data-dir", name() + ".etcd").replaceFirst("/+$", "");
+    etcd.markRead("name");
+    String directory =
+        etcd.path("data-dir", etcd.has("data-dir") ? "" : name() + ".etcd").replaceFirst("/+$", "");
     result.put("quorate.data-dir", directory + "/quorate");
     result.note(
         "data-dir",
@@ -155,7 +164,7 @@ public final class EtcdTranslator {
         (name, url) -> list.add(members.headMap(name).size() + 1 + "@" + url.address()));
     result.put("quorate.id", id);
     result.put("quorate.members", list);
-    EtcdUrl listen = etcd.urls("listen-peer-urls", self.toString()).getFirst();
+    EtcdUrl listen = peerListenUrl(self);
     if (!listen.address().equals(self.address())) {
       result.put("quorate.members-listen", listen.address());
     }
@@ -166,6 +175,32 @@ public final class EtcdTranslator {
             .filter(url -> url.host().equals(self.host()) || url.isLoopback())
             .count();
     result.put("server.port", onThisHost > 1 ? HTTP_PORT + id : HTTP_PORT);
+  }
+
+  /** A member binds one peer address, which must be the one that its peers dial. */
+  private EtcdUrl peerListenUrl(EtcdUrl advertised) {
+    List<EtcdUrl> urls = etcd.urls("listen-peer-urls", advertised.toString());
+    List<EtcdUrl> candidates = urls;
+    for (Predicate<EtcdUrl> preference :
+        List.<Predicate<EtcdUrl>>of(
+            url -> url.address().equals(advertised.address()),
+            url -> url.isWildcard() || url.isLoopback() == advertised.isLoopback(),
+            url -> url.port() == advertised.port(),
+            EtcdUrl::isWildcard)) {
+      if (candidates.stream().anyMatch(preference)) {
+        candidates = candidates.stream().filter(preference).distinct().toList();
+      }
+    }
+    if (candidates.size() > 1) {
+      throw etcd.invalid("listen-peer-urls", "only the URL that " + advertised + " leads to");
+    }
+    EtcdUrl chosen = candidates.getFirst();
+    if (urls.size() > 1 || chosen.isLoopback() && !advertised.isLoopback()) {
+      result.note(
+          "listen-peer-urls",
+          "the member binds only " + chosen.address() + "; its peers dial " + advertised.address());
+    }
+    return chosen;
   }
 
   private SortedMap<String, EtcdUrl> initialCluster() {

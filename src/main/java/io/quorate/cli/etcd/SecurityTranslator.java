@@ -32,7 +32,7 @@ final class SecurityTranslator {
     this.etcd = etcd;
     this.result = result;
     this.hasClientTls = hasClientTls;
-    clientCa = etcd.text("trusted-ca-file", "");
+    clientCa = etcd.path("trusted-ca-file", "");
   }
 
   /** In etcd, a CA file alone makes client certificates mandatory. */
@@ -43,8 +43,8 @@ final class SecurityTranslator {
   void translateClients() {
     boolean hasCertAuth = etcd.isTrue("client-cert-auth");
     boolean hasAutoTls = etcd.isTrue("auto-tls");
-    String certificate = etcd.text("cert-file", "");
-    String key = etcd.text("key-file", "");
+    String certificate = etcd.path("cert-file", "");
+    String key = etcd.path("key-file", "");
     if (!hasClientTls) {
       if (hasCertAuth || hasAutoTls || !certificate.isEmpty() || !clientCa.isEmpty()) {
         result.note(
@@ -65,11 +65,14 @@ final class SecurityTranslator {
               + " clients with --set trusted-ca-file=FILE");
     }
     rejectRestrictions(CLIENT_RESTRICTIONS);
+    if (clientCa.isEmpty()) {
+      rejectUnknownCertificateSettings();
+    }
     result.put("quorate.tls.certificates", certificate);
     result.put("quorate.tls.key", key);
     result.put(
         "quorate.tls.trusted",
-        clientCa.isEmpty() ? etcd.text("peer-trusted-ca-file", certificate) : clientCa);
+        clientCa.isEmpty() ? etcd.path("peer-trusted-ca-file", certificate) : clientCa);
     result.put("quorate.tls.clients", clientCa.isEmpty() ? "none" : "need");
     if (!clientCa.isEmpty() && !hasCertAuth) {
       result.note(
@@ -96,7 +99,7 @@ final class SecurityTranslator {
    */
   void translatePeers(boolean hasPeerTls, String members, Optional<String> secret) {
     skipPeers();
-    String peerCa = etcd.text("peer-trusted-ca-file", "");
+    String peerCa = etcd.path("peer-trusted-ca-file", "");
     if (hasPeerTls) {
       rejectRestrictions(PEER_RESTRICTIONS);
       if (requiresClientCertificates() && !peerCa.isEmpty() && !peerCa.equals(clientCa)) {
@@ -123,12 +126,24 @@ final class SecurityTranslator {
           "etcd's peers use TLS, and these members need a shared secret instead. Run \"openssl rand"
               + " -base64 32\" once, and translate each member with QUORATE_MEMBERS_SECRET set to"
               + " the result");
-    } else if (!etcd.text("peer-cert-file", "").equals(etcd.text("cert-file", ""))) {
+    } else if (!etcd.path("peer-cert-file", "").equals(etcd.path("cert-file", ""))) {
       result.note(
           "peer-cert-file",
           "members authenticate each other with cert-file instead. It must allow client"
               + " authentication, name this member's host and be signed by quorate.tls.trusted;"
               + " otherwise set quorate.members-secret");
+    }
+  }
+
+  /** A misplaced CA file, or the {@code ca-file} of etcd 3.3, was meant to keep clients out. */
+  private void rejectUnknownCertificateSettings() {
+    for (String name : etcd.unreadNames()) {
+      if (!EtcdFlags.isKnown(name) && name.matches("(?!peer).*(ca.file|cert.auth)")) {
+        throw CliException.failed(
+            ("%1$s is not a setting of etcd 3.4 to 3.7, so clients would need no certificate. Add --set trusted-ca-file=FILE,"
+                    + " or accept that with --set %1$s=")
+                .formatted(name));
+      }
     }
   }
 

@@ -3,11 +3,16 @@ package io.quorate.cli.etcd;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Splits text into commands and words, with a shell's quotes, comments and line continuations. */
 final class ShellWords {
   /** A word without its quotes, and the line on which it begins. */
   record Word(String text, int line) {}
+
+  /** What follows the dollar sign of a command substitution, which is part of one word. */
+  private static final Pattern SUBSTITUTION = Pattern.compile("\\([^()\\n]*\\)");
 
   private final String text;
   private int position;
@@ -53,11 +58,15 @@ final class ShellWords {
   private Word word() throws IOException {
     int firstLine = line;
     var word = new StringBuilder();
+    Matcher substitution = SUBSTITUTION.matcher(text);
     char quote = 0;
     while (position < text.length() && (quote != 0 || !isSeparator(text.charAt(position)))) {
       char next = take();
       if (next == quote) {
         quote = 0;
+      } else if (next == '$' && substitution.region(position, text.length()).lookingAt()) {
+        word.append(next).append(substitution.group());
+        position = substitution.end();
       } else if (quote == 0 && (next == '"' || next == '\'')) {
         quote = next;
       } else if (next == '\\' && quote != '\'' && text.charAt(position) == '\n') {

@@ -7,8 +7,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.StringJoiner;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.YAMLException;
@@ -24,9 +25,14 @@ import org.yaml.snakeyaml.nodes.Tag;
  * syntax tree, which keeps the literal text of scalars and their line numbers.
  */
 final class YamlReader {
+  private static final Pattern REFERENCE = Pattern.compile("\\$\\(\\w+\\)");
+
   private YamlReader() {}
 
-  static void read(String text, EtcdSettings settings) throws IOException {
+  /**
+   * @param envFileCount the number of files that may stand for a container's {@code envFrom}
+   */
+  static void read(String text, int envFileCount, EtcdSettings settings) throws IOException {
     var documents = new ArrayList<Node>();
     try {
       new Yaml().composeAll(new StringReader(text)).forEach(documents::add);
@@ -36,7 +42,7 @@ final class YamlReader {
     documents.removeIf(document -> document.getTag().equals(Tag.NULL));
     for (Node document : documents) {
       if (fields(document).containsKey("kind")) {
-        readContainer(etcdContainer(documents), settings);
+        readContainer(etcdContainer(documents), envFileCount, settings);
         return;
       }
     }
@@ -94,31 +100,39 @@ final class YamlReader {
     return containers.getFirst();
   }
 
-  private static void readContainer(Node container, EtcdSettings settings) throws IOException {
+  private static void readContainer(Node container, int envFileCount, EtcdSettings settings)
+      throws IOException {
     Map<String, Node> fields = fields(container);
+    if (elements(fields.get("envFrom")).size() > envFileCount) {
+      throw new IOException(
+          "it takes variables from envFrom; pass those of each source as a second file");
+    }
     for (Node entry : elements(fields.get("env"))) {
       Map<String, Node> variable = fields(entry);
       String name = value(variable.get("name"));
       settings.setVariable(
           name,
-          variable.containsKey("valueFrom") ? "$(" + name + ")" : value(variable.get("value")));
+          variable.containsKey("valueFrom")
+              ? "$(" + name + ")"
+              : settings.expand(value(variable.get("value"))));
     }
     var arguments = new ArrayList<Word>();
     for (String list : List.of("command", "args")) {
       for (Node argument : elements(fields.get(list))) {
-        arguments.add(new Word(value(argument), line(argument)));
+        arguments.add(new Word(expandReferences(value(argument), settings), line(argument)));
       }
     }
-    Optional<Word> program = arguments.stream().findFirst();
-    if (program.isPresent() && program.get().text().matches("(.*/)?(ba)?sh")) {
-      Word script = arguments.getLast();
-      FlagTextReader.read("\n".repeat(script.line()) + script.text(), settings);
-      return;
+    if (arguments.isEmpty() || arguments.getFirst().text().startsWith("-")) {
+      arguments.addFirst(new Word("etcd", line(container))); // the image's entry point
     }
-    if (program.isPresent() && FlagTextReader.isProgram(program.get().text())) {
-      arguments.removeFirst();
-    }
-    FlagTextReader.readArguments(arguments, settings);
+    FlagTextReader.readCommand(arguments, settings);
+  }
+
+  /** Kubernetes expands only {@code $(NAME)}, and leaves other references to a shell. */
+  private static String expandReferences(String argument, EtcdSettings settings) {
+    return REFERENCE
+        .matcher(argument)
+        .replaceAll(reference -> Matcher.quoteReplacement(settings.expand(reference.group())));
   }
 
   /** Empty if the node is absent or not a mapping. */

@@ -115,10 +115,39 @@ class EtcdTranslatorTest {
         "name: [a | not valid YAML",
         "kind: Pod | one container",
         "EnvironmentFile=/etc/default/etcd | second file",
+        "ETCD_NAME=a DAEMON_ARGS=--client-cert-auth | DAEMON_ARGS contains flags",
+        "ETCD_NAME=a ETCD_OPTS=--client-cert-auth | ETCD_OPTS contains flags",
+        "etcd \"--log-outputs=stderr --client-cert-auth\" | without further flags",
+        "source /etc/default/etcd; etcd --name=a | neither a flag nor a variable",
+        "docker run --env-file=tls.env image etcd --name=a | neither a flag nor a variable",
+        "etcd --name=a; etcd --name=b | second etcd",
+        "--name=a --client-cert-auht | --set client-cert-auht=",
+        "--client-cert-auth false | which etcd rejects",
+        "ETCD_CA_FILE=/ca etcd " + TLS + "| --set trusted-ca-file=",
+        "--proxy=on | not a member",
+        TLS_PEERS + "--listen-peer-urls=https://10.0.0.1:2380,https://10.1.0.1:2380 | leads to",
         "colour: blue | found no settings"
       })
   void unsafeOrInvalidInputIsRejectedWithRemedy(String text, String message) {
     assertThatThrownBy(() -> translate(text)).hasMessageContaining(message);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "10.0.0.1 | http://127.0.0.1:2380,http://10.0.0.1:2380 |",
+        "10.0.0.1 | http://10.1.0.1:2380,http://10.0.0.1:2380 |",
+        "a.example | http://127.0.0.1:2380,http://10.0.0.1:2380 | 10.0.0.1:2380",
+        "a.example | http://0.0.0.0:7001,http://0.0.0.0:2380 | 0.0.0.0:2380"
+      })
+  void memberListensWhereItsPeersDial(String host, String urls, String bound) throws IOException {
+    Translation translation =
+        translate(
+            "--name=a --initial-cluster=a=http://%s:2380,b=http://b:2380 --listen-peer-urls=%s"
+                .formatted(host, urls));
+
+    assertThat(translation.keys().get("quorate.members-listen")).isEqualTo(bound);
   }
 
   @Test
@@ -169,9 +198,7 @@ class EtcdTranslatorTest {
   }
 
   private static EtcdSettings read(String text) throws IOException {
-    var settings = new EtcdSettings();
-    EtcdSettingsFile.read(
-        new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)), true, settings);
-    return settings;
+    var in = new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
+    return EtcdSettingsReader.read(List.of(EtcdSettingsFile.read("file", in)));
   }
 }
