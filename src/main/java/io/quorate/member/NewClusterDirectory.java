@@ -9,6 +9,7 @@ import io.quorate.server.Consistency;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.RestoredState;
 import io.quorate.server.monitoring.ServerMetrics;
+import io.quorate.state.ClusterSettings;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.State;
 import io.quorate.state.history.History;
@@ -248,6 +249,9 @@ public final class NewClusterDirectory {
         server.setRevisionRetention(initial.keys().retention()); // the default could compact
         // The format level is left to the configuration of the member that starts on the directory.
         server.cluster().upgrade().configure("", Finalization.MANUAL, false);
+        if (initial.settings().equals(ClusterSettings.DEFAULT)) { // an import has no settings
+          server.skipSettingsBootstrap();
+        }
         server.start();
         server
             .coordinator()

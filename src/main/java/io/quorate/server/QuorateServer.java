@@ -325,6 +325,11 @@ public final class QuorateServer implements AutoCloseable {
     sessions.tracker().onHttpOpened();
   }
 
+  /** Leaves the initial cluster settings to a later member. Call it before {@link #start}. */
+  public void skipSettingsBootstrap() {
+    bootstrapped = true;
+  }
+
   /** Advertises this member's etcd client port to the other members. */
   public void advertiseEtcdPort(int port) {
     memberStatus.setEtcdPort(port);

@@ -7,7 +7,10 @@ import static org.awaitility.Awaitility.await;
 import io.quorate.cli.etcd.EtcdSettingsFile;
 import io.quorate.cli.etcd.EtcdSettingsReader;
 import io.quorate.cli.etcd.EtcdTranslator;
+import io.quorate.member.NewClusterDirectory;
 import io.quorate.security.tls.ReloadingCredentials;
+import io.quorate.state.apply.OfflineMigration;
+import io.quorate.storage.encryption.Encryption;
 import io.quorate.testing.EtcdGateway;
 import io.quorate.testing.MemberProcess;
 import io.quorate.testing.TestCertificateAuthority;
@@ -42,6 +45,9 @@ class TranslatedUnitIT {
   void flagsInEnvironmentFileKeepOutClientsWithoutCertificate() throws Exception {
     var ca = new TestCertificateAuthority("etcd");
     var files = ca.files(dir, ca.issue("CN=member", Duration.ofDays(90)));
+    // As after an offline migration, which must leave the limits to the configuration.
+    NewClusterDirectory.createKeepingRevisions(
+        dir.resolve("data"), 1, OfflineMigration.initialState(), Encryption.NONE);
     List<String> options =
         List.of(
             "--spring.config.additional-location=" + translate(),
@@ -61,7 +67,9 @@ class TranslatedUnitIT {
           .ignoreExceptionsInstanceOf(IOException.class)
           .failFast(() -> assertThat(member.isAlive()).as(member::output).isTrue())
           .until(() -> put(certified, etcdPort, 1) == 200);
-      assertThat(put(certified, etcdPort, 5_000)).as("above max-request-bytes").isEqualTo(400);
+      await("rejection above max-request-bytes")
+          .pollInterval(Waits.SLOW_POLL)
+          .until(() -> put(certified, etcdPort, 5_000) == 400);
       for (int port : List.of(etcdPort, httpPort)) {
         assertThatThrownBy(() -> put(ca.clientContext(), port, 1)).isInstanceOf(IOException.class);
       }
