@@ -37,14 +37,14 @@ spec:
   serviceName: quorate-members
   replicas: 3
   ordinals: {start: 1} # the pod ordinal is the member ID; requires Kubernetes 1.31 or later
-  podManagementPolicy: Parallel # a quorum must start together; updates still roll one pod at a time
+  podManagementPolicy: Parallel # a quorum must start together
   selector:
     matchLabels: {app: quorate}
   template:
     metadata:
       labels: {app: quorate}
     spec:
-      terminationGracePeriodSeconds: 20
+      terminationGracePeriodSeconds: 620 # up to 600 s for the preStop hook
       enableServiceLinks: false
       automountServiceAccountToken: false
       securityContext:
@@ -81,10 +81,14 @@ spec:
             - {name: zookeeper-tls, containerPort: 2281}
             - {name: etcd, containerPort: 2379}
             - {name: replication, containerPort: 9641}
+          lifecycle:
+            preStop: # a rolling update may delete this pod although another one is down
+              httpGet: {path: /cluster/safe-to-stop, port: http}
           startupProbe: # replaying a large log takes time
             httpGet: {path: /actuator/health/liveness, port: http}
             periodSeconds: 2
             failureThreshold: 300
+            terminationGracePeriodSeconds: 20
           readinessProbe:
             httpGet: {path: /actuator/health/readiness, port: http}
             periodSeconds: 3
@@ -94,6 +98,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 20
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true # a member writes to its data directory only

@@ -10,6 +10,8 @@ imagePullSecrets: []
 # Number of voting members. With 1, a restart interrupts clients for a few seconds; 3 tolerate one failure, and 5
 # tolerate two. README.md explains how to scale a running cluster.
 members: 3
+# Allows "helm upgrade" while a pod is not ready and the quorum needs all the others. See README.md.
+upgradeWhileDegraded: false
 
 # The shared secret with which members authenticate each other. If both fields are empty, it is generated at
 # installation and then kept. With tools that only render the chart, such as Argo CD, set "existing" to a Secret with

@@ -43,7 +43,8 @@ class ControlPlane:
         self._start_store(jar)
         self._start_apiserver()
         self._spawn("kube-controller-manager", f"--kubeconfig={self.kubeconfig}", "--secure-port=0",
-                    "--controllers=statefulset,garbagecollector", "--leader-elect=false")
+                    "--controllers=statefulset,garbagecollector", "--leader-elect=false",
+                    "--feature-gates=MaxUnavailableStatefulSet=false")
 
     def _spawn(self, *command: str) -> None:
         with open(self.work / f"{command[0]}.log", "w") as log:

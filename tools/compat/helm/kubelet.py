@@ -5,6 +5,7 @@ monitored by the rendered probes. A volume claim is a directory. Security contex
 """
 
 import base64
+import contextlib
 import os
 import re
 import subprocess
@@ -24,12 +25,15 @@ def ip(arguments: str) -> None:
     subprocess.run(["ip", *arguments.split()], check=True)
 
 
+def url_of(container: Any, get: Any, address: str) -> str:
+    port = next(each["containerPort"] for each in container["ports"] if each["name"] == get["port"])
+    return f"{get['scheme'].lower()}://{address}:{port}{get['path']}"
+
+
 class Probe:
     def __init__(self, container: Any, name: str, address: str) -> None:
         self.spec = container[name]
-        get = self.spec["httpGet"]
-        port = next(each["containerPort"] for each in container["ports"] if each["name"] == get["port"])
-        self.url = f"{get['scheme'].lower()}://{address}:{port}{get['path']}"
+        self.url = url_of(container, self.spec["httpGet"], address)
         self.due = 0.0
         self.failures = 0
         self.passed = False
@@ -58,6 +62,9 @@ class Pod:
         self.ready: bool | None = None
         self.kill_at: float | None = None
         container = pod["spec"]["containers"][0]
+        hook = container.get("lifecycle", {}).get("preStop")
+        self.pre_stop_url = url_of(container, hook["httpGet"], self.address) if hook else None
+        self.is_down = False
         self.startup, self.readiness, self.liveness = (
             Probe(container, f"{kind}Probe", self.address) for kind in ("startup", "readiness", "liveness"))
         network = f"pod{number}"
@@ -73,6 +80,8 @@ class Pod:
 
     def probe(self) -> bool:
         """Whether the pod is ready."""
+        if self.is_down:
+            return False
         if self.process.poll() is not None:
             raise RuntimeError(f"{self.name} exited with status {self.process.returncode}")
         for probe in (self.readiness, self.liveness) if self.startup.passed else (self.startup,):
@@ -85,11 +94,22 @@ class Pod:
         subprocess.run(["nsenter", f"--net=/proc/{self.process.pid}/ns/net", "curl", "-fsS", "-o", "/dev/null",
                         "--max-time", "90", "-X", method, f"http://127.0.0.1:8080{path}"], check=True)
 
+    def break_down(self) -> None:
+        """Leaves the pod running but not ready, as a crash loop does."""
+        self.is_down = True
+        self.process.kill()
+
+    def _stop(self, grace_seconds: int) -> None:
+        if self.pre_stop_url:
+            with contextlib.suppress(OSError):  # a failed hook does not keep the pod
+                request(self.pre_stop_url, timeout=grace_seconds)
+        self.process.terminate()
+
     def terminate(self, grace_seconds: int) -> bool:
         """Whether the process has exited."""
         if self.kill_at is None:
             self.kill_at = time.monotonic() + grace_seconds
-            self.process.terminate()
+            threading.Thread(target=self._stop, args=(grace_seconds,), daemon=True).start()
         elif time.monotonic() > self.kill_at:
             self.process.kill()
         return self.process.poll() is not None

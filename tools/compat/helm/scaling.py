@@ -1,8 +1,9 @@
-"""Tests the lifecycle of a Helm release: install, scale up and down, uninstall and reinstall. Started by ./run."""
+"""Tests the lifecycle of a Helm release: install, scale, update, uninstall and reinstall. Started by ./run."""
 
 import json
 import os
 import sys
+import time
 from pathlib import Path
 from typing import Any
 
@@ -77,6 +78,25 @@ def advertised_ports(release: Release) -> None:
     check(port == ETCD_PORT, "the Service has the configured etcd port, and client URLs have the namespace", port)
 
 
+def degraded_rollout(release: Release) -> None:
+    release.kubelet.pod("quorate-1").break_down()
+    release.succeeds("kubectl", "wait", "--for=condition=Ready=false", "--timeout=280s", "pod/quorate-1")
+    wait_for("member 3 misses member 1", lambda: "unreachable" in request(release.url(3, "/cluster")))
+    release.is_rejected(3, "quorate-1 is not ready", "an upgrade is rejected while the quorum needs all ready pods")
+
+    highest = release.kubelet.pod("quorate-3")
+    release.succeeds("kubectl", "rollout", "restart", "statefulset/quorate")
+    wait_for("Kubernetes deletes the highest pod although the lowest is down", lambda: highest.kill_at)
+    for _ in range(15):  # longer than a member takes to shut down
+        time.sleep(1)
+        request(release.url(2, "/znodes/degraded"), "PUT", b"x")
+    check(highest.process.poll() is None, "the deleted pod keeps the quorum while another one is down")
+
+    release.succeeds("kubectl", "delete", "pod", "quorate-1", "--wait=false")
+    release.succeeds("kubectl", "rollout", "status", "statefulset/quorate", "--timeout=280s")
+    release.has_voters(3, "the rolling update completes once that pod is back")
+
+
 def main(jar: str, work: Path) -> None:
     if os.getpid() != 1:
         raise SystemExit("start this through tools/compat/helm/run: it requires private namespaces")
@@ -95,6 +115,7 @@ def main(jar: str, work: Path) -> None:
     release.deploy(3)
     release.has_voters(3, "one member becomes three, with its data")
     advertised_ports(release)
+    degraded_rollout(release)
 
     release.is_rejected(1, "DELETE /cluster/members/3", "scaling down is rejected while the members vote")
     release.has_voters(3, "the rejected upgrade has changed nothing")

@@ -13,6 +13,7 @@
 {{- fail "management.server.port would move the probes and metrics away from port 8080: remove it from settings" }}
 {{- end }}
 {{- include "quorate.checkScaling" . }}
+{{- include "quorate.checkRollout" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -23,7 +24,7 @@ spec:
   serviceName: {{ $name }}-members
   replicas: {{ .Values.members }}
   ordinals: {start: 1} # the pod ordinal is the member ID
-  podManagementPolicy: Parallel # a quorum must start together; updates still roll one pod at a time
+  podManagementPolicy: Parallel # a quorum must start together
   selector:
     matchLabels:
       {{- include "quorate.selector" . | nindent 6 }}
@@ -40,7 +41,7 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      terminationGracePeriodSeconds: 20
+      terminationGracePeriodSeconds: 620 # up to 600 s for the preStop hook
       enableServiceLinks: false
       automountServiceAccountToken: false
       {{- with .Values.serviceAccountName }}
@@ -141,10 +142,14 @@ spec:
             - {name: {{ .name }}, containerPort: {{ .port }}}
             {{- end }}
             - {name: replication, containerPort: 9641}
+          lifecycle:
+            preStop: # a rolling update may delete this pod although another one is down
+              httpGet: {path: /cluster/safe-to-stop, port: http, scheme: {{ include "quorate.scheme" . }}}
           startupProbe: # replaying a large log takes time
             httpGet: {path: /actuator/health/liveness, port: http, scheme: {{ include "quorate.scheme" . }}}
             periodSeconds: 2
             failureThreshold: 300
+            terminationGracePeriodSeconds: 20
           readinessProbe:
             httpGet: {path: /actuator/health/readiness, port: http, scheme: {{ include "quorate.scheme" . }}}
             periodSeconds: 3
@@ -154,6 +159,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 20
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true # a member writes to its data directory only

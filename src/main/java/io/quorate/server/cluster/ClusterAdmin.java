@@ -221,6 +221,11 @@ public final class ClusterAdmin {
     return replicator().leadership().localLeader();
   }
 
+  /** Whether stopping this member now would cost a cluster of 3 or more voters its quorum. */
+  public boolean isNeededForQuorum() {
+    return statusTable.isNeededForQuorum(replicator().membership());
+  }
+
   public boolean knowsLeader() {
     return replicator().leadership().hasLeader();
   }

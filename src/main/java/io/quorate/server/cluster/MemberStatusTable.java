@@ -37,6 +37,9 @@ public final class MemberStatusTable {
   /** Maximum lag of a leadership transfer target, which catches up during the transfer. */
   private static final long MAX_TRANSFER_LAG_ENTRIES = 1_000;
 
+  /** Allows for the entries that a busy cluster commits while a report is relayed. */
+  private static final long MAX_CAUGHT_UP_LAG_ENTRIES = 20_000;
+
   private final Clock clock;
   private final PendingMembers pendingMembers;
   private final KnownEtcdPorts etcdPorts = new KnownEtcdPorts();
@@ -241,6 +244,34 @@ public final class MemberStatusTable {
       }
     }
     return healthy > voters / 2;
+  }
+
+  /**
+   * Whether the cluster has a quorum that it would lose without the local member. False for fewer
+   * than 3 voters, which can never spare one.
+   */
+  boolean isNeededForQuorum(MembershipView cluster) {
+    int voters = 0;
+    int running = 0;
+    int caughtUpPeers = 0;
+    boolean isVoter = false;
+    for (Replicator.Progress progress : cluster.progress()) {
+      if (progress.member().role() != Replicator.Role.VOTER) {
+        continue;
+      }
+      StatusReport report = recentReport(progress.member().id()).orElse(null);
+      voters++;
+      running += progress.reachable() || report != null ? 1 : 0;
+      if (progress.member().id() == cluster.localId()) {
+        isVoter = true;
+      } else if (progress.reachable()
+          && report != null
+          && !report.stalled
+          && cluster.commitIndex() - report.applied <= MAX_CAUGHT_UP_LAG_ENTRIES) {
+        caughtUpPeers++;
+      }
+    }
+    return isVoter && voters >= 3 && running > voters / 2 && caughtUpPeers <= voters / 2;
   }
 
   /** Whether so many voters report a full disk that the rest are not a majority. */

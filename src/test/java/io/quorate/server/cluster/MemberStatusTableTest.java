@@ -79,6 +79,20 @@ class MemberStatusTableTest {
   }
 
   @Test
+  void memberIsNeededForTheQuorumUntilEnoughOthersAreHealthy() {
+    report(2);
+    assertThat(leader.isNeededForQuorum(membership(1, 2))).isFalse();
+    assertThat(leader.isNeededForQuorum(membership(1, 2, 3))).isTrue();
+    assertThat(leader.isNeededForQuorum(membership(2, 3, 4))).isFalse();
+
+    report(3, true);
+    assertThat(leader.isNeededForQuorum(membership(1, 2, 3))).isTrue();
+
+    report(3);
+    assertThat(leader.isNeededForQuorum(membership(1, 2, 3))).isFalse();
+  }
+
+  @Test
   void singleMemberUsesNewestLevel() {
     assertThat(leader.commonLevel(membership(1))).isEqualTo(FormatLevel.NEWEST);
   }

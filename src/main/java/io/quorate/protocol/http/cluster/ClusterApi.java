@@ -21,6 +21,17 @@ interface ClusterApi {
       json = ClusterSchemas.ClusterDocument.class)
   Response cluster(HttpServletRequest request);
 
+  @GetMapping("/cluster/safe-to-stop")
+  @Operation(
+      operationId = "awaitSafeToStop",
+      summary = "Wait until the quorum does not depend on this member",
+      description = "For Kubernetes' preStop hook and for scripts. Gets 503 after 10 min.")
+  @Api.Returns(
+      status = 204,
+      description =
+          "The other voters are a quorum, or the cluster has none or fewer than 3 voters.")
+  Response awaitSafeToStop(HttpServletRequest request);
+
   @PostMapping("/cluster/members")
   @Operation(operationId = "addMember", summary = "Add a member")
   @Api.Accepts(json = ClusterSchemas.NewMember.class)

@@ -4,6 +4,9 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.config.MemberAddress;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.LimitedHttpProtocol;
+import io.quorate.protocol.http.connection.LongPoll;
+import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
@@ -11,6 +14,7 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
+import io.quorate.server.NotAppliedException;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.cluster.ClusterAdmin.MemberView;
 import io.quorate.server.limit.HeapUsage;
@@ -29,13 +33,20 @@ import tools.jackson.databind.JsonNode;
 class ClusterController implements ClusterApi {
   private static final int MAX_BODY_BYTES = 4 * 1024;
   private static final int MAX_MEMBER_ID = 254;
+  private static final long STOP_POLL_MS = 500;
+  private static final long MAX_STOP_WAIT_MS = 600_000;
 
   private final BodyReader bodyReader;
   private final ClusterAdmin cluster;
+  private final LongPoll longPoll;
   private final OperatorAuthorizer operatorAuthorizer;
 
   ClusterController(
-      BodyReader bodyReader, ClusterAdmin cluster, OperatorAuthorizer operatorAuthorizer) {
+      BodyReader bodyReader,
+      ClusterAdmin cluster,
+      OperatorAuthorizer operatorAuthorizer,
+      LongPoll longPoll) {
+    this.longPoll = longPoll;
     this.bodyReader = bodyReader;
     this.cluster = cluster;
     this.operatorAuthorizer = operatorAuthorizer;
@@ -45,6 +56,22 @@ class ClusterController implements ClusterApi {
   public Response cluster(HttpServletRequest request) {
     RequestTarget.of(request, List.of());
     return clusterResponse(cluster.view(), 200);
+  }
+
+  @Override
+  public Response awaitSafeToStop(HttpServletRequest request) {
+    RequestTarget.of(request, List.of());
+    for (long waitedMs = 0; cluster.isNeededForQuorum(); waitedMs += STOP_POLL_MS) {
+      if (waitedMs >= MAX_STOP_WAIT_MS
+          || !longPoll.isRunning()
+          || LimitedHttpProtocol.isNearLimit(request)) {
+        throw new NotAppliedException(
+            NotAppliedException.Reason.NO_QUORUM,
+            "the cluster would lose its quorum without this member; start the other voters first");
+      }
+      RequestThread.sleep(STOP_POLL_MS);
+    }
+    return Response.of(204);
   }
 
   private Response clusterResponse(ClusterAdmin.View view, int status) {
