@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.state.FormatLevel;
 import io.quorate.testing.EtcdGateway;
 import io.quorate.testing.MemberProcess;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
+import io.quorate.testing.TestKeys;
 import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.net.http.HttpClient;
@@ -49,6 +51,7 @@ class EarlierReleaseIT {
   private static final String LEVEL_3_RELEASE = "87b010b";
   private static final String LEVEL_4_RELEASE = "8cef8fb";
   private static final String LEVEL_5_RELEASE = "d09f558d";
+  private static final String RULE = "{\"schema\":{\"type\":\"integer\"},\"keepVersions\":3}";
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final HttpClient client =
@@ -58,6 +61,7 @@ class EarlierReleaseIT {
           .build();
   private final Map<Integer, MemberProcess> members = new TreeMap<>();
   private final Map<Integer, Integer> httpPorts = new TreeMap<>();
+  private final Map<Integer, Integer> zooKeeperPorts = new TreeMap<>();
   private final Map<Integer, Integer> etcdPorts = new TreeMap<>();
 
   @AfterEach
@@ -230,8 +234,7 @@ class EarlierReleaseIT {
     LEVEL_0_RELEASE + ",321",
     LEVEL_1_RELEASE + ",123",
     LEVEL_3_RELEASE + ",231",
-    LEVEL_4_RELEASE + ",312",
-    LEVEL_5_RELEASE + ",213"
+    LEVEL_4_RELEASE + ",312"
   })
   void rollingUpgradeLosesNoWrite(String release, String order, @TempDir Path dir)
       throws Exception {
@@ -266,13 +269,111 @@ class EarlierReleaseIT {
     }
   }
 
+  /** The cluster is encrypted, and has rules and kept versions. */
+  @Test
+  void rollbackFinalizationAndMoveLoseNoWriteOrSession(@TempDir Path dir) throws Exception {
+    List<String> options =
+        startCluster(
+            LEVEL_5_RELEASE,
+            dir,
+            "--quorate.encryption.key-file=" + TestKeys.create(dir).file(),
+            "--quorate.log.checkpoint-after=64KB");
+    var manual = new ArrayList<>(options);
+    manual.add("--quorate.upgrade.finalize=manual");
+    assertThat(write("/znodes/app/size?parents=true", "1")).isTrue();
+    await().until(() -> write("/rules?path=/app", RULE) && write("/rules?prefix=app/", RULE));
+    await().ignoreExceptions().until(() -> etcd(1).put("app/size", "1") > 0);
+    try (var load =
+        new ThreeProtocolLoad(
+            List.copyOf(httpPorts.values()),
+            List.copyOf(zooKeeperPorts.values()),
+            List.copyOf(etcdPorts.values()))) {
+      load.start();
+      restart("", manual, dir, load, 2);
+      assertThat(send(2, "POST", "/cluster/upgrade", "").statusCode()).isEqualTo(409);
+      restart("", manual, dir, load, 1, 3);
+      writeWhatLevelSixStoresDifferently();
+      assertThat(send(1, "PUT", "/rules?path=/app", "{\"schema\":{\"$id\":\"a.json\"}}").body())
+          .contains("UPGRADING");
+      assertThat(send(1, "PATCH", "/cluster/members/3", "{\"address\":\"127.0.0.1:1\"}").body())
+          .contains("UPGRADING");
+
+      // The old build reads a snapshot, the files of a crash, and those of a clean shutdown.
+      members.get(3).kill();
+      Files.move(dir.resolve("m3"), dir.resolve("lost"));
+      restart(LEVEL_5_RELEASE, options, dir, load, 3);
+      await().until(() -> !get(1, "/cluster").body().contains("observer"));
+      members.get(1).kill();
+      restart(LEVEL_5_RELEASE, options, dir, load, 1, 2);
+      load.assertNothingLost();
+      assertRulesAndKeptVersions();
+
+      restart("", manual, dir, load, 1, 2, 3);
+      assertThat(formatLevel(get(1, "/cluster"))).isEqualTo(5);
+      await().until(() -> send(1, "POST", "/cluster/upgrade", "").statusCode() == 200);
+      for (int id = 1; id <= 3; id++) {
+        assertThat(formatLevel(send(id, "POST", "/cluster/upgrade", "")))
+            .isEqualTo(FormatLevel.NEWEST);
+      }
+
+      String address = "127.0.0.1:" + MemberProcess.freePort();
+      etcd(3)
+          .call("cluster/member/update", Map.of("ID", 3, "peerURLs", List.of("http://" + address)));
+      restart("", manual, dir, load, 3);
+      assertThat(get(1, "/cluster").body()).contains(address);
+      assertThat(members.get(3).output()).contains("This member was moved");
+      load.assertNothingLost();
+      assertRulesAndKeptVersions();
+    }
+    members.values().forEach(member -> assertThat(member.output()).doesNotContain("ERROR"));
+  }
+
+  private void restart(
+      String release, List<String> options, Path dir, ThreeProtocolLoad load, int... ids)
+      throws InterruptedException {
+    for (int id : ids) {
+      members.get(id).terminate(Waits.TIMEOUT);
+      start(id, dir.resolve("m" + id), release, options).awaitReady();
+      load.awaitProgress();
+    }
+  }
+
+  /** A new rule, a purged deletion, and a mass delete whose checkpoint record is fragmented. */
+  private void writeWhatLevelSixStoresDifferently() throws Exception {
+    assertThat(write("/znodes/app/size", "2")).isTrue();
+    assertThat(write("/znodes/other/gone?parents=true", "1")).isTrue();
+    assertThat(write("/rules?path=/other", RULE)).isTrue();
+    assertThat(send(1, "DELETE", "/znodes/other/gone", "").statusCode()).isEqualTo(204);
+    assertThat(send(1, "DELETE", "/history?path=/other", "").statusCode()).isEqualTo(200);
+    for (int round = 0; round < 2; round++) { // the second one triggers a checkpoint of the first
+      for (int i = 0; i < 5; i++) {
+        etcd(1).put("large/" + i, "\0".repeat(1_000_000));
+      }
+      etcd(1)
+          .call("kv/deleterange", Map.of("key", base64("large/"), "range_end", base64("large0")));
+    }
+  }
+
+  private void assertRulesAndKeptVersions() throws Exception {
+    for (int id = 1; id <= 3; id++) {
+      assertThat(send(id, "PUT", "/znodes/app/size", "true").statusCode()).isEqualTo(422);
+      assertThat(JSON.readTree(get(id, "/znodes/app/size?view=history").body())).hasSize(2);
+    }
+  }
+
+  private static int formatLevel(HttpResponse<String> cluster) {
+    return JSON.readTree(cluster.body()).path("formatLevel").asInt(-1);
+  }
+
   /** Starts three members of a release, and returns their common options. */
-  private List<String> startCluster(String release, Path dir) throws InterruptedException {
+  private List<String> startCluster(String release, Path dir, String... moreOptions)
+      throws InterruptedException {
     var addresses = new ArrayList<String>();
     for (int id = 1; id <= 3; id++) {
       addresses.add(id + "@127.0.0.1:" + MemberProcess.freePort());
     }
-    List<String> options = List.of("--quorate.members=" + String.join(",", addresses));
+    var options = new ArrayList<>(List.of(moreOptions));
+    options.addFirst("--quorate.members=" + String.join(",", addresses));
     for (int id = 1; id <= 3; id++) {
       start(id, dir.resolve("m" + id), release, options);
     }
@@ -291,7 +392,10 @@ class EarlierReleaseIT {
     int port = httpPorts.computeIfAbsent(id, any -> MemberProcess.freePort());
     var allOptions = new ArrayList<>(options);
     allOptions.add("--quorate.id=" + id);
-    if (release.isEmpty() || release.equals(LEVEL_4_RELEASE)) {
+    if (List.of("", LEVEL_4_RELEASE, LEVEL_5_RELEASE).contains(release)) {
+      allOptions.add(
+          "--quorate.zookeeper.port="
+              + zooKeeperPorts.computeIfAbsent(id, any -> MemberProcess.freePort()));
       allOptions.add(
           "--quorate.etcd.port=" + etcdPorts.computeIfAbsent(id, any -> MemberProcess.freePort()));
     }
@@ -330,6 +434,9 @@ class EarlierReleaseIT {
       throws IOException, InterruptedException {
     return client.send(
         HttpRequest.newBuilder(members.get(id).uri(path))
+            .header(
+                "Content-Type",
+                body.startsWith("{") ? "application/json" : "application/octet-stream")
             .method(method, HttpRequest.BodyPublishers.ofString(body))
             .timeout(Duration.ofSeconds(10))
             .build(),
