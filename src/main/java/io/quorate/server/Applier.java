@@ -601,13 +601,11 @@ final class Applier implements LogConsumer, Loop {
       publishState();
       return;
     }
-    if (!changes.isEmpty()) {
-      checkpointer.recordChanges(changes);
-    }
+
     if (!changes.isEmpty() || state.keys() != publishedKeys) {
       recordDigest();
     }
-    checkpointer.recordDropped(published.state(), state);
+    checkpointer.recordChanges(published.state(), changes, state);
     // A purge replaces the history without a change, and watches must not read the retired one.
     // Nor may the state that watches hold retain old keys or kept versions.
     if (!changes.isEmpty()

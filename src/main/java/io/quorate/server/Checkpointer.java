@@ -10,6 +10,7 @@ import io.quorate.state.codec.CheckpointCodec.Baseline;
 import io.quorate.state.codec.StreamedValue;
 import io.quorate.state.history.Change;
 import io.quorate.state.history.HistoryEntry;
+import io.quorate.state.kept.VersionStore;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.tree.Znode;
 import io.quorate.storage.checkpoint.CheckpointStore;
@@ -116,26 +117,30 @@ final class Checkpointer implements AutoCloseable {
   }
 
   /**
-   * Records the size of the data that {@code changes} replaced or deleted. Called on the applier
-   * thread.
+   * Records the data that has left the state between {@code before} and {@code after}. A value that
+   * has become a kept version, or is in the key history, still counts as part of the state. Called
+   * on the applier thread.
    */
-  void recordChanges(List<HistoryEntry> changes) {
-    long bytes = 0;
-    for (HistoryEntry entry : changes) {
-      for (Change change : entry.changes()) {
-        Znode before = change.before();
-        bytes += before == null ? 0 : HeapUsage.arrayBytes(before.dataLength(), heap);
-      }
+  void recordChanges(State before, List<HistoryEntry> changes, State after) {
+    long bytes = droppedZnodeBytes(before, changes, after) + droppedKeyBytes(before, after);
+    if (bytes > 0) {
+      replacedBytes += bytes;
     }
-    recordReplacedBytes(bytes);
   }
 
-  /**
-   * Records the revisions and kept versions that {@code after} has dropped. Until then, a replaced
-   * key is counted as part of the state. Called on the applier thread.
-   */
-  void recordDropped(State before, State after) {
-    long bytes = Math.max(0, before.kept().weightBytes() - after.kept().weightBytes());
+  private long droppedZnodeBytes(State before, List<HistoryEntry> changes, State after) {
+    long bytes = keptBytes(before.kept().znodes()) - keptBytes(after.kept().znodes());
+    for (HistoryEntry entry : changes) {
+      for (Change change : entry.changes()) {
+        Znode old = change.before();
+        bytes += old == null ? 0 : HeapUsage.arrayBytes(old.dataLength(), heap);
+      }
+    }
+    return Math.max(0, bytes);
+  }
+
+  private long droppedKeyBytes(State before, State after) {
+    long bytes = Math.max(0, keptBytes(before.kept().keys()) - keptBytes(after.kept().keys()));
     long oldest = after.keys().compactRevision();
     if (oldest > before.keys().compactRevision()) {
       KeySpace.RevisionCursor revisions = before.keys().eventsFrom(0);
@@ -143,13 +148,11 @@ final class Checkpointer implements AutoCloseable {
         bytes += HeapUsage.revisionBytes(revisions, heap);
       }
     }
-    recordReplacedBytes(bytes);
+    return bytes;
   }
 
-  private void recordReplacedBytes(long bytes) {
-    if (bytes > 0) {
-      replacedBytes += bytes;
-    }
+  private long keptBytes(VersionStore<?> versions) {
+    return versions.weightBytes() + versions.padding().bytes(heap.regionBytes());
   }
 
   /** Returns the size of the parts of {@code state} that a {@link Baseline} references. */

@@ -7,6 +7,7 @@ import io.quorate.server.env.Environment;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.LeaderStamp;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
@@ -14,6 +15,9 @@ import io.quorate.state.Submission;
 import io.quorate.state.apply.StateMachine;
 import io.quorate.state.codec.CheckpointCodec;
 import io.quorate.state.history.History;
+import io.quorate.state.rules.Glob;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
@@ -146,13 +150,51 @@ class CheckpointerTest {
       write(1);
       var entries = state.history().entries();
       while (entries.nextOffset()) {
-        checkpointer.recordChanges(List.of(entries.value()));
+        checkpointer.recordChanges(state, List.of(entries.value()), state);
       }
 
       assertThat(checkpointer.retainedBytes()).isGreaterThan(MAX_DELETED_BYTES);
       checkpointer.limitRetainedData(state);
       assertThat(checkpointer.retainedBytes()).isZero();
     }
+  }
+
+  @Test
+  void keptVersionCountsAsRetainedOnlyOnceItIsDropped() {
+    write(1);
+    var keepTwo =
+        new Command.SetRules(
+            new RuleScope.Subtree(ZPath.ROOT),
+            List.of(new Rule(Glob.parse("n"), null, null, false, 2)));
+    for (Command command : List.of(new Command.RaiseLevel(FormatLevel.NEWEST), keepTwo)) {
+      state =
+          StateMachine.apply(
+                  state, Submission.of(Submission.Author.CLUSTER, command), new LeaderStamp(1))
+              .state();
+    }
+    var saved = new RestoredState(state, RestorePoint.NONE, true);
+    var retainedBytes = new ArrayList<Long>();
+
+    try (var checkpointer =
+        new Checkpointer(
+            Environment.SYSTEM,
+            new InMemoryCheckpointStore(),
+            saved,
+            ServerMetrics.NONE,
+            MAX_DELETED_BYTES)) {
+      for (int i = 0; i < 2; i++) {
+        State before = state;
+        write(1);
+        for (var entries = state.history().entries(); entries.nextOffset(); ) {
+          if (entries.zxid() == state.zxid()) {
+            checkpointer.recordChanges(before, List.of(entries.value()), state);
+          }
+        }
+        retainedBytes.add(checkpointer.retainedBytes());
+      }
+    }
+
+    assertThat(retainedBytes).containsExactly(0L, 600L);
   }
 
   /** Applies the writes, retiring each history once its successor exists. */

@@ -69,7 +69,7 @@ public final class VersionStore<V> {
     }
   }
 
-  long weightBytes() {
+  public long weightBytes() {
     return weightBytes;
   }
 
