@@ -134,10 +134,7 @@ final class RecipeWaiters {
     public void onEvent(TreeEvent event, State after) {
       boolean isChild = !event.path().equals(path);
       if (isChild && event.kind() == TreeEvent.Kind.DELETED) {
-        Waiter waiter = byName.remove(event.path().name());
-        if (waiter != null) {
-          wake(waiter, WakeReason.NODE_DELETED, after, () -> {});
-        }
+        onDeleted(event.path().name(), after);
         scheduleCheck();
       } else if (!isChild && event.kind() == TreeEvent.Kind.CHANGED) {
         scheduleCheck();
@@ -146,7 +143,20 @@ final class RecipeWaiters {
 
     @Override
     public void onStateReplaced(State after) {
+      // A snapshot fires no events for the lock nodes that it deletes.
+      for (String name : List.copyOf(byName.keySet())) {
+        if (after.find(path.child(name)) == null) {
+          onDeleted(name, after);
+        }
+      }
       scheduleCheck();
+    }
+
+    private void onDeleted(String name, State after) {
+      Waiter waiter = byName.remove(name);
+      if (waiter != null) {
+        wake(waiter, WakeReason.NODE_DELETED, after, () -> {});
+      }
     }
 
     /**
