@@ -44,7 +44,8 @@ final class RequestAdmission {
     if (rejection == null && command.requiredLevel() > state.level()) {
       return new NotAppliedException(
           Reason.UPGRADING,
-          "this request is not supported until all members are upgraded; nothing was applied");
+          "this request is not supported until all members are upgraded and the upgrade is"
+              + " finalized; nothing was applied");
     }
     return rejection;
   }
