@@ -456,8 +456,6 @@ class ArchitectureTest {
             .doNotBelongToAnyOf(SystemEnvironment.class, io.quorate.server.Clock.class)
             .and()
             .doNotHaveSimpleName("WorkMeter") // measures real CPU time
-            .and()
-            .doNotHaveSimpleName("ClusterAdmin")
             .should(
                 dependOnClassesThat(
                     belongToAnyOf(

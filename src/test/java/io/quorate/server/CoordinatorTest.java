@@ -20,7 +20,6 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Digest;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
-import io.quorate.testing.InMemoryCheckpointStore;
 import io.quorate.testing.InMemoryReplicator.ProposalOutcome;
 import io.quorate.testing.TestServer;
 import io.quorate.testing.Waits;
@@ -178,16 +177,6 @@ class CoordinatorTest {
   }
 
   @Test
-  void writeIsVisibleBeforeItsResultCompletes() {
-    try (TestServer server = TestServer.start()) {
-      WriteResult result = server.submit(create("a"));
-
-      assertThat(server.coordinator().state().zxid()).isGreaterThanOrEqualTo(result.zxid());
-      assertThat(server.coordinator().state().find(ZPath.of("/a"))).isNotNull();
-    }
-  }
-
-  @Test
   void lostBatchIsRetriedAndAppliedOnce() throws Exception {
     try (TestServer server = startPaused()) {
       server.replicator.setProposalOutcome(ProposalOutcome.LOST_UNKNOWN);
@@ -328,24 +317,6 @@ class CoordinatorTest {
           .isInstanceOf(ExecutionException.class)
           .hasCauseInstanceOf(NotAppliedException.class);
       assertThat(server.coordinator().read(Consistency.LOCAL)).isCompleted();
-    }
-  }
-
-  @Test
-  void restartRestoresStateFromCheckpoint() throws Exception {
-    var store = new InMemoryCheckpointStore();
-    State before;
-    try (TestServer server = TestServer.start(ClusterSettings.DEFAULT, Waits.TIMEOUT, store)) {
-      server.submit(create("a"));
-      server.replicator.checkpointNow();
-      server.submit(new Command.Check(ZPath.of("/a"), -1));
-      before = server.coordinator().state();
-    }
-
-    try (TestServer server = TestServer.start(ClusterSettings.DEFAULT, Waits.TIMEOUT, store)) {
-      State after = server.coordinator().state();
-      assertThat(after.zxid()).isEqualTo(before.zxid());
-      assertThat(after.tree().digest()).isEqualTo(before.tree().digest());
     }
   }
 

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory {@link Disk} that simulates power failures. After a crash, a random subset of the
@@ -30,6 +31,10 @@ final class SimDisk implements Disk {
   private int steps;
   private int powerFailureStep;
   private boolean failing;
+  private boolean isSyncDoomed;
+  private boolean hasFailed;
+  private @Nullable Inode lastAppended;
+  private int lastAppendEnd;
   private int extraLatencyMs;
 
   /** Fixed time that each write of the WAL thread waits before it reaches the disk. */
@@ -40,6 +45,9 @@ final class SimDisk implements Disk {
 
   /** Whether 1 in 200 fsyncs stalls for up to 300 ms. */
   boolean stalls = true;
+
+  /** Whether the first directory sync after each rename fails. */
+  boolean failsSyncAfterRename;
 
   /** The keys of the process that uses this disk. */
   Encryption encryption = Encryption.NONE;
@@ -142,6 +150,41 @@ final class SimDisk implements Disk {
     powerFailureStep = step;
   }
 
+  /** Returns whether an injected failure has hit an operation. */
+  boolean hasFailed() {
+    return hasFailed;
+  }
+
+  /** Ends the injected failures. */
+  void repair() {
+    failing = false;
+    hasFailed = false;
+    powerFailureStep = 0;
+  }
+
+  /**
+   * Returns an action that flips a bit, at most {@code maxDistance} bytes before the end of the
+   * last append. Run it again to undo it.
+   */
+  Runnable bitFlip(int maxDistance) {
+    Inode node = lastAppended;
+    int offset = Math.max(0, lastAppendEnd - 1 - random.nextInt(maxDistance));
+    byte bit = (byte) (1 << random.nextInt(8));
+    return () -> {
+      if (node != null && offset < node.durable.length) {
+        node.current[offset] ^= bit;
+        node.durable[offset] ^= bit;
+      }
+    };
+  }
+
+  void truncate(String name, int size) throws IOException {
+    countStep();
+    Inode node = node(name);
+    node.current = Arrays.copyOf(node.current, size);
+    node.dirty.forEach(range -> Arrays.setAll(range, i -> Math.min(range[i], size)));
+  }
+
   /** Returns the number of writes, fsyncs and directory changes so far. */
   int steps() {
     return steps;
@@ -150,6 +193,7 @@ final class SimDisk implements Disk {
   private void countStep() throws IOException {
     steps++;
     if (powerFailureStep != 0 && steps >= powerFailureStep) {
+      hasFailed = true;
       throw new IOException("simulated power failure");
     }
   }
@@ -188,6 +232,7 @@ final class SimDisk implements Disk {
   @Override
   public void rename(String from, String to) throws IOException {
     countStep();
+    isSyncDoomed = failsSyncAfterRename;
     if (!names.containsKey(from)) {
       throw new NoSuchFileException(from);
     }
@@ -214,6 +259,10 @@ final class SimDisk implements Disk {
   @Override
   public void syncDirectory() throws IOException {
     countStep();
+    if (isSyncDoomed) {
+      isSyncDoomed = false;
+      throw new IOException("Input/output error");
+    }
     onFsyncLatency.accept(50_000 + random.nextInt(200_000));
     unsynced.forEach(change -> change.apply(durableNames));
     unsynced.clear();
@@ -268,6 +317,8 @@ final class SimDisk implements Disk {
       from.get(node.current, (int) position, count);
       int end = (int) position + count;
       if (wholeBlocks) {
+        lastAppended = node;
+        lastAppendEnd = end;
         int blockEnd = Math.min(node.current.length, (end + BLOCK_BYTES - 1) & -BLOCK_BYTES);
         Arrays.fill(node.current, end, blockEnd, (byte) 0);
         end = blockEnd;
@@ -279,6 +330,7 @@ final class SimDisk implements Disk {
     public void force() throws IOException {
       countStep();
       if (failing) {
+        hasFailed = true;
         throw new IOException("Input/output error");
       }
       onFsyncLatency.accept(

@@ -14,11 +14,16 @@ import io.quorate.consensus.Replicator.Member;
 import io.quorate.consensus.Replicator.ProposalResult;
 import io.quorate.consensus.Replicator.Role;
 import io.quorate.consensus.microraft.frame.OperationCodec;
+import io.quorate.consensus.microraft.frame.PeerFrame;
+import io.quorate.consensus.microraft.frame.PeerFrameCodec;
 import io.quorate.consensus.microraft.node.ConsensusConfig;
 import io.quorate.consensus.microraft.node.RaftExecutor;
 import io.quorate.consensus.transport.Transport;
 import io.quorate.consensus.wal.LogMetrics;
 import io.quorate.consensus.wal.WriteAheadLog;
+import io.quorate.server.QuorateServer;
+import io.quorate.simulation.RareBranch;
+import io.quorate.simulation.Trace;
 import io.quorate.state.Command;
 import io.quorate.state.LeaderStamp;
 import io.quorate.state.Precondition;
@@ -44,6 +49,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,15 +68,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deterministic simulation of a cluster on one thread. The real replicator, MicroRaft, write-ahead
- * log and state machine run on a simulated clock, network and disks, which share one random number
+ * Deterministic simulation of a cluster on one thread. The real replicator, MicroRaft and
+ * write-ahead log run on a simulated clock, network and disks, which share one random number
  * generator so that a seed reproduces a run.
  *
- * <p>These invariants are checked throughout a run:
+ * <p>A {@link ServerScenario} runs the real server on each member. Without one, the log feeds the
+ * bare state machine, and these invariants are checked throughout a run:
  *
  * <ul>
  *   <li>Each term has at most one leader, which is a voter or is removing itself.
@@ -90,7 +98,7 @@ import org.slf4j.LoggerFactory;
  * thread-safe.
  */
 public final class Simulation {
-  private static final long MS = 1_000_000L;
+  static final long MS = 1_000_000L;
 
   final Random random;
   final long seed;
@@ -107,21 +115,30 @@ public final class Simulation {
   private final Set<String> committedValues = new HashSet<>();
   private final Set<Long> blockedLinks = new HashSet<>();
   private long highestAcknowledged;
-  private long nowNanos = 1_000_000_000L;
-  private @Nullable SimThread currentThread;
+  long nowNanos = 1_000_000_000L;
+  @Nullable SimThread currentThread;
   private long eventOrder;
   private long nextValue;
   private int acks;
-  private double lossRate;
-  private boolean reorders;
+  double lossRate;
+  boolean reorders;
   private boolean diskLossInProgress;
-  private long maxJitterMs = 5;
+  long maxJitterMs = 5;
   private long maxStarvationMs;
 
   /** Additional one-way latency of frames from or to a member, by member ID. */
   private final Map<Integer, Long> latencyMs = new HashMap<>();
 
   private @Nullable String violation;
+  private @Nullable Throwable violationCause;
+  final Trace trace = new Trace(() -> nowNanos / MS);
+  private final Map<String, Object> votes = new HashMap<>();
+  private final Map<Long, Integer> termsByIndex = new HashMap<>();
+
+  /** The fraction of Raft messages that arrive a second time, up to 10 s late. */
+  double duplicateRate;
+
+  @Nullable ServerScenario scenario;
   private @Nullable Consumer<Throwable> failureHandler;
 
   /**
@@ -149,7 +166,7 @@ public final class Simulation {
   private boolean isRandomRun;
 
   /** A member outside the initial cluster that is added and removed during the run. */
-  private @Nullable SimMember unlistedMember;
+  @Nullable SimMember unlistedMember;
 
   /** Statistics of one run. */
   record Outcome(long seed, int acknowledged, int crashes, int snapshotInstalls, long virtualMs) {}
@@ -197,10 +214,12 @@ public final class Simulation {
       if (slept && maxStarvationMs > 0) {
         thread.pause((long) (Math.pow(random.nextDouble(), 4) * maxStarvationMs * MS));
       }
+      trace.mix(nowNanos);
       thread.running = true;
       currentThread = thread;
       try {
         event.task().run();
+        (thread.owner == null ? thread : thread.owner).afterEvent.run();
       } catch (RuntimeException e) {
         // A failed member has already reported its failure; ignore exceptions while it stops.
         if (thread.alive) {
@@ -211,7 +230,7 @@ public final class Simulation {
         currentThread = null;
       }
       if (violation != null) {
-        throw new AssertionError("seed " + seed + ": " + violation);
+        throw new AssertionError("seed " + seed + ": " + violation, violationCause);
       }
     }
     nowNanos = until;
@@ -226,7 +245,7 @@ public final class Simulation {
       runFor(10);
     }
     reportViolation("timed out after " + millis + " ms waiting until: " + description);
-    throw new AssertionError("seed " + seed + ": " + violation);
+    throw new AssertionError("seed " + seed + ": " + violation, violationCause);
   }
 
   final class SimThread implements RaftExecutor {
@@ -234,12 +253,19 @@ public final class Simulation {
     boolean running;
     long busyUntil;
 
-    /** For a WAL thread, the Raft thread of the same process. */
+    /** The Raft thread of the same process, unless this is it. */
     @Nullable SimThread owner;
+
+    /** On a Raft thread: runs after each event of its process. */
+    Runnable afterEvent = () -> {};
+
+    /** Supplies the delay of the tasks that this thread passes to its owner. */
+    LongSupplier handoffNanos = () -> 0;
 
     @Override
     public void execute(Runnable task) {
-      scheduleAt(nanoTime(), this, task);
+      SimThread caller = currentThread;
+      schedule(task, caller != null && caller.owner == this ? caller.handoffNanos.getAsLong() : 0);
     }
 
     @Override
@@ -304,7 +330,7 @@ public final class Simulation {
     latencyMs.put(id, oneWayMs);
   }
 
-  private void assignRandomLatencies() {
+  void assignRandomLatencies() {
     var latencyRandom = new Random(seed);
     if (injectsLatency && latencyRandom.nextInt(3) > 0) {
       members.forEach(member -> setLatency(member.id, latencyRandom.nextInt(40)));
@@ -359,15 +385,27 @@ public final class Simulation {
       arrivalNanos = Math.max(arrivalNanos, from.lastArrival.getOrDefault(to, 0L) + 1);
       from.lastArrival.put(to, arrivalNanos);
     }
-    scheduleAt(
-        arrivalNanos,
-        receiver.thread,
+    Runnable deliver =
         () -> {
           if (!blockedLinks.contains(from.member().id * 1000L + to)) {
             receiver.frameListener.accept(frame);
           }
-        });
+        };
+    scheduleAt(arrivalNanos, receiver.thread, deliver);
+    if (duplicateRate > 0 && random.nextDouble() < duplicateRate && isRaftMessage(frame)) {
+      scheduleAt(
+          arrivalNanos + random.nextLong(10 * MS << random.nextInt(11)), receiver.thread, deliver);
+    }
     return true;
+  }
+
+  /** Other frames, such as a forwarded proposal, rely on TCP to arrive at most once. */
+  private static boolean isRaftMessage(byte[] frame) {
+    try {
+      return PeerFrameCodec.decode(frame, "").frame() instanceof PeerFrame.Raft;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   // ---- members
@@ -380,6 +418,9 @@ public final class Simulation {
     String zone = "";
     SimDisk disk;
     SimCheckpoint checkpoint = new SimCheckpoint();
+    SimDisk checkpointDisk = newCheckpointDisk();
+    long boot;
+
     long clockOffsetMs = random.nextInt(5000);
     long snapshotTriggerBytes = 20_000;
     Duration proposalTimeout = Duration.ofSeconds(10);
@@ -411,6 +452,11 @@ public final class Simulation {
           });
     }
 
+    /** Has its own generator, because MVStore writes the real time into its files. */
+    private SimDisk newCheckpointDisk() {
+      return new SimDisk(new Random(seed), nanos -> {});
+    }
+
     boolean isUp() {
       return process != null;
     }
@@ -423,6 +469,7 @@ public final class Simulation {
     }
 
     void start() {
+      trace.add("member " + id + " starts");
       disk.encryption = encryption;
       process = new SimProcess();
       process.boot();
@@ -430,6 +477,20 @@ public final class Simulation {
 
     /** Kills the process and loses unsynced disk writes, as in a power failure. */
     void crash() {
+      exit(
+          () -> {
+            trace.add("member " + id + " loses power");
+            disk.crash();
+            checkpointDisk.crash();
+          });
+    }
+
+    /** Kills the process. Unsynced writes stay in the page cache. */
+    void kill() {
+      exit(() -> trace.add("member " + id + " exits"));
+    }
+
+    private void exit(Runnable effect) {
       SimProcess dying = process;
       if (dying == null) {
         return;
@@ -437,7 +498,12 @@ public final class Simulation {
       crashes++;
       process = null;
       dying.thread.alive = false;
-      disk.crash();
+      if (dying.server != null) {
+        dying.server.onExit();
+        disk.repair();
+        checkpointDisk.repair();
+      }
+      effect.run();
       for (SimMember other : members) {
         SimProcess peer = other.process;
         if (peer != null) {
@@ -451,6 +517,8 @@ public final class Simulation {
     }
 
     void wipe() {
+      checkpointDisk = newCheckpointDisk();
+      boot = 0;
       disk = newDisk();
       checkpoint = new SimCheckpoint();
     }
@@ -463,6 +531,7 @@ public final class Simulation {
     final class SimProcess implements Transport {
       final SimThread thread = new SimThread();
       final SimThread walThread = new SimThread();
+      @Nullable SimServer server;
       int framesSent;
       long bytesSent;
       final Map<Integer, Long> lastArrival = new TreeMap<>();
@@ -486,6 +555,14 @@ public final class Simulation {
         peerExitListener.accept(peer);
       }
 
+      /** Simulates a GC pause or a stopped process. */
+      void pause(long nanos) {
+        thread.pause(nanos);
+        if (server != null) {
+          server.environment.threads.forEach(other -> other.pause(nanos));
+        }
+      }
+
       void boot() {
         ConsensusConfig config =
             ConsensusConfig.builder(id, Path.of("simulated"))
@@ -497,7 +574,8 @@ public final class Simulation {
                 .segmentBytes(4096 << random.nextInt(3))
                 .snapshotTriggerBytes(snapshotTriggerBytes)
                 .diskReserveBytes(0)
-                .clockMs(() -> nowNanos / MS + clockOffsetMs)
+                .clockMs(
+                    () -> server == null ? nowNanos / MS + clockOffsetMs : server.clock.wallMs())
                 .fatalHandler(failure -> onMemberFailure(id, failure))
                 .build();
         Executor background =
@@ -533,11 +611,16 @@ public final class Simulation {
           return;
         }
         replicator.addLeadershipListener(this::onLeadershipChange);
-        replicator.start(logConsumer);
+        if (scenario == null) {
+          replicator.start(logConsumer);
+        } else {
+          server = new SimServer(Simulation.this, this, scenario);
+        }
       }
 
       private void onLeadershipChange(Leadership leadership) {
         if (leadership.localLeader()) {
+          trace.add("member " + id + " leads term " + leadership.term());
           RaftNodeImpl node = Objects.requireNonNull(replicator.member().node());
           if (!node.getEffectiveMembers().isVotingMember(node.getLocalEndpoint())
               && !node.getCommittedMembers().isVotingMember(node.getLocalEndpoint())) {
@@ -917,7 +1000,7 @@ public final class Simulation {
     }
   }
 
-  private boolean isDurable(SimMember member, long index) {
+  boolean isDurable(SimMember member, long index) {
     try {
       WriteAheadLog log =
           WriteAheadLog.open(
@@ -979,13 +1062,17 @@ public final class Simulation {
   // ---- checks
 
   /** Passes member failures to {@code handler} instead of treating them as violations. */
-  void onFailure(Consumer<Throwable> handler) {
+  void onFailure(@Nullable Consumer<Throwable> handler) {
     failureHandler = handler;
   }
 
-  private void onMemberFailure(int id, Throwable failure) {
+  void onMemberFailure(int id, Throwable failure) {
     Consumer<Throwable> handler = failureHandler;
-    if (handler == null) {
+    if (scenario != null && scenario.expectsFailure(member(id), failure)) {
+      trace.add("member " + id + " fails");
+      member(id).running().thread.halt();
+    } else if (handler == null) {
+      violationCause = violation == null ? failure : violationCause;
       reportViolation("member " + id + " failed: " + failure);
     } else {
       handler.accept(failure);
@@ -1006,18 +1093,34 @@ public final class Simulation {
       if (node == null) {
         continue;
       }
+      if (!member.disk.hasFailed()) {
+        checkVote(node);
+      }
       RaftLog log = node.state().log();
       for (long i = log.lastLogOrSnapshotIndex(); i > 0; i--) {
         LogEntry entry = log.getLogEntry(i);
         if (entry == null) {
           break;
         }
+        if (termsByIndex.getOrDefault(i, entry.getTerm()) < entry.getTerm()) {
+          trace.count(RareBranch.LOG_TRUNCATED);
+        }
+        termsByIndex.merge(i, entry.getTerm(), Math::max);
         String operationHash = Arrays.hashCode(OperationCodec.encode(entry.getOperation())) + "";
         String before = entries.putIfAbsent(i + "/" + entry.getTerm(), operationHash);
         if (before != null && !before.equals(operationHash)) {
           reportViolation("logs differ at index " + i + " term " + entry.getTerm());
         }
       }
+    }
+  }
+
+  /** Checks that a member neither changes nor forgets its vote within a term. */
+  private void checkVote(RaftNodeImpl node) {
+    String voter = node.getLocalEndpoint() + " in term " + node.state().term();
+    Object vote = node.state().votedEndpoint();
+    if (!Objects.equals(votes.computeIfAbsent(voter, first -> vote), vote)) {
+      reportViolation("the vote of " + voter + " has changed to " + vote);
     }
   }
 
@@ -1039,6 +1142,15 @@ public final class Simulation {
       harmless |=
           event.getThrowableProxy() != null
               && String.valueOf(event.getThrowableProxy().getMessage()).endsWith("on termination.");
+      harmless |=
+          simulation != null
+              && simulation.scenario != null
+              && simulation.members.stream()
+                  .anyMatch(
+                      member ->
+                          member.process != null
+                              && member.process.thread.running
+                              && (member.disk.hasFailed() || !member.process.thread.alive));
       if (simulation != null && event.getLevel() == Level.ERROR && !harmless) {
         String thrown =
             event.getThrowableProxy() == null
@@ -1049,7 +1161,11 @@ public final class Simulation {
                     + " at "
                     + event.getThrowableProxy().getStackTraceElementProxyArray()[0];
         simulation.reportViolation(
-            "MicroRaft logged an error: " + event.getFormattedMessage() + " " + thrown);
+            event.getLoggerName()
+                + " logged an error: "
+                + event.getFormattedMessage()
+                + " "
+                + thrown);
       }
     }
   }
@@ -1061,6 +1177,9 @@ public final class Simulation {
     appender.setContext(raft.getLoggerContext());
     appender.start();
     raft.addAppender(appender);
+    Logger server = (Logger) LoggerFactory.getLogger(QuorateServer.class);
+    server.setLevel(Level.ERROR);
+    server.addAppender(appender);
     boolean verbose = Boolean.getBoolean("quorate.verbose");
     raft.setAdditive(verbose);
     if (verbose) {
@@ -1073,6 +1192,9 @@ public final class Simulation {
   static void restoreLogging(RaftErrorAppender appender) {
     Logger raft = (Logger) LoggerFactory.getLogger("io.microraft");
     raft.detachAppender(appender);
+    Logger server = (Logger) LoggerFactory.getLogger(QuorateServer.class);
+    server.setLevel(null);
+    server.detachAppender(appender);
     raft.setAdditive(true);
     raft.setLevel(null);
     ((Logger) LoggerFactory.getLogger("io.quorate")).setLevel(null);
@@ -1118,6 +1240,7 @@ public final class Simulation {
 
   Outcome run(int steps) {
     isRandomRun = true;
+    var faults = new FaultInjector(this);
     int voterCount = random.nextInt(4) == 0 ? 5 : random.nextInt(6) == 0 ? 4 : 3;
     createMembers(voterCount, random.nextInt(3) == 0 ? 1 + (int) (seed % 3) : 0);
     lossRate = random.nextInt(3) == 0 ? random.nextDouble() * 0.05 : 0;
@@ -1140,7 +1263,7 @@ public final class Simulation {
     runFor(2_000);
     for (int step = 0; step < steps; step++) {
       beforeStep.run();
-      injectFault();
+      faults.injectConsensusFault();
       if (fillsDisks && random.nextInt(4) == 0) {
         randomMember().disk.usableBytes = random.nextBoolean() ? 0 : SimDisk.SIZE_BYTES;
       }
@@ -1182,24 +1305,7 @@ public final class Simulation {
     unlistedMember = member;
   }
 
-  /** Requests the addition of the unlisted member or, once it has joined, its removal. */
-  private void addOrRemoveUnlistedMember() {
-    SimMember subject = unlistedMember;
-    SimMember coordinator = random.nextBoolean() ? leader() : randomMember();
-    if (subject == null || coordinator == null || coordinator.process == null) {
-      return;
-    }
-    boolean joined = subject.process != null && subject.process.replicator.member().node() != null;
-    if (joined) {
-      coordinator.process.replicator.removeMember(subject.id);
-    } else {
-      Role role = random.nextInt(3) == 0 ? Role.OBSERVER : Role.VOTER;
-      coordinator.process.replicator.addMember(
-          new Member(subject.id, "member" + subject.id + ":1", role));
-    }
-  }
-
-  private boolean isClusterMember(SimMember member) {
+  boolean isClusterMember(SimMember member) {
     SimMember leader = leader();
     return member != unlistedMember
         || (leader != null
@@ -1240,89 +1346,22 @@ public final class Simulation {
     diskLossInProgress = false;
   }
 
-  private static boolean isObserver(SimMember member) {
+  static boolean isObserver(SimMember member) {
     return member.observers.stream().anyMatch(o -> o.id() == member.id);
   }
 
-  private void injectFault() {
-    switch (random.nextInt(21)) {
-      case 0, 1 -> randomMember().crash();
-      case 2 -> List.copyOf(members).forEach(m -> m.crash());
-      case 3, 4, 5 ->
-          members.stream().filter(m -> !m.isUp() && random.nextBoolean()).forEach(SimMember::start);
-      case 6 -> {
-        SimMember victim = randomMember();
-        isolate(victim.id, members.stream().filter(m -> m != victim).map(m -> m.id).toList());
-      }
-      case 7 -> {
-        SimMember leader = leader();
-        if (leader != null) {
-          isolate(leader.id, members.stream().filter(m -> m != leader).map(m -> m.id).toList());
-        }
-      }
-      case 8 -> blockLink(randomMember().id, randomMember().id);
-      case 9, 10 -> heal();
-      case 11 -> {
-        SimMember victim = randomMember();
-        if (victim.process != null) {
-          victim.process.replicator.requestCheckpoint();
-        }
-      }
-      case 12 -> {
-        SimMember victim = randomMember();
-        if (victim.process != null) {
-          victim.process.replicator.transferLeadership(randomMember().id);
-        }
-      }
-      case 13 -> {
-        SimMember victim = randomMember();
-        if (victim.process != null) {
-          // Simulates a GC pause or a stopped process.
-          victim.process.thread.pause(random.nextInt(3000) * MS);
-        }
-      }
-      case 14 -> {
-        SimMember leader = leader();
-        if (leader != null) {
-          leader.crash();
-        }
-      }
-      case 15 -> randomMember().clockOffsetMs += random.nextInt(200_000) - 100_000;
-      case 16 -> randomMember().disk.setExtraLatency(random.nextInt(3) * random.nextInt(60));
-      case 17 -> {
-        SimMember leader = leader();
-        SimMember target = randomMember();
-        if (leader != null) {
-          leader.running().replicator.transferLeadership(target.id);
-          runFor(random.nextInt(60));
-          (random.nextBoolean() ? leader : target).crash();
-        }
-      }
-      case 18, 19 -> addOrRemoveUnlistedMember();
-      case 20 -> {
-        if (injectsPartitions) {
-          partition();
-        }
-      }
-      default -> {}
-    }
-  }
-
-  /** Partitions the members randomly into two sides. */
-  private void partition() {
-    List<Integer> firstSide = new ArrayList<>();
-    List<Integer> secondSide = new ArrayList<>();
-    members.forEach(member -> (random.nextBoolean() ? firstSide : secondSide).add(member.id));
-    firstSide.forEach(id -> isolate(id, secondSide));
-  }
-
-  /** Heals all faults, then checks that the cluster commits a proposal and converges. */
-  void healAndVerify() {
+  void healNetworkAndDisks() {
     heal();
     lossRate = 0;
     starveCpu(0);
     members.forEach(member -> member.disk.setExtraLatency(0));
     members.forEach(member -> member.disk.usableBytes = SimDisk.SIZE_BYTES);
+  }
+
+  /** Heals all faults, then checks that the cluster commits a proposal and converges. */
+  void healAndVerify() {
+    healNetworkAndDisks();
+
     members.stream().filter(m -> !m.isUp()).forEach(SimMember::start);
     await("a leader is elected", 30_000, () -> leader() != null);
     int before = acks;
@@ -1357,46 +1396,7 @@ public final class Simulation {
     }
     runFor(1);
     if (violation != null) {
-      throw new AssertionError("seed " + seed + ": " + violation);
+      throw new AssertionError("seed " + seed + ": " + violation, violationCause);
     }
-  }
-
-  public static void main(String[] args) {
-    long seeds = 1000;
-    long first = System.nanoTime() & 0xffffff;
-    int steps = 60;
-    for (int i = 0; i + 1 < args.length; i += 2) {
-      switch (args[i]) {
-        case "--seeds" -> seeds = Long.parseLong(args[i + 1]);
-        case "--first" -> first = Long.parseLong(args[i + 1]);
-        case "--steps" -> steps = Integer.parseInt(args[i + 1]);
-        default -> throw new IllegalArgumentException("--seeds N --first SEED --steps N");
-      }
-    }
-    RaftErrorAppender appender = captureRaftErrors();
-    int failed = 0;
-    long acknowledged = 0;
-    long crashes = 0;
-    long snapshotInstalls = 0;
-    for (long seed = first; seed < first + seeds; seed++) {
-      Simulation simulation = new Simulation(seed);
-      appender.current = simulation;
-      try {
-        Outcome outcome = simulation.run(steps);
-        acknowledged += outcome.acknowledged();
-        crashes += outcome.crashes();
-        snapshotInstalls += outcome.snapshotInstalls();
-      } catch (Throwable t) {
-        failed++;
-        System.out.println(t);
-        if (seeds == 1) {
-          t.printStackTrace(System.out);
-        }
-      }
-    }
-    System.out.printf(
-        "%d seeds from %d: %d failed, %d acknowledged, %d crashes, %d snapshots installed%n",
-        seeds, first, failed, acknowledged, crashes, snapshotInstalls);
-    System.exit(failed == 0 ? 0 : 1);
   }
 }

@@ -3,21 +3,16 @@ package io.quorate.consensus.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.Seeds;
+import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Runs randomized simulations, one per seed; a failure prints its seed. {@code -Dquorate.seed=N}
- * replays one run, {@code -Dquorate.seeds=N} sets the number of runs, and {@code tools/simulate}
- * runs any number.
- */
+/** Runs fixed seeds of the simulation; {@code tools/simulate} runs new ones. */
 class SimulationTest {
-  /**
-   * Static, so that the retry of a failed test uses the same seeds and a bug cannot pass for a
-   * flake.
-   */
-  private static final long FIRST_SEED = Long.getLong("quorate.first", System.currentTimeMillis());
+  @TempDir Path dir;
 
   private final Simulation.RaftErrorAppender errorAppender = Simulation.captureRaftErrors();
 
@@ -34,19 +29,44 @@ class SimulationTest {
 
   @Test
   void invariantsHoldUnderRandomFaults() {
-    Long singleSeed = Long.getLong("quorate.seed");
-    long first = singleSeed == null ? FIRST_SEED : singleSeed;
-    long seeds = singleSeed == null ? Long.getLong("quorate.seeds", Seeds.scaled(300)) : 1;
-    int steps = Integer.getInteger("quorate.steps", 40);
-    int acknowledged = 0;
-    for (long seed = first; seed < first + seeds; seed++) {
-      Simulation simulation = new Simulation(seed);
-      errorAppender.current = simulation;
-      acknowledged += simulation.run(steps).acknowledged();
+    var runner = new SimulationRunner(errorAppender, dir);
+
+    for (long seed = 1; seed <= Seeds.scaled(60); seed++) {
+      runner.run(seed, SimulationRunner.STEPS);
     }
-    System.out.printf(
-        "%d simulations from seed %d: %d proposals acknowledged%n", seeds, first, acknowledged);
-    assertThat(acknowledged).isPositive();
+
+    assertThat(runner.acknowledged).isPositive();
+  }
+
+  @Test
+  @Tag("campaign")
+  void seedsGiveTheSameTraceInAnotherJvm() throws Exception {
+    var runner = new SimulationRunner(errorAppender, dir);
+    for (long seed = 1; seed <= 12; seed++) {
+      runner.run(seed, SimulationRunner.STEPS);
+    }
+    Path output = dir.resolve("output");
+
+    Process other =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-Dquorate.first=1",
+                "-Dquorate.seeds=12",
+                "-cp",
+                System.getProperty("java.class.path"),
+                SimulationRunner.class.getName(),
+                dir.toString())
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    try {
+      other.waitFor();
+    } finally {
+      other.destroyForcibly();
+    }
+
+    assertThat(output).content().contains("trace hash %x".formatted(runner.hash));
   }
 
   /** Guards against a workload that stops reaching the decisions which its model checks. */

@@ -1,0 +1,415 @@
+package io.quorate.consensus.microraft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.config.ClusterConfiguration;
+import io.quorate.consensus.Replicator;
+import io.quorate.consensus.microraft.FaultInjector.Fault;
+import io.quorate.consensus.microraft.Simulation.SimMember;
+import io.quorate.consensus.microraft.Simulation.SimThread;
+import io.quorate.server.Coordinator;
+import io.quorate.server.IndeterminateException;
+import io.quorate.server.NotAppliedException;
+import io.quorate.server.StallDetector;
+import io.quorate.server.WriteResult;
+import io.quorate.server.limit.HeapSize;
+import io.quorate.server.limit.HeapTooSmallException;
+import io.quorate.server.limit.HeapUsage;
+import io.quorate.simulation.Clients;
+import io.quorate.state.ClusterSettings;
+import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
+import io.quorate.state.Precondition;
+import io.quorate.state.State;
+import io.quorate.state.Submission;
+import io.quorate.state.Submission.Author;
+import io.quorate.state.mvcc.RevisionRetention;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Lifetime;
+import io.quorate.state.tree.ZPath;
+import io.quorate.storage.encryption.Encryption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A random run of real servers. The seed chooses the configuration, the workloads and the kinds of
+ * fault. Safety is checked throughout, and liveness after the faults have stopped.
+ */
+final class ServerScenario {
+  private static final long EPOCH_MS = 1_800_000_000_000L;
+  private static final HeapSize SMALL_HEAP = new HeapSize(1 << 20, 0);
+  private static final HeapSize LARGE_HEAP = new HeapSize(64 << 20, 1 << 20);
+  private static final int LARGE_VALUE_BYTES = 30_000;
+  private static final ZPath BALLAST = ZPath.of("/ballast");
+
+  final Clients clients;
+  final ClusterSettings settings;
+  final RevisionRetention retention;
+  final Duration requestTimeout;
+  final ClusterConfiguration.Finalization finalization;
+  private final Simulation simulation;
+  private final Random random;
+  private final FaultInjector injector;
+  private final List<Fault> faults = new ArrayList<>(List.of(Fault.CHECKPOINT));
+  private final int voterCount;
+  private boolean hasSmallHeaps;
+
+  ServerScenario(Simulation simulation, Encryption encryption) {
+    this.simulation = simulation;
+    random = simulation.random;
+    random.setSeed(
+        new java.util.SplittableRandom(simulation.seed).nextLong()); // decorrelates adjacent seeds
+    injector = new FaultInjector(simulation);
+    voterCount = pick(1, 2, 3, 3, 3, 3, 4, 5, 5);
+    hasSmallHeaps = oneIn(5);
+    settings =
+        new ClusterSettings(
+            1 << 20,
+            pick(5, 50, 1_000),
+            pick(10_000, 1 << 20),
+            pick(1_000, 2_000),
+            5_000,
+            100,
+            86_400_000,
+            pick(8, 1_000),
+            1 << 20,
+            false);
+    retention =
+        pick(
+            RevisionRetention.BY_AGE,
+            RevisionRetention.DEFAULT,
+            new RevisionRetention(pick(3, 30), 100_000));
+    requestTimeout = Duration.ofMillis(pick(500, 2_000, 5_000));
+    clients =
+        new Clients(
+            random,
+            simulation.trace,
+            simulation.new SimThread()::execute,
+            hasSmallHeaps ? LARGE_VALUE_BYTES : 1_000);
+    finalization =
+        oneIn(3)
+            ? ClusterConfiguration.Finalization.MANUAL
+            : ClusterConfiguration.Finalization.AUTO;
+    int rarity = pick(2, 4, 8);
+    Stream.of(Fault.values()).filter(fault -> oneIn(rarity)).forEach(faults::add);
+    simulation.scenario = this;
+    createCluster(oneIn(10) ? encryption : Encryption.NONE);
+    simulation.trace.add(
+        voterCount
+            + " voters of "
+            + simulation.members.size()
+            + " members, smallHeaps="
+            + hasSmallHeaps
+            + ", "
+            + faults
+            + ", "
+            + settings
+            + ", "
+            + retention);
+  }
+
+  private void createCluster(Encryption encryption) {
+    simulation.createMembers(voterCount, pick(0, 0, 0, 1, 2));
+    if (faults.contains(Fault.MEMBERSHIP_CHANGE)) {
+      simulation.createUnlistedMember();
+    }
+    simulation.lossRate = pick(0.0, 0.0, 0.01, 0.05);
+    simulation.duplicateRate = pick(0.0, 0.0, 0.1);
+    simulation.reorders = oneIn(4);
+    simulation.maxJitterMs = pick(0, 2, 20);
+    if (oneIn(3)) {
+      simulation.assignRandomLatencies();
+    }
+    simulation.starveCpu(oneIn(8) ? 200 : 0);
+    for (SimMember member : simulation.members) {
+      member.clockOffsetMs += EPOCH_MS;
+      member.encryption = encryption;
+      member.snapshotTriggerBytes = random.nextInt(4_000, 60_000) * (hasSmallHeaps ? 10L : 1);
+      member.proposalTimeout = requestTimeout;
+    }
+  }
+
+  HeapSize heapOf(int id) {
+    return hasSmallHeaps && id <= Math.min(2, voterCount) ? SMALL_HEAP : LARGE_HEAP;
+  }
+
+  boolean expectsFailure(SimMember member, Throwable failure) {
+    if (failure instanceof HeapTooSmallException
+        || failure.getCause() instanceof HeapTooSmallException) {
+      // A leader that knows no small voter demands 16 MB. The operator follows the advice.
+      hasSmallHeaps = false;
+      return member.id <= 2;
+    }
+    return member.disk.hasFailed();
+  }
+
+  /** Returns the number of acknowledged writes. */
+  int run(int steps) {
+    try {
+      // The format level rises only once every member has started, which may be under load.
+      simulation.members.stream().filter(member -> !oneIn(12)).forEach(SimMember::start);
+      simulation.runFor(1_500);
+      if (hasSmallHeaps && oneIn(2)) {
+        servers()
+            .limit(1)
+            .forEach(
+                server ->
+                    server.schedule(
+                        () ->
+                            server
+                                .server()
+                                .coordinator()
+                                .submit(Submission.of(Author.ANYONE, ballast(0, 200_000))),
+                        1_500));
+      }
+      for (int step = 0; step < steps; step++) {
+        step();
+        if (step == steps / 2 && voterCount >= 3 && oneIn(5)) {
+          wipe(simulation.member(1 + random.nextInt(voterCount)));
+        }
+      }
+      recover();
+      await(
+          "the clients have finished",
+          120_000,
+          () -> {
+            // Watches and waiters on a removed member would wait forever.
+            simulation.members.stream()
+                .filter(member -> !simulation.isClusterMember(member))
+                .forEach(
+                    member -> {
+                      member.kill();
+                      member.start();
+                    });
+            return clients.unfinished().isEmpty();
+          });
+      if (hasSmallHeaps) {
+        checkHeapBudget();
+      } else if (voterCount >= 3 && oneIn(6)) {
+        checkStall();
+      }
+      return clients.acknowledgedWrites();
+    } finally {
+      servers().forEach(SimServer::onExit);
+    }
+  }
+
+  private void step() {
+    if (oneIn(2)) {
+      injector.inject(faults.get(random.nextInt(faults.size())));
+    }
+    if (oneIn(2)) {
+      injector.inject(oneIn(4) ? Fault.HEAL : Fault.RESTART);
+    }
+    if (oneIn(8)) {
+      finalizeUpgrade();
+    }
+    int maxGapMs = pick(1, 10, 50);
+    for (int load = random.nextInt(25); load > 0; load--) {
+      SimMember.SimProcess process = simulation.randomMember().process;
+      if (process != null && process.server != null) {
+        clients.act(process.server);
+      }
+      simulation.runFor(random.nextInt(maxGapMs));
+    }
+    if (oneIn(2)) {
+      servers().forEach(clients::readLinearizably);
+    }
+    simulation.runFor(random.nextInt(600));
+    if (oneIn(4)) {
+      injector.checkAcknowledgementsAreDurable(simulation.randomMember());
+    }
+    injector.endFailedProcesses();
+    if (oneIn(4)) {
+      simulation.checkLogs();
+    }
+  }
+
+  private void wipe(SimMember member) {
+    recover();
+    simulation.trace.add("member " + member.id + " loses its disk");
+    injector.hasLostData = true;
+    member.crash();
+    member.wipe();
+    member.start();
+    recover();
+  }
+
+  /** Stops the faults. Every member must then catch up and accept a write. */
+  private void recover() {
+    simulation.trace.add("the faults stop");
+    injector.endFailedProcesses();
+    simulation.healNetworkAndDisks();
+    for (SimMember member : simulation.members) {
+      member.disk.repair();
+      member.inboundBytesPerSecond = 0;
+    }
+    for (SimMember member : simulation.members) {
+      await(
+          "member " + member.id + " accepts a write",
+          120_000,
+          () ->
+              simulation.leader() != null
+                  && (!simulation.isClusterMember(member)
+                      || submit(member, new Command.Check(ZPath.ROOT, -1)) == null));
+    }
+    await(
+        "the format level is the newest",
+        60_000,
+        () -> {
+          finalizeUpgrade();
+          return stateOf(simulation.member(1)).level() == FormatLevel.NEWEST;
+        });
+    await(
+        "the voters agree on their addresses",
+        60_000,
+        () ->
+            simulation.members.stream().limit(voterCount).map(this::listedVoters).distinct().count()
+                == 1);
+
+    simulation.checkLogs();
+  }
+
+  private void finalizeUpgrade() {
+    if (finalization == ClusterConfiguration.Finalization.MANUAL) {
+      servers()
+          .limit(1)
+          .forEach(
+              node -> node.schedule(() -> node.server().cluster().upgrade().finalizeUpgrade(), 0));
+    }
+  }
+
+  private Set<Replicator.Member> listedVoters(SimMember member) {
+    return member.running().replicator.membership().progress().stream()
+        .map(Replicator.Progress::member)
+        .filter(voter -> voter.id() <= voterCount)
+        .collect(Collectors.toSet());
+  }
+
+  /** Fills the cluster. History must make way for data, up to the budget of the smallest voter. */
+  private void checkHeapBudget() {
+    SimMember member = simulation.member(voterCount);
+
+    simulation.runFor(2_000);
+    for (int i = 1, rejections = 0; rejections < 16; i++) {
+
+      Throwable failure = submit(member, ballast(i, LARGE_VALUE_BYTES));
+      rejections = failure == null ? 0 : rejections + 1;
+      if (failure == null) {
+        assertThat(stateOf(member).tree().weightBytes())
+            .as("admitted data")
+            .isLessThan(SMALL_HEAP.budgetBytes() + 3 * LARGE_VALUE_BYTES);
+      } else {
+        simulation.runFor(500);
+      }
+    }
+    HeapUsage usage = HeapUsage.of(stateOf(member), SMALL_HEAP);
+    assertThat(usage.dataBytes() + usage.keptBytes())
+        .as("data when writes stay rejected: %s", usage)
+        .isGreaterThan(SMALL_HEAP.budgetBytes() * 3 / 4);
+    await(
+        "a full cluster accepts a delete",
+        10_000,
+        () -> submit(member, new Command.DeleteTree(BALLAST, Precondition.NONE)) == null);
+  }
+
+  private static Command ballast(int number, int bytes) {
+    return new Command.Put(
+        BALLAST.child("n" + number),
+        Bytes.wrap(new byte[bytes]),
+        null,
+        Precondition.NONE,
+        Acl.OPEN,
+        Lifetime.PERSISTENT,
+        Command.Parents.CREATED);
+  }
+
+  /** A voter with a hung disk must send its clients away, and serve again afterwards. */
+  private void checkStall() {
+    SimMember member = simulation.member(1 + random.nextInt(voterCount));
+    StallDetector detector = coordinatorOf(member).stallDetector();
+    FaultInjector.hangDisk(member.running(), 10_000);
+    await("the stalled member stops serving", 9_000, () -> !detector.canServe());
+    assertThat(submit(member, new Command.Check(ZPath.ROOT, -1)))
+        .as("write to a stalled member")
+        .isInstanceOf(NotAppliedException.class);
+    recover();
+  }
+
+  /** Waits for a write, and returns its failure or null. */
+  private @Nullable Throwable submit(SimMember member, Command command) {
+    SimThread thread = member.running().thread;
+    CompletableFuture<WriteResult> result =
+        coordinatorOf(member).submit(Submission.of(Author.ANYONE, command));
+    simulation.await("a write completes", 60_000, () -> result.isDone() || !thread.alive);
+    result.completeExceptionally(new IndeterminateException("the member has exited"));
+    return result.isCompletedExceptionally() ? result.exceptionNow() : null;
+  }
+
+  /** Restarts the members that are down, like a supervisor, until {@code condition} is true. */
+  private void await(String description, long millis, BooleanSupplier condition) {
+    long deadlineMs = simulation.trace.nowMs() + millis;
+    while (true) {
+      injector.endFailedProcesses();
+      simulation.members.stream().filter(member -> !member.isUp()).forEach(SimMember::start);
+      if (condition.getAsBoolean()) {
+        return;
+      }
+      assertThat(simulation.trace.nowMs())
+          .withFailMessage(
+              () ->
+                  "timed out waiting until "
+                      + description
+                      + "; unfinished: "
+                      + clients.unfinished()
+                      + "; "
+                      + simulation.members.stream().map(ServerScenario::describe).toList())
+          .isLessThan(deadlineMs);
+      simulation.runFor(200);
+    }
+  }
+
+  private static String describe(SimMember member) {
+    Replicator replicator = member.running().replicator;
+    return List.of(
+            replicator.leadership(),
+            replicator.membership(),
+            replicator.headroom(),
+            member.disk.list())
+        .toString();
+  }
+
+  private Stream<SimServer> servers() {
+    return simulation.members.stream()
+        .filter(SimMember::isUp)
+        .map(member -> member.running().server)
+        .filter(Objects::nonNull);
+  }
+
+  private static Coordinator coordinatorOf(SimMember member) {
+    return Objects.requireNonNull(member.running().server).server().coordinator();
+  }
+
+  private static State stateOf(SimMember member) {
+    return coordinatorOf(member).state();
+  }
+
+  private boolean oneIn(int count) {
+    return random.nextInt(count) == 0;
+  }
+
+  @SafeVarargs
+  private <T> T pick(T... choices) {
+    return choices[random.nextInt(choices.length)];
+  }
+}

@@ -1,0 +1,148 @@
+package io.quorate.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.server.session.SessionService;
+import io.quorate.state.Command;
+import io.quorate.state.Outcome;
+import io.quorate.state.State;
+import io.quorate.state.Submission;
+import io.quorate.state.Submission.Author;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Lifetime;
+import io.quorate.state.tree.ZPath;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Opens, moves, renews and closes sessions, and creates their ephemerals. */
+final class SessionWorkload implements Workload {
+  private final Requests requests;
+  private final Deadlines deadlines;
+  private final List<SessionService.SessionHandle> handles = new ArrayList<>();
+  private final Map<Long, Long> generations = new TreeMap<>();
+  private final Map<ZPath, Long> ephemerals = new HashMap<>();
+  private long term;
+
+  SessionWorkload(Requests requests) {
+    this.requests = requests;
+    deadlines = new Deadlines(requests.trace);
+  }
+
+  /** Returns a recent session, which may have expired, or 0 if there is none. */
+  long pick() {
+    return handles.isEmpty() ? 0 : requests.pickRecent(handles, 3).id();
+  }
+
+  boolean exists(long id) {
+    return generations.containsKey(id);
+  }
+
+  @Override
+  public void act(Node node) {
+    SessionService sessions = node.server().sessions();
+    long sentMs = requests.trace.nowMs();
+    if (handles.isEmpty() || requests.oneIn(generations.size() < 3 ? 2 : 12)) {
+      requests.call(
+          node,
+          "open session",
+          sessions.open(requests.random.nextInt(5_000)),
+          opened -> {
+            handles.add(opened);
+            onRenewed(node, opened, sentMs);
+          });
+      return;
+    }
+    SessionService.SessionHandle session = requests.pickRecent(handles, 4);
+    long id = session.id();
+    switch (requests.random.nextInt(10)) {
+      case 0 ->
+          requests.call(
+              node,
+              "close " + id,
+              sessions.close(id),
+              result -> assertThat(exists(id)).as("closed session exists").isFalse());
+      case 1 ->
+          requests.call(
+              node,
+              "attach " + id,
+              sessions.attach(id, session.secret(), 0),
+              attached -> {
+                if (attached.isPresent()) {
+                  onRenewed(node, session, sentMs);
+                } else {
+                  assertThat(exists(id)).as("session reported as expired exists").isFalse();
+                }
+              });
+      case 2, 3 ->
+          requests.write(
+              node,
+              new Author(id, Author.ANY_GENERATION, List.of()),
+              ZnodeWorkload.put(ZPath.of("/e" + id), Bytes.EMPTY, new Lifetime.Ephemeral(id)));
+      default -> heartbeat(node, session);
+    }
+  }
+
+  private void heartbeat(Node node, SessionService.SessionHandle session) {
+    SessionService sessions = node.server().sessions();
+    long sentMs = requests.trace.nowMs();
+    requests.call(
+        node,
+        "heartbeat " + session.id(),
+        sessions
+            .keepAlive(session.id())
+            .thenApply(done -> sessions.find(session.id(), session.secret()).isPresent()),
+        isAlive -> {
+          if (isAlive) {
+            onRenewed(node, session, sentMs);
+          }
+        });
+  }
+
+  private void onRenewed(Node node, SessionService.SessionHandle session, long sentMs) {
+    deadlines.onAcknowledged(session.id(), sentMs, session.timeoutMs());
+    if (requests.oneIn(3)) { // races with the expiry
+      node.schedule(
+          () -> heartbeat(node, session), session.timeoutMs() + requests.random.nextInt(-40, 40));
+    }
+  }
+
+  @Override
+  public void onCommand(Submission submission, Outcome outcome) {
+    if (outcome.isRejection()) {
+      return;
+    }
+    switch (submission.command()) {
+      case Command.OpenSession open -> generations.put(open.id(), 1L);
+      case Command.AttachSession attach -> generations.merge(attach.id(), 1L, Long::sum);
+      case Command.CloseSession close -> generations.remove(close.id());
+      case Command.ExpireSession expire -> {
+        if (expire.term() == term && generations.remove(expire.id(), expire.generation())) {
+          requests.trace.count(RareBranch.SESSION_EXPIRED);
+          deadlines.onExpired(expire.id());
+        }
+      }
+      case Command.Put put when put.lifetime() instanceof Lifetime.Ephemeral(long id) ->
+          ephemerals.put(put.path(), id);
+      default -> {}
+    }
+  }
+
+  @Override
+  public void onEntry(State after) {
+    term = after.term();
+    assertThat(after.sessions().size()).as("sessions").isEqualTo(generations.size());
+    ephemerals.forEach(
+        (path, id) ->
+            assertThat(after.find(path) != null).as("%s exists", path).isEqualTo(exists(id)));
+    ephemerals.values().removeIf(id -> !exists(id));
+  }
+
+  @Override
+  public Stream<String> unfinished() {
+    return generations.keySet().stream().map(id -> "expiry of session " + id);
+  }
+}
