@@ -584,6 +584,8 @@ public final class WriteAheadLog implements Closeable {
   // ---- recovery
 
   private void recover() throws IOException {
+    // A killed process may have renamed a segment or the term file only in the page cache.
+    disk.syncDirectory();
     var scanner = new LogScanner(disk, format);
     LogScanner.SegmentState state = scanner.read(segments);
     recovered = scanner.entries();

@@ -103,6 +103,8 @@ public final class MvCheckpointStore implements CheckpointStore {
     LockedFile lock = lock(directory);
     var store = new MvCheckpointStore(directory, limits, lock, encryption);
     try {
+      // The marker of a killed process may exist only in the page cache.
+      DirectorySync.force(directory);
       store.marker = store.readMarker();
       if (store.marker == null) {
         store.marker = store.recoverMarker();
@@ -242,10 +244,11 @@ public final class MvCheckpointStore implements CheckpointStore {
     if (needsRollback) {
       if (marker == null) {
         Files.deleteIfExists(directory.resolve(MARKER_FILE));
-        DirectorySync.force(directory);
       } else if (!marker.equals(readMarker())) {
         writeMarker(marker);
       }
+      // An earlier attempt may have restored the marker without syncing it.
+      DirectorySync.force(directory);
       deleteUnreferencedFiles();
       needsRollback = false;
     }
