@@ -22,7 +22,7 @@ class MembersPageIT extends ConsoleTestBase {
         const realFetch = window.fetch;
         window.fetch = (target, options) => {
           const path = new URL(target, document.baseURI).pathname;
-          return path === '/cluster' ? Promise.resolve(new Response(JSON.stringify({clusterId: 'stubbed', members})))
+          return path === '/cluster' ? Promise.resolve(new Response(JSON.stringify({clusterId: 'stubbed', formatLevel: 5, members})))
             : path === '/actuator/prometheus' ? Promise.resolve(new Response(metrics)) : realFetch(target, options);
         };\
         """
@@ -42,6 +42,16 @@ class MembersPageIT extends ConsoleTestBase {
         "[...document.querySelectorAll('#cluster-members tbody tr')["
             + row
             + "].cells].map((cell) => cell.textContent).join('|')");
+  }
+
+  @Test
+  void waitingUpgradeShowsVersionsAndTheFinalization() {
+    openWith(
+        "[{version: '0.2.0', formatLevel: 6, ..." + member(1, "leader", "ok", 7, 0) + "}]", "");
+
+    assertThat(cells(0)).contains("0.2.0 (level 6)");
+    assertThat(browser.text("document.querySelector('#format-level').textContent"))
+        .contains("Format level 5", "--finalize-upgrade");
   }
 
   @Test
