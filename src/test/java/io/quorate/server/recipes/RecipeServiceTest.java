@@ -9,12 +9,19 @@ import io.quorate.server.recipes.RecipeService.TakeResult;
 import io.quorate.server.recipes.RecipeService.Wait;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
+import io.quorate.state.LeaderStamp;
 import io.quorate.state.LockNode.Mode;
+import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
+import io.quorate.state.apply.StateMachine;
+import io.quorate.state.codec.SnapshotCodec;
+import io.quorate.state.history.History;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.testing.TestServer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -117,6 +124,27 @@ class RecipeServiceTest {
     assertThat(((AcquireResult.Waiting) retried).lockNode())
         .isEqualTo(((AcquireResult.Waiting) timedOut).lockNode());
     assertThat(member.watches().count()).isZero();
+  }
+
+  @Test
+  void snapshotWithoutTheLockNodeFailsItsWaitingAcquire() throws IOException {
+    get(lock(session(), Mode.LOCK, Wait.NONE));
+    long second = session();
+    var waiting = lock(second, Mode.LOCK, seconds(3_600));
+    await().until(() -> member.watches().count() > 0);
+    State state = member.coordinator().state();
+    State later =
+        StateMachine.apply(
+                state.withHistory(History.startingAfter(state.zxid())),
+                inSession(second, new Command.Leave(LOCK)),
+                new LeaderStamp(state.timeMs()))
+            .state();
+    var snapshot = new ByteArrayOutputStream();
+    SnapshotCodec.write(later, snapshot);
+
+    member.replicator.installSnapshot(snapshot.toByteArray());
+
+    assertThat(get(waiting)).isInstanceOf(AcquireResult.Failed.class);
   }
 
   @Test
