@@ -19,9 +19,6 @@ import org.jspecify.annotations.Nullable;
 final class ZnodeWatchClient extends WatchClient implements ZnodeWatchStream.Sink {
   private final Map<String, String> snapshot = new TreeMap<>();
 
-  /** The budget of a 1 MB heap would never admit a large event. */
-  private final ClientMemoryBudget memory = ClientMemoryBudget.ofHeap(16 << 20);
-
   private @Nullable ZnodeWatchStream stream;
 
   /** Null until a snapshot is complete. */
@@ -37,6 +34,8 @@ final class ZnodeWatchClient extends WatchClient implements ZnodeWatchStream.Sin
       stream.close();
     }
     QuorateServer server = target.server();
+    // The budget of a 1 MB heap would never admit a large event.
+    ClientMemoryBudget memory = ClientMemoryBudget.ofHeap(16 << 20);
     var sources =
         new ZnodeWatchStream.Sources(
             server.watches(), server.pinnedStates(), memory, server.coordinator().environment());

@@ -16,7 +16,7 @@ final class SimulationRunner {
   /** The exit status after a failed seed. The JVM's own failures have other ones. */
   private static final int SEED_FAILED = 3;
 
-  private static final int MIN_SEEDS_FOR_COVERAGE = 1_000;
+  private static final int MIN_SEEDS_FOR_COVERAGE = 3_000;
 
   private final Simulation.RaftErrorAppender errors;
   private final Encryption encryption;
