@@ -155,6 +155,11 @@ final class SimDisk implements Disk {
     return hasFailed;
   }
 
+  /** Returns whether a failure is injected, even if it has hit no operation yet. */
+  boolean mayFail() {
+    return failing || powerFailureStep != 0;
+  }
+
   /** Ends the injected failures. */
   void repair() {
     failing = false;

@@ -1090,12 +1090,10 @@ public final class Simulation {
     Map<String, String> entries = new TreeMap<>();
     for (SimMember member : members) {
       RaftNodeImpl node = member.process == null ? null : member.process.replicator.member().node();
-      if (node == null) {
-        continue;
+      if (node == null || member.disk.mayFail()) {
+        continue; // reading an entry may write the term file
       }
-      if (!member.disk.hasFailed()) {
-        checkVote(node);
-      }
+      checkVote(node);
       RaftLog log = node.state().log();
       for (long i = log.lastLogOrSnapshotIndex(); i > 0; i--) {
         LogEntry entry = log.getLogEntry(i);
