@@ -17,22 +17,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * A Vert.x transport that accepts from the sockets of a {@link BoundPort} instead of binding new
  * ones. Each listen address takes the next socket.
+ *
+ * <p>Connections wait in the backlog until {@link #startAccepting}. Vert.x resets a connection that
+ * is accepted after its bind but before it has registered an event loop for the server.
  */
 final class BoundTransport implements Transport {
   private final Queue<ServerSocketChannel> sockets;
   private final Consumer<Channel> acceptListener;
+  private final Queue<Channel> channels = new ConcurrentLinkedQueue<>();
 
   private final NioTransport nio =
       new NioTransport() {
         @Override
         public ChannelFactory<? extends ServerChannel> serverChannelFactory(boolean domainSocket) {
-          return () -> new PreboundChannel(sockets.remove(), acceptListener);
+          return BoundTransport.this::nextChannel;
         }
       };
-
-  BoundTransport(List<ServerSocketChannel> sockets) {
-    this(sockets, channel -> {});
-  }
 
   /**
    * @param acceptListener receives each new connection before Vert.x configures it
@@ -40,6 +40,18 @@ final class BoundTransport implements Transport {
   BoundTransport(List<ServerSocketChannel> sockets, Consumer<Channel> acceptListener) {
     this.acceptListener = acceptListener;
     this.sockets = new ConcurrentLinkedQueue<>(sockets);
+  }
+
+  private ServerChannel nextChannel() {
+    var channel = new PreboundChannel(sockets.remove(), acceptListener);
+    channel.config().setAutoRead(false);
+    channels.add(channel);
+    return channel;
+  }
+
+  /** To be called once all servers listen. */
+  void startAccepting() {
+    channels.forEach(channel -> channel.config().setAutoRead(true));
   }
 
   @Override

@@ -100,6 +100,7 @@ public final class EtcdServer implements AutoCloseable {
   private final Options options;
   private final BoundPort port;
   private final Optional<BoundPort> metricsPort;
+  private final BoundTransport transport;
   private final Vertx vertx;
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
   private final CallerResolver callerResolver;
@@ -182,11 +183,8 @@ public final class EtcdServer implements AutoCloseable {
     var sockets = new ArrayList<>(port.sockets());
     metricsPort.ifPresent(bound -> sockets.addAll(bound.sockets()));
     this.options = options;
-    vertx =
-        Vertx.builder()
-            .with(vertxOptions())
-            .withTransport(new BoundTransport(sockets, this::onAccepted))
-            .build();
+    transport = new BoundTransport(sockets, this::onAccepted);
+    vertx = Vertx.builder().with(vertxOptions()).withTransport(transport).build();
     PeriodicScheduler scheduler =
         (periodMs, task) -> {
           long id = vertx.setPeriodic(periodMs, tick -> task.run());
@@ -288,6 +286,7 @@ public final class EtcdServer implements AutoCloseable {
       if (metricsPort.isPresent()) {
         server.listenForMonitoring(metricsPort.get());
       }
+      server.transport.startAccepting();
       return server;
     } catch (IOException e) {
       server.close();

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.server.limit.ClientMemoryBudget;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -13,6 +15,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
@@ -34,6 +37,32 @@ class BoundPortTest {
           assertThat(new String(client.getInputStream().readAllBytes(), US_ASCII))
               .contains("etcdserver");
         }
+      }
+    }
+  }
+
+  @Test
+  void backlogIsAcceptedOnlyAfterServerListens() throws Exception {
+    var accepted = new AtomicInteger();
+    try (BoundPort port = EtcdTestServer.anyPort();
+        Socket client = requestVersion(port.port())) {
+      var transport = new BoundTransport(port.sockets(), channel -> accepted.incrementAndGet());
+      var vertx = (VertxInternal) Vertx.builder().withTransport(transport).build();
+      try {
+        vertx
+            .createHttpServer()
+            .requestHandler(request -> request.response().end("served"))
+            .listen(port.port(), "127.0.0.1")
+            .await();
+        // The acceptor polls its sockets before it runs a delayed task.
+        vertx.acceptorEventLoopGroup().schedule(() -> {}, 10, TimeUnit.MILLISECONDS).get();
+        assertThat(accepted).hasValue(0);
+
+        transport.startAccepting();
+
+        assertThat(new String(client.getInputStream().readAllBytes(), US_ASCII)).endsWith("served");
+      } finally {
+        vertx.close().await();
       }
     }
   }
