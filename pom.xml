@@ -14,7 +14,7 @@
   <artifactId>quorate</artifactId>
   <version>0.1.0-SNAPSHOT</version>
   <name>Quorate</name>
-  <description>Small facts kept true on several machines at once.</description>
+  <description>A Raft-based coordination service with a REST API and the ZooKeeper and etcd protocols.</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -60,6 +60,7 @@
     <archunit.version>1.5.0</archunit.version>
     <japicmp.version>0.27.0</japicmp.version>
     <exec.version>3.7.0</exec.version>
+    <license-plugin.version>2.9.0</license-plugin.version>
     <jacoco.version>0.8.16</jacoco.version>
     <zookeeper.version>3.9.5</zookeeper.version>
     <curator.version>5.9.0</curator.version>
@@ -174,6 +175,11 @@
       <artifactId>vertx-grpc-common</artifactId>
       <version>${vertx.version}</version>
       <exclusions>
+        <!-- No class of Vert.x or Protobuf refers to it. -->
+        <exclusion>
+          <groupId>com.google.guava</groupId>
+          <artifactId>guava</artifactId>
+        </exclusion>
         <!-- Netty would look for OpenSSL, and the JVM warn of it. -->
         <exclusion>
           <groupId>io.netty</groupId>
@@ -854,6 +860,44 @@
             <goals>
               <goal>build-info</goal>
             </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- Lists the bundled libraries and their licences in the jar. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>license-maven-plugin</artifactId>
+        <version>${license-plugin.version}</version>
+        <executions>
+          <execution>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>add-third-party</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.outputDirectory}/META-INF</outputDirectory>
+              <includedScopes>compile,runtime</includedScopes>
+              <includeOptional>false</includeOptional>
+              <failOnMissing>true</failOnMissing>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- Installs quorate-embedded with the POM of a release, which has none of the server's dependencies. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-install-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>embedded</id>
+            <phase>install</phase>
+            <goals>
+              <goal>install-file</goal>
+            </goals>
+            <configuration>
+              <file>${project.build.directory}/quorate-${project.version}-embedded.jar</file>
+              <pomFile>tools/lib/release/embedded/pom.xml</pomFile>
+            </configuration>
           </execution>
         </executions>
       </plugin>
