@@ -5378,6 +5378,52 @@ paths:
           $ref: "#/components/responses/Unavailable"
         default:
           $ref: "#/components/responses/OtherError"
+  /login:
+    get:
+      tags:
+      - policies
+      summary: Get the OpenID Connect provider to sign in with
+      description: Requires no authentication. Returns 404 unless quorate.login.client-id
+        is set.
+      operationId: loginProvider
+      responses:
+        "200":
+          description: The provider and its public client.
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/LoginProvider"
+              examples:
+                provider:
+                  description: provider
+                  value:
+                    issuer: https://login.example/realms/main
+                    clientId: quorate
+                    scopes:
+                    - openid
+                    - profile
+                    - offline_access
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
   /permissions:
     get:
       tags:
@@ -5916,6 +5962,9 @@ paths:
                         data: 2000
                         history: 1000
                         keptVersions: 0
+                      version: 0.1.0
+                      formatLevel: 6
+                    formatLevel: 6
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -6091,6 +6140,9 @@ paths:
                         data: 2000
                         history: 1000
                         keptVersions: 0
+                      version: 0.1.0
+                      formatLevel: 6
+                    formatLevel: 6
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -6169,6 +6221,9 @@ paths:
                         data: 2000
                         history: 1000
                         keptVersions: 0
+                      version: 0.1.0
+                      formatLevel: 6
+                    formatLevel: 6
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -6221,6 +6276,123 @@ paths:
           $ref: "#/components/responses/Conflict"
         "410":
           $ref: "#/components/responses/Gone"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+    patch:
+      tags:
+      - cluster
+      summary: Change a member's replication address
+      operationId: updateMember
+      parameters:
+      - name: id
+        in: path
+        required: true
+        schema:
+          type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/MemberUpdate"
+            examples:
+              to another host:
+                description: to another host
+                value:
+                  address: host5:9641
+      responses:
+        "200":
+          description: The address was changed. A running member binds it at its next
+            start.
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Cluster"
+              examples:
+                members:
+                  description: members
+                  value:
+                    clusterId: 456f32a2-80f1-a30e-6321-887f668ac8de
+                    members:
+                    - id: 1
+                      role: leader
+                      term: 3
+                      applied: 120
+                      committed: 120
+                      lag: 0
+                      addresses:
+                        http: host1:8080
+                        zookeeper: host1:2181
+                        replication: host1:9641
+                      health: ok
+                      zone: eu-west
+                      roundTripMs:
+                        "2": 0.4
+                        "3": 61.2
+                      heap:
+                        used: 3000
+                        budget: 268435456
+                        data: 2000
+                        history: 1000
+                        keptVersions: 0
+                      version: 0.1.0
+                      formatLevel: 6
+                    formatLevel: 6
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
+        "413":
+          $ref: "#/components/responses/TooLarge"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+  /cluster/safe-to-stop:
+    get:
+      tags:
+      - cluster
+      summary: Wait until the quorum does not depend on this member
+      description: For Kubernetes' preStop hook and for scripts. Gets 503 after 10
+        min.
+      operationId: awaitSafeToStop
+      responses:
+        "204":
+          description: "The other voters are a quorum, or the cluster has none or\
+            \ fewer than 3 voters."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         "429":
           $ref: "#/components/responses/TooManyRequests"
         "503":
@@ -6321,6 +6493,73 @@ paths:
           $ref: "#/components/responses/Gone"
         "413":
           $ref: "#/components/responses/TooLarge"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+  /cluster/upgrade:
+    post:
+      tags:
+      - cluster
+      summary: Finalize an upgrade
+      operationId: finalizeUpgrade
+      responses:
+        "200":
+          description: The cluster uses the members' format level. No member can be
+            rolled back.
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Cluster"
+              examples:
+                members:
+                  description: members
+                  value:
+                    clusterId: 456f32a2-80f1-a30e-6321-887f668ac8de
+                    members:
+                    - id: 1
+                      role: leader
+                      term: 3
+                      applied: 120
+                      committed: 120
+                      lag: 0
+                      addresses:
+                        http: host1:8080
+                        zookeeper: host1:2181
+                        replication: host1:9641
+                      health: ok
+                      zone: eu-west
+                      roundTripMs:
+                        "2": 0.4
+                        "3": 61.2
+                      heap:
+                        used: 3000
+                        budget: 268435456
+                        data: 2000
+                        history: 1000
+                        keptVersions: 0
+                      version: 0.1.0
+                      formatLevel: 6
+                    formatLevel: 6
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
         "429":
           $ref: "#/components/responses/TooManyRequests"
         "503":
@@ -7228,7 +7467,9 @@ components:
       required:
       - format
     Author:
-      type: object
+      type:
+      - object
+      - "null"
       properties:
         identity:
           type: string
@@ -7293,16 +7534,16 @@ components:
           description: "Present only with include=acl, as are mode, ttl and sequence."
           items:
             $ref: "#/components/schemas/AclEntry"
+        sequence:
+          type: integer
+          format: int32
+          description: Sequence number of the next sequential child.
         mode:
           type: string
           enum:
           - container
         ttl:
           type: string
-        sequence:
-          type: integer
-          format: int32
-          description: Sequence number of the next sequential child.
         children:
           type: array
           description: Present only in a tree response.
@@ -7362,6 +7603,10 @@ components:
       properties:
         clusterId:
           type: string
+        formatLevel:
+          type: integer
+          format: int32
+          description: The format level in use.
         members:
           type: array
           items:
@@ -7673,6 +7918,7 @@ components:
           $ref: "#/components/schemas/GroupLeader"
         members:
           type: array
+          description: Absent with view=leader.
           items:
             $ref: "#/components/schemas/GroupMember"
     GroupLeader:
@@ -7753,6 +7999,10 @@ components:
           type: string
         mode:
           type: string
+        ahead:
+          type: integer
+          format: int32
+          description: Number of holders and waiters ahead of this client.
         place:
           type: string
           description: "Name of the lock node: the client's ephemeral znode in the\
@@ -7761,10 +8011,6 @@ components:
           type: string
           description: The fencing token; increases with each new holder.
           example: "0x2a"
-        ahead:
-          type: integer
-          format: int32
-          description: Number of holders and waiters ahead of this client.
         timeoutMs:
           type: integer
           format: int32
@@ -7876,13 +8122,13 @@ components:
         lease:
           type: string
           description: Lease ID in hexadecimal; absent if the key has no lease.
-        by:
-          $ref: "#/components/schemas/KeyAuthor"
-          description: Recorded only for the versions that a rule keeps.
         kept:
           type: boolean
           description: "Present if the revision is compacted, and the change kept\
             \ by a rule."
+        by:
+          $ref: "#/components/schemas/KeyAuthor"
+          description: Recorded only for the versions that a rule keeps.
     KeyEntry:
       type: object
       properties:
@@ -7913,9 +8159,6 @@ components:
           type: string
           description: Base64; replaces the string field if the bytes are not valid
             UTF-8.
-        secret:
-          type: boolean
-          description: true if reveal=false left a secret value out.
         revision:
           type: integer
           format: int64
@@ -7923,6 +8166,9 @@ components:
         leaseTtlSeconds:
           type: integer
           format: int64
+        secret:
+          type: boolean
+          description: true if reveal=false left a secret value out.
         leaseRemainingSeconds:
           type: integer
           format: int64
@@ -8227,6 +8473,24 @@ components:
       required:
       - password
       - user
+    LoginProvider:
+      type: object
+      properties:
+        issuer:
+          type: string
+          description: "The issuer URL, for OpenID Connect discovery."
+        clientId:
+          type: string
+          description: The ID of a public client.
+        scopes:
+          type: array
+          description: The scopes to request.
+          items:
+            type: string
+      required:
+      - clientId
+      - issuer
+      - scopes
     Member:
       type: object
       properties:
@@ -8268,6 +8532,14 @@ components:
             \ ID."
         heap:
           $ref: "#/components/schemas/Heap"
+        version:
+          type: string
+          description: Absent if the member is unreachable; `unknown` for earlier
+            releases.
+        formatLevel:
+          type: integer
+          format: int32
+          description: The highest format level that it supports; absent if unreachable.
     MemberHealth:
       type: object
       properties:
@@ -8276,6 +8548,12 @@ components:
         components:
           type: object
           additionalProperties: {}
+    MemberUpdate:
+      type: object
+      properties:
+        address:
+          type: string
+          example: host5:9641
     MigrationEnd:
       type: object
       properties:
@@ -8389,6 +8667,11 @@ components:
         problems:
           type: array
           description: "Problems that block the migration, each with its remedy."
+          items:
+            type: string
+        warnings:
+          type: array
+          description: What to check before the cutover. Warnings do not block it.
           items:
             type: string
         took:
@@ -8693,18 +8976,19 @@ components:
         size:
           type: integer
           format: int32
+        purged:
+          type: boolean
+          description: "Present, in place of size, if an operator has purged the value."
         etag:
           type: string
         by:
           $ref: "#/components/schemas/Author"
-          description: The identity and the session that made the change.
+          description: The identity and the session that made the change; null if
+            not recorded.
         kept:
           type: boolean
           description: "Present if the change is older than the history, and kept\
             \ by a rule."
-        purged:
-          type: boolean
-          description: "Present, in place of size, if an operator has purged the value."
       required:
       - kind
       - time
@@ -9009,18 +9293,18 @@ components:
       properties:
         path:
           type: string
-        at:
+        keys:
           type: string
-        zxid:
+          description: '"not restored" if there are etcd keys under the same path;
+            use POST /keys/restore for those.'
+        at:
           type: string
         changes:
           type: array
           items:
             $ref: "#/components/schemas/RestoreChange"
-        keys:
+        zxid:
           type: string
-          description: '"not restored" if there are etcd keys under the same path;
-            use POST /keys/restore for those.'
     RestoreChange:
       type: object
       properties:
@@ -9299,6 +9583,9 @@ components:
           type: string
         path:
           type: string
+        key:
+          type: string
+          description: "put, deleteKey: the etcd key, instead of path."
         zxid:
           type: string
         stat:
@@ -9319,9 +9606,6 @@ components:
         item:
           type: string
           description: "done: the name of the item."
-        key:
-          type: string
-          description: "put, deleteKey: the etcd key, instead of path."
         revision:
           type: integer
           format: int64
