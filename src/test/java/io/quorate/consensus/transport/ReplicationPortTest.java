@@ -91,7 +91,7 @@ class ReplicationPortTest {
     exchange(connect(1, SHARED, updated.port(), 3));
   }
 
-  /** Follows the 3 rounds in docs/operating/upgrading.md, connecting in both directions. */
+  /** Follows the 3 rounds in docs/operating/security.md, connecting in both directions. */
   @Test
   void secretCanBeRotatedWithoutDowntime() throws Exception {
     PeerAuthentication first = secret("correct horse battery staple", false);
