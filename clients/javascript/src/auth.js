@@ -41,7 +41,7 @@ export function authFailure(cause, { isTimeout, outcome }) {
   return new QuorateError('AUTHFAILED', `no token: the auth function ${isTimeout ? 'did not return in time' : 'failed'}`, { outcome, cause });
 }
 
-/** Decides whether watches and unlimited waits outlast a missing or rejected token. */
+/** Decides whether watches and waits outlast a missing or rejected token. */
 export class TokenState {
   #isRenewable;
   #logger;

@@ -19,6 +19,7 @@ const KEY = 'Idempotency-Key';
  * @property {number} [waitSeconds] long-poll duration
  * @property {number} [attemptMs] timeout of one attempt, in addition to the long-poll duration
  * @property {number} [withinMs] timeout of all attempts together; Infinity retries through an outage
+ * @property {number} [tokenWaitMs] the rest of a timed wait, which the request may spend on getting a valid token
  * @property {number} [tries] maximum number of attempts; if set, an attempt may use the entire timeout
  * @property {boolean} [cleanup] whether to send the request even after the client or the page is closed
  * @property {boolean} [repeatable] whether the request is idempotent without a key
@@ -54,6 +55,8 @@ export class Call {
   #isTokenOptional;
   #isFirstAttempt = true;
   #outcome = 'not-applied';
+  /** The time until the end of the last wait for a token, which the timeout excludes. */
+  #tokenWaitedMs = 0;
   #begun = new Stopwatch();
 
   /**
@@ -102,6 +105,7 @@ export class Call {
       }
       if (needsToken) {
         await sleep(TOKEN_RETRY_MS, ...this.#signals);
+        this.#tokenWaitedMs = this.#begun.elapsedMs;
         continue;
       }
       if (failure.status !== 429) {
@@ -120,7 +124,7 @@ export class Call {
   }
 
   get #remainingMs() {
-    return this.#withinMs - this.#begun.elapsedMs;
+    return this.#withinMs + this.#tokenWaitedMs - this.#begun.elapsedMs;
   }
 
   #throwIfStopped() {
@@ -182,7 +186,8 @@ export class Call {
   }
 
   #awaitsNewToken(failure) {
-    return this.#withinMs === Infinity && !this.#request.tries && this.#members.tokenState.awaitsNewToken(failure);
+    const hasTime = this.#withinMs === Infinity || this.#begun.elapsedMs + TOKEN_RETRY_MS < (this.#request.tokenWaitMs ?? 0);
+    return hasTime && !this.#request.tries && this.#members.tokenState.awaitsNewToken(failure);
   }
 
   /** @returns {Promise<{Authorization?: string}>} */

@@ -84,7 +84,7 @@ async function hold(client, path, { session: sessionTimeout, signal, waitMs }, w
     const poll = (method, resource, { waits, ...request }) => {
       const seconds = Math.min(MAX_WAIT_SECONDS, session.timeoutMs / 2_000, remainingMs() / 1000);
       const waitSeconds = waits && remainingMs() > 0 ? Math.max(1, Math.round(seconds)) : 0;
-      return members.send(method, resource, { ...request, waitSeconds, signal: ended.signal, withinMs });
+      return members.send(method, resource, { ...request, waitSeconds, signal: ended.signal, withinMs, tokenWaitMs: remainingMs() });
     };
     try {
       const granted = await wait(session, poll, remainingMs);

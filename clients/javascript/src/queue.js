@@ -94,6 +94,7 @@ export class Queue {
           query: { path: this.path, take: 1, lease: `${milliseconds(lease)}ms` },
           waitSeconds: Math.min(WAIT_SECONDS, Math.ceil(remainingMs / 1000)),
           withinMs: wait === undefined ? Infinity : undefined,
+          tokenWaitMs: remainingMs,
           signal,
         });
         if (response.status !== 204) {

@@ -54,6 +54,15 @@ describe('a token outage', { concurrency: true }, () => {
     assert.deepEqual(requests.slice(-3).map(({ headers }) => headers.Authorization), ['Bearer valid', undefined, 'Bearer valid']);
   });
 
+  test('a timed wait continues with the next token until its timeout', async (t) => {
+    const tokens = [() => 'valid', FAILURES.expired, FAILURES.unavailable, () => 'valid'];
+    const { q } = await client(serve, { auth: () => (tokens.shift() ?? FAILURES.unavailable)(), check: false });
+    t.after(() => q.close());
+
+    assert.equal((await q.lock('/r', { wait: '1h', session: '60s' })).isHeld, true);
+    await assert.rejects(q.queue('/mail').take({ wait: 1_500 }), { code: 'AUTHFAILED' });
+  });
+
   test('a wait fails if no token was ever accepted', async () => {
     const { q } = await client(serve, { auth: FAILURES.expired, check: false });
 

@@ -1,4 +1,4 @@
-"""Sessions and unlimited waits outlast their token."""
+"""Sessions and waits outlast their token."""
 
 from __future__ import annotations
 
@@ -58,3 +58,11 @@ class TokenOutageTest(unittest.TestCase):
         with FakeMember(serve) as member, quorate.connect(member.address, auth=tokens).watch("/a") as watch:
             self.assertEqual([next(watch).path, next(watch).path], ["/a", "/a"])
             self.assertRaisesRegex(quorate.NotAllowedError, "revoked", watch.next)
+
+    def test_timed_wait_continues_with_the_next_token_until_its_timeout(self) -> None:
+        tokens = Tokens("valid", "expired", "valid", "down")
+        with FakeMember(serve) as member, quorate.connect(member.address, auth=tokens) as q:
+            lock = q.lock("/r")
+            self.assertTrue(lock.acquire(timeout=3600))
+            lock.release()
+            self.assertRaisesRegex(quorate.NotAllowedError, "no token", q.queue("/mail").take, 1.5)

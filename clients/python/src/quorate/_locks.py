@@ -281,7 +281,8 @@ class AsyncHold:
         async def poll(request: Request, waits: bool) -> Response:
             wait = min(LONG_POLL_SECONDS, deadline.left) if waits else 0
             timeout = members.timeout_of_wait(deadline)
-            return await Call(members, request, timeout, wait=wait, stop=[stop, session.lost]).send()
+            call = Call(members, request, timeout, wait=wait, token_wait=deadline.left, stop=[stop, session.lost])
+            return await call.send()
 
         try:
             granted = await self._acquisition(session, deadline, poll)

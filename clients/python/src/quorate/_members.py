@@ -134,7 +134,7 @@ class _Retry(Exception):
 
 
 class _AwaitToken(Exception):
-    """An unlimited wait has no valid token, and continues when the auth function returns one."""
+    """A wait has no valid token, and continues when the auth function returns one."""
 
 
 def _handshake_failure(cause: ssl.SSLError) -> _Retry:
@@ -152,6 +152,7 @@ class Call:
         *,
         expect: Collection[int] = (),
         wait: float = 0,
+        token_wait: float = 0,
         attempt_seconds: float = ATTEMPT_SECONDS,
         is_idempotent: bool = False,
         is_cleanup: bool = False,
@@ -162,7 +163,7 @@ class Call:
 
         An idempotent write needs no idempotency key. A cleanup is sent even after the client is closed. The ``stop``
         signals abort the call with `Interrupted`. An optional bearer token is sent with the first attempt only, unless
-        a proxy requires it.
+        a proxy requires it. The call may wait ``token_wait`` seconds for a valid token, which restarts its timeout.
         """
         seconds = members.timeout if timeout is None else timeout
         self.sent_at = 0.0  # when the last attempt began
@@ -170,7 +171,9 @@ class Call:
         self._request = request
         self._expect = expect
         self._wait = max(1, round(wait)) if wait > 0 else 0
-        self._deadline = Deadline(max(Deadline(seconds).left, MIN_ATTEMPT_SECONDS) + self._wait)
+        self._timeout = max(Deadline(seconds).left, MIN_ATTEMPT_SECONDS) + self._wait
+        self._deadline = Deadline(self._timeout)
+        self._token_deadline = Deadline(math.inf if seconds == math.inf else token_wait)
         share = seconds / 2 if len(members.endpoints) > 1 else seconds
         self._attempt_seconds = max(MIN_ATTEMPT_SECONDS, min(attempt_seconds, share))
         self._signals = tuple(stop) if is_cleanup else (*stop, members.closed)
@@ -216,6 +219,7 @@ class Call:
                 return await self._attempt(index)
             except _AwaitToken:
                 await sleep(TOKEN_RETRY_SECONDS, *self._signals)
+                self._deadline = Deadline(self._timeout)
                 continue
             except _Retry as retry:
                 failures[address] = (f"{address} {retry}", retry.is_permanent)
@@ -301,7 +305,8 @@ class Call:
             raise
 
     def _await_new_token(self, reason: str, cause: Optional[BaseException]) -> None:
-        if self._deadline.left == math.inf and self._members.authorization.awaits_new_token(reason, cause):
+        has_time = self._token_deadline.left > TOKEN_RETRY_SECONDS
+        if has_time and self._members.authorization.awaits_new_token(reason, cause):
             raise _AwaitToken
 
     async def _token(self, seconds: float) -> str:

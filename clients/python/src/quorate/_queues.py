@@ -256,7 +256,8 @@ class AsyncQueue:
         wait = min(LONG_POLL_SECONDS, lease / RENEWALS_PER_LEASE, deadline.left)
         begun = _clock.now()  # The lease may have begun as early as the first attempt.
         try:
-            response = await Call(members, request, members.timeout_of_wait(deadline), wait=wait, stop=[stop]).send()
+            timeout = members.timeout_of_wait(deadline)
+            response = await Call(members, request, timeout, wait=wait, token_wait=deadline.left, stop=[stop]).send()
             if response.status == 204:
                 return None
             if _clock.now() - begun > lease / 2:

@@ -51,6 +51,9 @@ final class Call {
   /** Number of consecutive failures that indicate a misconfiguration. */
   private int configFailures;
 
+  /** The time until the end of the last wait for a token, which the timeout excludes. */
+  private long tokenWaitedMs;
+
   private long retryAfterMs;
   private Throwable lastFailure = new IOException("no attempt was made");
   private RawResponse lastResponse;
@@ -141,7 +144,7 @@ final class Call {
 
   /** A raw request has no deadline: each attempt gets the full timeout. */
   private long remainingMs() {
-    return request.isRaw ? timeoutMs : timeoutMs - sinceStart.elapsedMs();
+    return request.isRaw ? timeoutMs : timeoutMs + tokenWaitedMs - sinceStart.elapsedMs();
   }
 
   /**
@@ -213,9 +216,13 @@ final class Call {
   }
 
   private boolean awaitsNewToken(QuorateException failure) {
-    boolean waits = request.retriesForever() && cluster.credentials.awaitsNewToken(failure);
+    long retryAtMs = sinceStart.elapsedMs() + TOKEN_RETRY_MS;
+    boolean waits =
+        (request.retriesForever() || retryAtMs < request.tokenWaitMs)
+            && cluster.credentials.awaitsNewToken(failure);
     if (waits) {
       retryAfterMs = TOKEN_RETRY_MS;
+      tokenWaitedMs = retryAtMs;
     }
     return waits;
   }

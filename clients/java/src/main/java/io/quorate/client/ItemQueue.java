@@ -83,6 +83,7 @@ public final class ItemQueue {
                     .with("take", 1)
                     .with("lease", lease.toMillis() + "ms")
                     .longPoll((int) seconds)
+                    .awaitToken(remainingMs)
                     .retryForever(wait.equals(FOREVER)));
         if (response.status() == 200) {
           return Optional.of(new Item(cluster, path, response));

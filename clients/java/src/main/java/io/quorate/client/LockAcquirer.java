@@ -102,6 +102,7 @@ final class LockAcquirer {
                     .json(mode.toJson(owner))
                     .idempotent() // a retry in the same session gets the same lock node
                     .retryForever(wait.isEmpty())
+                    .awaitToken(remainingMs)
                     .longPoll(isTryOnly ? 0 : longPollSeconds(session, remainingMs));
             Response response =
                 cluster.execute(

@@ -23,6 +23,7 @@ final class Request {
   final Set<ErrorCode> acceptedErrors = new HashSet<>();
   byte[] body = {};
   int waitSeconds;
+  long tokenWaitMs;
   boolean isAtMostOnce;
   boolean outlivesClose;
   boolean isTokenOptional;
@@ -130,6 +131,12 @@ final class Request {
    */
   Request tokenOptional() {
     isTokenOptional = true;
+    return this;
+  }
+
+  /** Lets a request of a timed wait spend the rest of that wait on getting a valid token. */
+  Request awaitToken(long remainingMs) {
+    tokenWaitMs = remainingMs;
     return this;
   }
 

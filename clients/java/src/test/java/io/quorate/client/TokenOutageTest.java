@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** Tests that sessions, watches and unlimited waits outlast their token. */
+/** Tests that sessions, watches and waits outlast their token. */
 class TokenOutageTest {
   private final AtomicReference<String> token = new AtomicReference<>("valid");
 
@@ -114,6 +115,32 @@ class TokenOutageTest {
 
       token.set("revoked");
       assertEquals("revoked", assertThrows(QuorateException.class, watch::next).getMessage());
+    }
+  }
+
+  @Test
+  void timedWaitContinuesWithTheNextTokenUntilItsTimeout() throws Exception {
+    FakeMember.Handler handler =
+        request -> {
+          if (request.path().equals("/sessions")) {
+            token.set("expired");
+          }
+          serve(request);
+        };
+    var waits = new AtomicLong();
+    try (var member = new FakeMember(handler);
+        var q =
+            QuorateTest.to(member)
+                .auth(this::currentToken)
+                .onTokenWait(failure -> token.set(waits.incrementAndGet() == 1 ? "valid" : "down"))
+                .connect()) {
+      q.tryLock("/report", LockMode.EXCLUSIVE, Duration.ofHours(1)).orElseThrow().release();
+
+      token.set("down");
+      ItemQueue queue = q.queue("/mail");
+      assertEquals(
+          "AUTHFAILED",
+          assertThrows(QuorateException.class, () -> queue.take(Duration.ofMillis(1_500))).code());
     }
   }
 
