@@ -497,6 +497,17 @@ final class OperatorCommands {
       status.path("warnings").forEach(warning -> warn(warning.asString()));
     }
 
+    /** Never fails, because the cutover request outlasts its token and decides the result. */
+    private String nextStep() {
+      try {
+        // The takeover may enable etcd's authentication, which then rejects this request.
+        CliClient.Response status = statusResponse();
+        return status.status() == 200 ? status.json().path("problems").path(0).asString("") : "";
+      } catch (CliException e) {
+        return "still waiting for the cutover; its status request failed: " + e.getMessage();
+      }
+    }
+
     /**
      * Requests the cutover on another thread, because the response arrives only after all ZooKeeper
      * servers have stopped. Meanwhile polls the status and prints the next step.
@@ -535,12 +546,9 @@ final class OperatorCommands {
           print(result, "cutover completed in " + result.path("took").asString(""));
           return;
         } catch (TimeoutException e) {
-          // The takeover may enable etcd's authentication, which then rejects this request.
-          CliClient.Response status = statusResponse();
-          String next =
-              status.status() == 200 ? status.json().path("problems").path(0).asString("") : "";
+          String next = nextStep();
           if (!next.isEmpty() && !next.equals(lastPrinted)) {
-            System.err.println("quorate: " + next);
+            warn(next);
             lastPrinted = next;
           }
         } catch (ExecutionException e) {
