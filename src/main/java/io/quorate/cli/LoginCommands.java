@@ -38,6 +38,13 @@ final class LoginCommands {
         description = "Print a code to confirm on another device, instead of opening a browser.")
     boolean usesDevice;
 
+    @Option(
+        names = "--port",
+        paramLabel = "PORT",
+        description =
+            "Local port for the browser's redirect, if the provider requires a registered one (default: any free port).")
+    int port;
+
     @Override
     public Integer call() throws InterruptedException {
       ConnectionSettings settings = cli.connectionSettings();
@@ -76,7 +83,7 @@ final class LoginCommands {
       List<String> scopes = login.path("scopes").valueStream().map(JsonNode::asString).toList();
       return usesDevice
           ? DeviceFlow.signIn(provider, scopes, this::warn)
-          : new BrowserFlow(provider).signIn(scopes, this::openBrowser);
+          : new BrowserFlow(provider, port).signIn(scopes, this::openBrowser);
     }
 
     private void openBrowser(URI url) {

@@ -32,12 +32,17 @@ public final class BrowserFlow {
   private static final String CALLBACK_PATH = "/callback";
 
   private final Provider provider;
+  private final int port;
   private final State state = new State();
   private final CodeVerifier verifier = new CodeVerifier();
   private final CompletableFuture<URI> callback = new CompletableFuture<>();
 
-  public BrowserFlow(Provider provider) {
+  /**
+   * @param port of the redirect URI; 0 for any free one
+   */
+  public BrowserFlow(Provider provider, int port) {
     this.provider = provider;
+    this.port = port;
   }
 
   /**
@@ -46,9 +51,11 @@ public final class BrowserFlow {
   public Grant signIn(List<String> scopes, Consumer<URI> browser) {
     HttpServer listener;
     try {
-      listener = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
-    } catch (IOException e) {
-      throw CliException.failed("cannot listen on 127.0.0.1: " + e.getMessage() + "; use --device");
+      listener = HttpServer.create(new InetSocketAddress("127.0.0.1", port), 0);
+    } catch (IOException | IllegalArgumentException e) {
+      throw CliException.failed(
+          "cannot listen on 127.0.0.1:%d: %s; use another --port, or --device"
+              .formatted(port, e.getMessage()));
     }
     listener.createContext(CALLBACK_PATH, this::onCallback);
     listener.start();
@@ -81,7 +88,9 @@ public final class BrowserFlow {
             .scope(Scope.parse(scopes))
             .state(state)
             .codeChallenge(verifier, CodeChallengeMethod.S256);
-    if (scopes.contains("offline_access")) {
+    // Entra ID needs no prompt, and with one rejects users who rely on an administrator's consent.
+    boolean isEntraId = provider.metadata.getCustomParameter("cloud_instance_name") != null;
+    if (scopes.contains("offline_access") && !isEntraId) {
       request.prompt(new Prompt(Prompt.Type.CONSENT)); // OpenID Connect Core §11
     }
     return request.build().toURI();

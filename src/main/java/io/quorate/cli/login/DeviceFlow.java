@@ -6,9 +6,13 @@ import com.nimbusds.oauth2.sdk.device.DeviceAuthorizationRequest;
 import com.nimbusds.oauth2.sdk.device.DeviceAuthorizationResponse;
 import com.nimbusds.oauth2.sdk.device.DeviceAuthorizationSuccessResponse;
 import com.nimbusds.oauth2.sdk.device.DeviceCodeGrant;
+import com.nimbusds.oauth2.sdk.pkce.CodeChallenge;
+import com.nimbusds.oauth2.sdk.pkce.CodeChallengeMethod;
+import com.nimbusds.oauth2.sdk.pkce.CodeVerifier;
 import io.quorate.cli.client.CliException;
 import java.net.URI;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -27,9 +31,17 @@ public final class DeviceFlow {
     URI endpoint =
         Provider.requireSecure(
             "device authorization endpoint", provider.metadata.getDeviceAuthorizationEndpointURI());
+    // Keycloak enforces a client's PKCE setting here too. Providers ignore unknown parameters.
+    var verifier = new CodeVerifier();
+    CodeChallenge challenge = CodeChallenge.compute(CodeChallengeMethod.S256, verifier);
     DeviceAuthorizationResponse response =
         Provider.send(
-            new DeviceAuthorizationRequest(endpoint, provider.clientId, Scope.parse(scopes))
+            new DeviceAuthorizationRequest.Builder(provider.clientId)
+                .endpointURI(endpoint)
+                .scope(Scope.parse(scopes))
+                .customParameter("code_challenge", challenge.getValue())
+                .customParameter("code_challenge_method", "S256")
+                .build()
                 .toHTTPRequest(),
             DeviceAuthorizationResponse::parse);
     if (!response.indicatesSuccess()) {
@@ -46,7 +58,10 @@ public final class DeviceFlow {
         waitedSeconds < device.getLifetime();
         waitedSeconds += intervalSeconds) {
       TimeUnit.SECONDS.sleep(intervalSeconds);
-      TokenResponse tokens = provider.requestTokens(new DeviceCodeGrant(device.getDeviceCode()));
+      TokenResponse tokens =
+          provider.requestTokens(
+              new DeviceCodeGrant(device.getDeviceCode()),
+              Map.of("code_verifier", verifier.getValue()));
       String error =
           tokens.indicatesSuccess() ? "" : tokens.toErrorResponse().getErrorObject().getCode();
       if ("slow_down".equals(error)) {

@@ -22,6 +22,7 @@ import io.quorate.config.ProviderUrl;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -98,10 +99,14 @@ public final class Provider {
   }
 
   TokenResponse requestTokens(AuthorizationGrant grant) {
+    return requestTokens(grant, Map.of());
+  }
+
+  TokenResponse requestTokens(AuthorizationGrant grant, Map<String, String> parameters) {
     URI endpoint = requireSecure("token endpoint", metadata.getTokenEndpointURI());
-    return send(
-        new TokenRequest.Builder(endpoint, clientId, grant).build().toHTTPRequest(),
-        TokenResponse::parse);
+    var request = new TokenRequest.Builder(endpoint, clientId, grant);
+    parameters.forEach(request::customParameter);
+    return send(request.build().toHTTPRequest(), TokenResponse::parse);
   }
 
   /** The ID token is discarded: the member derives the user from the access token. */
