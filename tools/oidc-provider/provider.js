@@ -12,6 +12,7 @@ const DEFAULTS = {
   backdate: '0', // seconds subtracted from their times, to offset the clock skew that a member tolerates
   audience: 'quorate',
   down: '', // if set, connections are dropped
+  discovery: '{}', // JSON with fields to replace in the discovery document
   tamper: '', // a parameter of the redirect to replace, such as state or iss
 };
 let settings = DEFAULTS;
@@ -75,6 +76,9 @@ const provider = new Provider(issuer, {
 
 provider.use(async (context, next) => {
   await next();
+  if (context.oidc?.route === 'discovery') {
+    Object.assign(context.body, JSON.parse(settings.discovery));
+  }
   const target = new URL(context.response.get('Location') || '/', issuer);
   if (settings.tamper && target.searchParams.has('code')) {
     target.searchParams.set(settings.tamper, 'http://127.0.0.1/wrong');
@@ -93,7 +97,7 @@ async function interact(request, response) {
   if (request.method === 'GET') {
     response.setHeader('Content-Type', 'text/html');
     response.end(page(`<form method="post"><label>Name <input name="name" value="alice"></label>
-      <button id="allow">Allow</button> <button id="deny" name="deny">Deny</button></form>`));
+      <p>prompt=${params.prompt ? 'consent' : 'default'}</p> <button id="allow">Allow</button> <button id="deny" name="deny">Deny</button></form>`));
     return;
   }
   const form = new URLSearchParams(await text(request));

@@ -24,7 +24,10 @@ export class Provider {
   async authorize(redirectUri) {
     const { clientId, scopes } = this.#settings;
     const attempt = { state: randomSecret(), verifier: randomSecret(), redirectUri };
-    const url = endpoint(await this.#discover(), 'authorization_endpoint');
+    const metadata = await this.#discover();
+    const url = endpoint(metadata, 'authorization_endpoint');
+    // Entra ID needs no prompt, and with one rejects users who rely on an administrator's consent.
+    const isEntraId = 'cloud_instance_name' in metadata;
     Object.entries({
       response_type: 'code',
       client_id: clientId,
@@ -33,7 +36,7 @@ export class Provider {
       state: attempt.state,
       code_challenge: base64url(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(attempt.verifier))),
       code_challenge_method: 'S256',
-      ...(scopes.includes('offline_access') && { prompt: 'consent' }), // OpenID Connect Core §11
+      ...(scopes.includes('offline_access') && !isEntraId && { prompt: 'consent' }), // OpenID Connect Core §11
     }).forEach(([name, value]) => url.searchParams.set(name, value));
     return { url, attempt };
   }
@@ -81,27 +84,25 @@ export class Provider {
 
   #post(metadata, name, form) {
     const url = endpoint(metadata, name);
-    if (url.origin !== new URL(metadata.issuer).origin) {
-      throw new Error(`the provider's ${name} must have the origin of its issuer`);
-    }
-    return send(url, { method: 'POST', body: new URLSearchParams({ client_id: this.#settings.clientId, ...form }) });
+    const remedy = url.origin === new URL(metadata.issuer).origin ? '' : '; check that quorate.login.provider-origins lists it';
+    return send(url, { method: 'POST', body: new URLSearchParams({ client_id: this.#settings.clientId, ...form }) }, remedy);
   }
 }
 
-/** A member accepts an http:// issuer only on localhost. */
+/** Accepts http:// only on localhost, as a member and the CLI do. */
 function endpoint(metadata, name) {
   const url = URL.canParse(metadata[name]) ? new URL(metadata[name]) : null;
-  if (url?.protocol !== 'https:' && url?.origin !== new URL(metadata.issuer).origin) {
+  if (url?.protocol !== 'https:' && !(url?.protocol === 'http:' && ['localhost', '127.0.0.1'].includes(url.hostname))) {
     throw new Error(`the provider has no https:// ${name}`);
   }
   return url;
 }
 
 /** @returns {Promise<object>} the JSON response; empty if there is none */
-async function send(url, request) {
+async function send(url, request, remedy = '') {
   const options = { headers: { Accept: 'application/json' }, credentials: 'omit', redirect: 'error', signal: AbortSignal.timeout(TIMEOUT_MS) };
   const response = await fetch(url, { ...options, ...request }).catch((cause) => {
-    throw new Error(`the provider at ${url.origin} cannot be reached, or does not allow this origin (CORS)`, { cause });
+    throw new Error(`the provider at ${url.origin} cannot be reached, or does not allow this origin (CORS)${remedy}`, { cause });
   });
   const body = (await response.json().catch(() => null)) ?? {};
   if (!response.ok) {

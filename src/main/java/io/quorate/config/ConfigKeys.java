@@ -329,6 +329,14 @@ public final class ConfigKeys {
               Pattern.compile("[!-~]+"), "`openid,groups,…`", "a comma-separated list of scopes"),
           "OAuth scopes that a sign-in requests");
 
+  static final ConfigKey<List<String>> LOGIN_PROVIDER_ORIGINS =
+      define(
+          "quorate.login.provider-origins",
+          "",
+          HttpConfiguration.ORIGINS_FORMAT,
+          "Origins of the provider's token and revocation endpoints, if they differ from the"
+              + " issuer's. The console's content security policy blocks any other");
+
   static final ConfigKey<Integer> ZOOKEEPER_PORT =
       define(
           "quorate.zookeeper.port",

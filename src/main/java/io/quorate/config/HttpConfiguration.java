@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
  *     {@code *} for any
  * @param loginClientId the OpenID Connect client with which users sign in
  * @param loginScopes the scopes that a sign-in requests
+ * @param loginProviderOrigins origins that the console may connect to, in addition to the issuer's
  */
 public record HttpConfiguration(
     Duration maxSessionTimeout,
@@ -24,7 +25,8 @@ public record HttpConfiguration(
     List<String> corsOrigins,
     List<String> allowedHosts,
     Optional<String> loginClientId,
-    List<String> loginScopes) {
+    List<String> loginScopes,
+    List<String> loginProviderOrigins) {
 
   static final ValueFormat<List<String>> ORIGINS_FORMAT =
       ValueFormats.list(
@@ -56,6 +58,7 @@ public record HttpConfiguration(
         values.get(ConfigKeys.CORS_ORIGINS),
         values.get(ConfigKeys.ALLOWED_HOSTS),
         values.get(ConfigKeys.LOGIN_CLIENT_ID),
-        values.get(ConfigKeys.LOGIN_SCOPES));
+        values.get(ConfigKeys.LOGIN_SCOPES),
+        values.get(ConfigKeys.LOGIN_PROVIDER_ORIGINS));
   }
 }

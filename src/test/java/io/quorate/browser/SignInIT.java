@@ -10,9 +10,11 @@ import io.quorate.testing.Requires;
 import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -98,6 +100,7 @@ class SignInIT {
                 JWT + "issuer-uri=" + issuer,
                 JWT + "audiences=quorate",
                 "--quorate.login.client-id=quorate",
+                "--quorate.login.provider-origins=http://localhost:" + port,
                 "--quorate.operators=group:ops"));
     browser = Chromium.start(dir);
     browser.setViewport(1440, 900, false, false);
@@ -274,6 +277,36 @@ class SignInIT {
     assertThat(cli("login").awaitExit(1)).contains("the provider cannot be reached at " + issuer);
     awaitText("The provider at " + issuer + " cannot be reached");
     browser.screenshot(Path.of("target/console-sso-failed.png"));
+  }
+
+  @Test
+  void consoleUsesATokenEndpointOnAnotherOriginOnlyIfItIsListed() throws Exception {
+    publishMetadata("token_endpoint", "http://localhost:" + member.uri("").getPort() + "/token");
+    beginConsoleSignIn("#/pay/rate");
+    click("#allow");
+    awaitText("quorate.login.provider-origins");
+
+    publishMetadata("token_endpoint", "http://localhost:" + issuer.getPort() + "/token");
+    click("#sso");
+    awaitText("prompt=consent");
+    click("#allow");
+
+    awaitText("Subtree");
+    assertThat(browser.text(BROWSER_GRANT + ".user")).isEqualTo("alice");
+  }
+
+  @Test
+  void consoleDoesNotForceConsentAtEntraId() throws Exception {
+    publishMetadata("cloud_instance_name", "cloud.example");
+
+    beginConsoleSignIn("#/pay/rate");
+
+    awaitText("prompt=default");
+  }
+
+  private static void publishMetadata(String name, String value) throws Exception {
+    String fields = CliJson.MAPPER.writeValueAsString(Map.of(name, value));
+    configureProvider("discovery=" + URLEncoder.encode(fields, StandardCharsets.UTF_8));
   }
 
   private Child cli(String... arguments) throws IOException {

@@ -1,8 +1,10 @@
 package io.quorate.protocol.http;
 
+import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.access.LoginSettings;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.util.stream.Collectors;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.web.servlet.HandlerInterceptor;
 import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
@@ -17,7 +19,7 @@ class ConsoleConfiguration implements WebMvcConfigurer {
 
   /**
    * Allows same-origin resources only, with no inline code or framing, because the console can
-   * delete subtrees. The placeholder is for the origin of the sign-in provider.
+   * delete subtrees. The placeholder is for the origins of the sign-in provider.
    */
   private static final String CONTENT_SECURITY_POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src"
@@ -29,12 +31,16 @@ class ConsoleConfiguration implements WebMvcConfigurer {
 
   private final String contentSecurityPolicy;
 
-  ConsoleConfiguration(LoginSettings login) {
+  ConsoleConfiguration(LoginSettings login, MemberConfiguration configuration) {
+    String others =
+        configuration.http().loginProviderOrigins().stream()
+            .map(origin -> " " + origin)
+            .collect(Collectors.joining());
     String provider =
         login
             .client()
             .map(LoginSettings.PublicClient::issuer)
-            .map(issuer -> " " + issuer.getScheme() + "://" + issuer.getRawAuthority())
+            .map(issuer -> " " + issuer.getScheme() + "://" + issuer.getRawAuthority() + others)
             .orElse("");
     contentSecurityPolicy = CONTENT_SECURITY_POLICY.formatted(provider);
   }
