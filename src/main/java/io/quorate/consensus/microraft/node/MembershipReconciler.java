@@ -231,9 +231,35 @@ public final class MembershipReconciler {
       done.completeExceptionally(
           new IllegalStateException("a leadership transfer is in progress; retry after it"));
     } else {
-      cancelAddition(id);
-      startChange(raft, MembershipChangeMode.REMOVE_MEMBER, peer, done);
+      removeIfQuorumRemains(raft, peer, done);
     }
+  }
+
+  /**
+   * A removal takes effect once appended, and only a quorum of the remaining voters can undo it.
+   */
+  private void removeIfQuorumRemains(
+      RaftNodeImpl raft, PeerEndpoint peer, CompletableFuture<Void> done) {
+    List<PeerEndpoint> remaining =
+        raft.getEffectiveMembers().getVotingMembers().stream()
+            .map(PeerEndpoint.class::cast)
+            .filter(voter -> !voter.equals(peer))
+            .toList();
+    List<Integer> unreachable =
+        remaining.stream()
+            .filter(voter -> voter.id() != context.config().id() && !peers.isReachable(voter))
+            .map(PeerEndpoint::id)
+            .toList();
+    if (!unreachable.isEmpty() && 2 * unreachable.size() >= remaining.size()) {
+      done.completeExceptionally(
+          new IllegalStateException(
+              ("Nothing was changed: the cluster would have no quorum without member %d. Start or"
+                      + " remove the unreachable voters %s first.")
+                  .formatted(peer.id(), unreachable)));
+      return;
+    }
+    cancelAddition(peer.id());
+    startChange(raft, MembershipChangeMode.REMOVE_MEMBER, peer, done);
   }
 
   /** Cancels a pending addition; returns false if there is none for this ID. */
