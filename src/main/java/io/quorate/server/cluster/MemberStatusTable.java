@@ -32,7 +32,7 @@ import java.util.function.Supplier;
  */
 public final class MemberStatusTable {
   public static final long PERIOD_MS = 500;
-  private static final long MAX_REPORT_AGE_MS = 3_000;
+  public static final long MAX_REPORT_AGE_MS = 3_000;
 
   /** Maximum lag of a leadership transfer target, which catches up during the transfer. */
   private static final long MAX_TRANSFER_LAG_ENTRIES = 1_000;

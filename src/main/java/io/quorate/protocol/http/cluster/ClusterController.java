@@ -17,6 +17,7 @@ import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.server.NotAppliedException;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.cluster.ClusterAdmin.MemberView;
+import io.quorate.server.cluster.MemberStatusTable;
 import io.quorate.server.limit.HeapUsage;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
@@ -25,6 +26,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
 
@@ -61,17 +64,34 @@ class ClusterController implements ClusterApi {
   @Override
   public Response awaitSafeToStop(HttpServletRequest request) {
     RequestTarget.of(request, List.of());
-    for (long waitedMs = 0; cluster.isNeededForQuorum(); waitedMs += STOP_POLL_MS) {
-      if (waitedMs >= MAX_STOP_WAIT_MS
-          || !longPoll.isRunning()
-          || LimitedHttpProtocol.isNearLimit(request)) {
-        throw new NotAppliedException(
-            NotAppliedException.Reason.NO_QUORUM,
-            "the cluster would lose its quorum without this member; start the other voters first");
-      }
-      RequestThread.sleep(STOP_POLL_MS);
+    if (cluster.view().members().size() >= 3
+        && !awaitNotNeeded(
+            cluster::isNeededForQuorum,
+            () -> !longPoll.isRunning() || LimitedHttpProtocol.isNearLimit(request),
+            RequestThread::sleep)) {
+      throw new NotAppliedException(
+          NotAppliedException.Reason.NO_QUORUM,
+          "the cluster would lose its quorum without this member; start the other voters first");
     }
     return Response.of(204);
+  }
+
+  /**
+   * Waits until the quorum does not need this member, and returns false if it still does. A peer
+   * that has just stopped looks healthy until its last status report expires, so the wait lasts at
+   * least that long unless it is cancelled.
+   */
+  static boolean awaitNotNeeded(
+      BooleanSupplier isNeeded, BooleanSupplier isCancelled, LongConsumer sleep) {
+    for (long waitedMs = 0;
+        waitedMs < MAX_STOP_WAIT_MS && !isCancelled.getAsBoolean();
+        waitedMs += STOP_POLL_MS) {
+      if (waitedMs > MemberStatusTable.MAX_REPORT_AGE_MS && !isNeeded.getAsBoolean()) {
+        return true;
+      }
+      sleep.accept(STOP_POLL_MS);
+    }
+    return !isNeeded.getAsBoolean();
   }
 
   private Response clusterResponse(ClusterAdmin.View view, int status) {
