@@ -4,7 +4,6 @@ import io.quorate.config.BucketUrl;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 
 /** The root under which members store their archives: a directory or an S3 bucket. Thread-safe. */
@@ -35,7 +34,6 @@ interface ArchiveLocation extends Closeable {
    *
    * @param cluster the name of the parent location, which holds the archives of all members of the
    *     cluster
-   * @param lastModified when a file was last added or removed
    */
-  record MemberSource(ArchiveStore store, String cluster, Instant lastModified) {}
+  record MemberSource(ArchiveStore store, String cluster) {}
 }

@@ -10,7 +10,6 @@ import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -64,9 +63,14 @@ public final class ArchiveReader {
    *
    * @param reachesTarget whether the changes reach the recovery target
    * @param reachedIndex the log index that the changes reach
+   * @param reachedMs the log time that the changes reach
    */
   private record Candidate(
-      ArchiveStore source, ArchiveFileName backup, boolean reachesTarget, long reachedIndex) {
+      ArchiveStore source,
+      ArchiveFileName backup,
+      boolean reachesTarget,
+      long reachedIndex,
+      long reachedMs) {
     static final Comparator<Candidate> BEST_FIRST =
         Comparator.comparing(Candidate::reachesTarget)
             .thenComparingLong(Candidate::reachedIndex)
@@ -94,10 +98,7 @@ public final class ArchiveReader {
       String archive, RecoveryTarget target, Encryption encryption, Consumer<String> warnings)
       throws IOException {
     try (ArchiveLocation location = parseLocation(archive)) {
-      List<ArchiveStore> stores =
-          storesOfSingleCluster(location).stream()
-              .<ArchiveStore>map(store -> new EncryptedArchiveStore(store, encryption))
-              .toList();
+      List<ArchiveStore> stores = storesOfSingleCluster(location, encryption, warnings);
       var reader = new ArchiveReader(target, warnings);
       for (ArchiveStore store : stores) {
         reader.addCandidate(store, null);
@@ -133,25 +134,33 @@ public final class ArchiveReader {
     return times.stream().sorted().findFirst().map(time -> time.toString()).orElse("none");
   }
 
-  private static List<ArchiveStore> storesOfSingleCluster(ArchiveLocation location)
+  private static List<ArchiveStore> storesOfSingleCluster(
+      ArchiveLocation location, Encryption encryption, Consumer<String> warnings)
       throws IOException {
     List<MemberSource> sources = location.sources();
     if (sources.isEmpty()) {
       throw new IOException(location + " contains no archive");
     }
-    var lastModified = new TreeMap<String, Instant>();
+    var clusters = new TreeMap<String, List<ArchiveStore>>();
     for (MemberSource source : sources) {
-      lastModified.merge(source.cluster(), source.lastModified(), (a, b) -> a.isAfter(b) ? a : b);
+      clusters
+          .computeIfAbsent(source.cluster(), cluster -> new ArrayList<>())
+          .add(new EncryptedArchiveStore(source.store(), encryption));
     }
-    if (lastModified.size() > 1) {
+    if (clusters.size() > 1) {
       String newestFirst =
-          lastModified.entrySet().stream()
-              .sorted(Map.Entry.<String, Instant>comparingByValue().reversed())
+          clusters.entrySet().stream()
+              .map(
+                  cluster ->
+                      Map.entry(cluster.getKey(), lastChangeMs(cluster.getValue(), warnings)))
+              .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
               .map(
                   cluster ->
                       cluster.getKey()
-                          + ", last modified "
-                          + cluster.getValue().truncatedTo(ChronoUnit.SECONDS))
+                          + ", up to "
+                          + (cluster.getValue() < 0
+                              ? "an unknown time"
+                              : Instant.ofEpochMilli(cluster.getValue())))
               .collect(Collectors.joining("\n  "));
       throw new IOException(
           location
@@ -160,7 +169,21 @@ public final class ArchiveReader {
               + "  "
               + newestFirst);
     }
-    return sources.stream().map(MemberSource::store).toList();
+    return clusters.firstEntry().getValue();
+  }
+
+  /** Returns the log time that a cluster's archives reach, or -1 if none of them is readable. */
+  private static long lastChangeMs(List<ArchiveStore> stores, Consumer<String> warnings) {
+    var reader = new ArchiveReader(RecoveryTarget.NEWEST, warnings);
+    for (ArchiveStore store : stores) {
+      try {
+        reader.addCandidate(store, null);
+      } catch (IOException e) {
+        // The key of an earlier cluster may have been retired.
+        warnings.accept(store + " cannot be read: " + e.getMessage());
+      }
+    }
+    return reader.candidates.stream().mapToLong(Candidate::reachedMs).max().orElse(-1);
   }
 
   /** Adds the newest backup in {@code source} that is at or before the target as a candidate. */
@@ -175,7 +198,7 @@ public final class ArchiveReader {
       try (InputStream in = source.read(backup)) {
         BackupFile.Origin origin = BackupFile.readOrigin(in);
         if (!target.isBefore(origin.zxid(), origin.timeMs())) {
-          candidates.add(evaluate(source, backup));
+          candidates.add(evaluate(source, backup, origin.timeMs()));
           return;
         }
       } catch (CorruptSnapshotException e) {
@@ -188,10 +211,12 @@ public final class ArchiveReader {
     return source + "/" + file.name();
   }
 
-  private Candidate evaluate(ArchiveStore source, ArchiveFileName backup) throws IOException {
+  private Candidate evaluate(ArchiveStore source, ArchiveFileName backup, long backupMs)
+      throws IOException {
     var scan =
         new Object() {
           long reached = backup.index();
+          long reachedMs = backupMs;
           boolean reachesTarget;
         };
     scanChanges(
@@ -201,7 +226,10 @@ public final class ArchiveReader {
           switch (item) {
             case ChangeRecord.Change change -> {
               scan.reachesTarget = change.entry().timestampMs() > target.timeMs;
-              scan.reached = scan.reachesTarget ? scan.reached : change.entry().index();
+              if (!scan.reachesTarget) {
+                scan.reached = change.entry().index();
+                scan.reachedMs = Math.max(scan.reachedMs, change.entry().timestampMs());
+              }
             }
             case ChangeRecord.SyncPoint reached ->
                 scan.reachesTarget = reached.point().zxid() >= target.zxid;
@@ -209,7 +237,11 @@ public final class ArchiveReader {
           return !scan.reachesTarget;
         });
     return new Candidate(
-        source, backup, scan.reachesTarget, scan.reachesTarget ? Long.MAX_VALUE : scan.reached);
+        source,
+        backup,
+        scan.reachesTarget,
+        scan.reachesTarget ? Long.MAX_VALUE : scan.reached,
+        scan.reachedMs);
   }
 
   private RecoveredState recoverFromBestCandidate() throws IOException {

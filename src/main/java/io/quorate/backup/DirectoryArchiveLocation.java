@@ -27,8 +27,7 @@ record DirectoryArchiveLocation(Path archive) implements ArchiveLocation {
       var store = DirectoryArchiveStore.openReadOnly(directory);
       if (!store.list().isEmpty()) {
         String cluster = String.valueOf(directory.toAbsolutePath().getParent());
-        sources.add(
-            new MemberSource(store, cluster, Files.getLastModifiedTime(directory).toInstant()));
+        sources.add(new MemberSource(store, cluster));
       }
     }
     return sources;

@@ -4,11 +4,9 @@ import io.quorate.backup.S3Bucket.ObjectInfo;
 import io.quorate.config.BucketUrl;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** An S3 bucket that holds member archives, each under {@code CLUSTER/member-N/}. */
@@ -40,23 +38,23 @@ final class S3ArchiveLocation implements ArchiveLocation {
 
   @Override
   public List<MemberSource> sources() throws IOException {
-    Map<String, Instant> lastModified = new TreeMap<>();
+    var folders = new TreeSet<String>();
     for (ObjectInfo item : bucket().list(url.prefix())) {
       String folder = folder(item.key().substring(url.prefix().length()));
       if (folder != null) {
-        lastModified.merge(folder, item.lastModified(), (a, b) -> a.isAfter(b) ? a : b);
+        folders.add(folder);
       }
     }
     var sources = new ArrayList<MemberSource>();
-    for (Map.Entry<String, Instant> entry : lastModified.entrySet()) {
+    for (String folder : folders) {
       BucketUrl memberUrl = url;
       BucketUrl cluster = url;
-      for (String name : entry.getKey().isEmpty() ? new String[0] : entry.getKey().split("/")) {
+      for (String name : folder.isEmpty() ? new String[0] : folder.split("/")) {
         cluster = memberUrl;
         memberUrl = memberUrl.resolve(name);
       }
       var store = S3ArchiveStore.openReadOnly(bucket(), memberUrl);
-      sources.add(new MemberSource(store, cluster.toString(), entry.getValue()));
+      sources.add(new MemberSource(store, cluster.toString()));
     }
     return sources;
   }

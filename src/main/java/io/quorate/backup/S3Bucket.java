@@ -8,7 +8,6 @@ import java.nio.file.NoSuchFileException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -81,7 +80,7 @@ final class S3Bucket implements AutoCloseable {
   }
 
   /** An entry of an object listing. */
-  record ObjectInfo(String key, long sizeBytes, Instant lastModified) {}
+  record ObjectInfo(String key, long sizeBytes) {}
 
   /** Creates the client without sending a request to the bucket. */
   static S3Bucket open(String name) throws IOException {
@@ -179,7 +178,7 @@ final class S3Bucket implements AutoCloseable {
                 .listObjectsV2Paginator(request -> request.bucket(name).prefix(prefix))
                 .contents()
                 .stream()
-                .map(object -> new ObjectInfo(object.key(), object.size(), object.lastModified()))
+                .map(object -> new ObjectInfo(object.key(), object.size()))
                 .toList());
   }
 

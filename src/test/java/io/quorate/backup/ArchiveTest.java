@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.List;
@@ -70,6 +71,41 @@ class ArchiveTest {
             throw new AssertionError(e);
           }
         });
+  }
+
+  /** File times mislead: a copy resets them, and a stray restored member archives an old state. */
+  @Test
+  void clustersAreListedByTheirLastArchivedChange() throws Exception {
+    Path shared = Files.createDirectory(dir.resolve("shared"));
+    Instant current = archiveCluster(shared.resolve("current"), Duration.ofMinutes(30));
+    Instant stray = archiveCluster(shared.resolve("stray"), Duration.ofMinutes(1));
+    archiveCluster(shared.resolve("corrupt"), Duration.ofMinutes(2));
+    try (Stream<Path> files = Files.list(shared.resolve("corrupt/member-1"))) {
+      for (Path file : files.toList()) {
+        Files.writeString(file, "overwritten");
+      }
+    }
+
+    assertThatThrownBy(
+            () -> ArchiveReader.recover(shared.toString(), RecoveryTarget.NEWEST, warning -> {}))
+        .message()
+        .containsSubsequence(
+            "current, up to " + current, "stray, up to " + stray, "corrupt, up to an unknown time");
+  }
+
+  /** Archives a backup and, after {@code delay}, a change, whose time it returns. */
+  private Instant archiveCluster(Path target, Duration delay) throws Exception {
+    Instant last;
+    try (var member = new ArchivedMember(dir, MAX_PENDING_BYTES)) {
+      member.write("/a", "first");
+      member.flushTwice();
+      member.clock.nowMs += delay.toMillis();
+      member.write("/a", "last");
+      member.flushTwice();
+      last = Instant.ofEpochMilli(member.state().timeMs());
+    }
+    Files.move(dir.resolve("archive/a-cluster"), target);
+    return last;
   }
 
   @Test
