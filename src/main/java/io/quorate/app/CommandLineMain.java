@@ -37,9 +37,6 @@ import org.jspecify.annotations.Nullable;
 final class CommandLineMain implements OfflineCommands {
   private static final int BUFFER_BYTES = 1 << 20;
 
-  private static final String OTHER_MEMBERS =
-      "\nDo this on one member only, and start any others with empty data directories.";
-
   private final Encryption encryption;
 
   CommandLineMain() {
@@ -128,7 +125,7 @@ final class CommandLineMain implements OfflineCommands {
     }
     KeySpace keys = imported.state().keys();
     return ("%s holds %d etcd keys, %d leases and %d users, up to revision %d; authentication is"
-                + " %s. Start a member on it, with at least -Xmx%dm: --quorate.data-dir=%s")
+                + " %s. Start a member on it, with at least -Xmx%dm: ")
             .formatted(
                 dataDir,
                 keys.keys().size(),
@@ -136,9 +133,8 @@ final class CommandLineMain implements OfflineCommands {
                 keys.accounts().userNames().size(),
                 keys.revision(),
                 keys.accounts().settings(),
-                imported.heapMegabytes(),
-                dataDir)
-        + OTHER_MEMBERS;
+                imported.heapMegabytes())
+        + startInstructions(dataDir, id);
   }
 
   @Override
@@ -188,15 +184,20 @@ final class CommandLineMain implements OfflineCommands {
 
   private String createDataDirectory(Path dataDir, int id, State state) throws IOException {
     NewClusterDirectory.create(dataDir, id, state, encryption);
-    return "%s holds %d znodes and %d sessions, up to zxid 0x%x (%s). Start a member on it: --quorate.data-dir=%s"
+    return "%s holds %d znodes and %d sessions, up to zxid 0x%x (%s). Start a member on it: "
             .formatted(
                 dataDir,
                 state.tree().size(),
                 state.sessions().size(),
                 state.zxid(),
-                Instant.ofEpochMilli(state.timeMs()),
-                dataDir)
-        + OTHER_MEMBERS;
+                Instant.ofEpochMilli(state.timeMs()))
+        + startInstructions(dataDir, id);
+  }
+
+  private static String startInstructions(Path dataDir, int id) {
+    return "--quorate.id=%d --quorate.data-dir=%s\n".formatted(id, dataDir)
+        + "Do this on one member only, and start any others with empty data directories:"
+        + " with their old data, 2 clusters may accept writes.";
   }
 
   @Override
@@ -213,9 +214,9 @@ final class CommandLineMain implements OfflineCommands {
       throw new IOException(e.getFile() + " is not a ZooKeeper data directory", e);
     }
     NewClusterDirectory.create(dataDir, id, state, encryption);
-    return "%s holds %d znodes and %d sessions of the ZooKeeper server. Start a member on it: --quorate.data-dir=%s"
-            .formatted(dataDir, state.tree().size(), state.sessions().size(), dataDir)
-        + OTHER_MEMBERS;
+    return "%s holds %d znodes and %d sessions of the ZooKeeper server. Start a member on it: "
+            .formatted(dataDir, state.tree().size(), state.sessions().size())
+        + startInstructions(dataDir, id);
   }
 
   @Override

@@ -77,7 +77,9 @@ public final class QuorumLossRecovery {
     if (!confirm.test(
         summary
             + " Writes that were acknowledged later without this member are lost. If a majority of"
-            + " the old members can still be started, start them instead.")) {
+            + " the old members can still be started, start them instead. Confirm on one"
+            + " member only, the one with the highest zxid, and never start the others with their"
+            + " old data: otherwise 2 clusters may accept writes.")) {
       throw new IOException("nothing was changed");
     }
     NewClusterDirectory.createForSurvivor(dataDir.resolve(RECOVERED_DIR), id, state, encryption);

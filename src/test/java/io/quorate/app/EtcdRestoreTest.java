@@ -70,6 +70,14 @@ class EtcdRestoreTest {
     assertThat(dir.resolve("new")).doesNotExist();
   }
 
+  @Test
+  void restoreNamesTheMemberIdAndWarnsOfTheOldCluster() throws IOException {
+    Path snapshot = RecordedSnapshots.copy(RecordedSnapshots.WITH_AUTH, dir.resolve("snapshot.db"));
+
+    assertThat(new CommandLineMain().restore(snapshot, dir.resolve("new"), 3))
+        .contains("--quorate.id=3", "2 clusters");
+  }
+
   private int run(String command, Path source) {
     return Cli.run(
         new CommandLineMain(),

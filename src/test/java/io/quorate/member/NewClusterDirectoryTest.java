@@ -173,7 +173,14 @@ class NewClusterDirectoryTest {
     return state;
   }
 
-  private static long zxid(Path dataDir) {
+  @Test
+  void recoveryWarnsOfASecondClusterBeforeItChangesAnything() throws IOException {
+    NewClusterDirectory.create(dir, 1, BACKUP);
+
+    assertThat(recoveryPrompt(dir)).contains("one member only", "highest zxid", "2 clusters");
+  }
+
+  private static String recoveryPrompt(Path dataDir) {
     var prompt = new StringBuilder();
     assertThatThrownBy(
             () ->
@@ -185,8 +192,13 @@ class NewClusterDirectoryTest {
                         }))
         .isInstanceOf(IOException.class)
         .hasMessage("nothing was changed");
+    return prompt.toString();
+  }
+
+  private static long zxid(Path dataDir) {
+    String prompt = recoveryPrompt(dataDir);
     Matcher zxid = Pattern.compile("zxid 0x([0-9a-f]+)").matcher(prompt);
-    assertThat(zxid.find()).as(prompt.toString()).isTrue();
+    assertThat(zxid.find()).as(prompt).isTrue();
     return Long.parseLong(zxid.group(1), 16);
   }
 
