@@ -65,10 +65,26 @@ final class DoctorCommand extends CliCommand {
 
   @Override
   public Integer call() {
-    checkMembers();
+    boolean hasLeader = checkMembers();
     client().servers().forEach(this::checkServer);
     encryptionChecks.checkCluster();
     checkHugePages();
+    if (hasLeader) {
+      checkData();
+    } else { // each read would wait for its timeout on every member
+      skipped++;
+      warn("skipped the checks that need a leader: ACLs, znodes, etcd keys and sessions");
+    }
+    runCheck("slow requests", this::checkSlowRequests);
+    if (findings == 0) {
+      print(
+          Map.of("findings", 0, "skipped", skipped),
+          "no problems found" + (skipped == 0 ? "" : ", but some checks were skipped"));
+    }
+    return findings == 0 ? Cli.EXIT_OK : CliException.EXIT_FAILED;
+  }
+
+  private void checkData() {
     if (isExposed) {
       runCheck("the ACL of /", this::checkRootAcl);
     }
@@ -77,13 +93,6 @@ final class DoctorCommand extends CliCommand {
         "etcd keys and leases",
         () -> new DoctorKeyChecks(client(), this::report).run(etcdAddress, isExposed));
     runCheck("sessions", this::checkSessions);
-    runCheck("slow requests", this::checkSlowRequests);
-    if (findings == 0) {
-      print(
-          Map.of("findings", 0, "skipped", skipped),
-          "no problems found" + (skipped == 0 ? "" : ", but some checks were skipped"));
-    }
-    return findings == 0 ? Cli.EXIT_OK : CliException.EXIT_FAILED;
   }
 
   /** Runs a check, and skips it if it fails, typically because the client lacks permission. */
@@ -100,7 +109,8 @@ final class DoctorCommand extends CliCommand {
     warn("skipped the check of " + check + ": " + reason.getMessage());
   }
 
-  private void checkMembers() {
+  /** Checks the membership, and returns whether the cluster has a leader. */
+  private boolean checkMembers() {
     JsonNode cluster = client().send(Request.of("GET", "/cluster")).json();
     boolean hasLeader = false;
     int voters = 0;
@@ -134,13 +144,17 @@ final class DoctorCommand extends CliCommand {
     if (hasLeader) { // a member without one may not have applied its log
       DoctorUpgradeCheck.run(cluster, this::report);
     } else {
-      report("the cluster has no leader", "start members until a majority is running");
+      report(
+          "the cluster has no leader",
+          "start members until a majority is running; if a majority has lost its data, see"
+              + " docs/operating/recovery.md");
     }
     if (voters == 2) {
       report(
           "the cluster has only 2 voting members",
           "add a third so that writes survive the loss of one");
     }
+    return hasLeader;
   }
 
   private void checkServer(URI server) {

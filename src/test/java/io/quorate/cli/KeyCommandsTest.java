@@ -108,6 +108,8 @@ class KeyCommandsTest extends CliTestBase {
                     switch (request) {
                       case "GET /keys/status" ->
                           "{\"authEnabled\":true,\"operatorsConfigured\":false}";
+                      case "GET /cluster" ->
+                          "{\"members\":[{\"role\":\"leader\",\"health\":\"ok\"}]}";
                       case "GET /policies" -> "{\"policies\":[{\"path\":\"/a\"}]}";
                       default -> "{}";
                     }))) {

@@ -103,10 +103,13 @@ class CliClientTest {
               "! member 1 cannot reach a majority: start members until a majority is running",
               "! member 2 is unreachable from the other members: start it, or check its network and its disk",
               "! member 3 is unreachable from the other members: start it, or check its network and its disk",
-              "! the cluster has no leader: start members until a majority is running",
+              "! the cluster has no leader: start members until a majority is running; if a majority has lost its data, see docs/operating/recovery.md",
               "! "
                   + member.url()
                   + ": quorum is unhealthy (leader 0): see docs/operating/monitoring.md");
+      assertThat(result.err())
+          .contains("skipped the checks that need a leader")
+          .doesNotContain("large znodes");
     }
   }
 
