@@ -24,8 +24,8 @@
 
   <properties>
     <java.version>21</java.version>
-    <!-- Tests that need minutes, real networks or root; the profile "campaigns" runs them, except tools/soak's. -->
-    <skippedTests>soak,campaign</skippedTests>
+    <!-- Tests that need minutes, real networks or root; the profile "campaigns" runs them. -->
+    <skippedTests>campaign</skippedTests>
     <campaigns>false</campaigns>
     <!-- C2 and a concurrent GC cost tests more CPU time than they save. The initial sizes avoid full GCs, and without C2
          the code cache would default to 48 MB, whose growth triggers them too. -->
@@ -1011,7 +1011,7 @@
     <profile>
       <id>campaigns</id>
       <properties>
-        <skippedTests>soak,exclusive</skippedTests>
+        <skippedTests>exclusive</skippedTests>
         <campaigns>true</campaigns>
         <uncheckedSources>none</uncheckedSources>
       </properties>

@@ -33,7 +33,8 @@ import org.springframework.util.FileSystemUtils;
  *
  * <p>Member 1 runs throughout, so that its leaks add up.
  */
-@Tag("soak")
+@Tag("campaign")
+@Tag("exclusive")
 @Timeout(value = 24, unit = TimeUnit.HOURS) // each step has its own timeout
 class SoakIT {
   private static final long SECONDS = Long.getLong("quorate.soak.seconds", 70);
