@@ -33,7 +33,6 @@ import org.h2.mvstore.DataUtils;
 import org.h2.mvstore.MVMap;
 import org.h2.mvstore.MVStore;
 import org.h2.mvstore.MVStoreException;
-import org.h2.mvstore.type.ByteArrayDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -472,8 +471,8 @@ final class CheckpointFile implements AutoCloseable {
             store.openMap(
                 mapName(n),
                 new MVMap.Builder<byte[], byte[]>()
-                    .keyType(ByteArrayDataType.INSTANCE)
-                    .valueType(ByteArrayDataType.INSTANCE)));
+                    .keyType(ExactBytesType.INSTANCE)
+                    .valueType(ExactBytesType.INSTANCE)));
   }
 
   private void addToTotals(String map, long entries, long bytes) {
