@@ -1,5 +1,7 @@
 package io.quorate.bench;
 
+import static org.awaitility.Awaitility.await;
+
 import io.quorate.bench.SystemUnderTest.Member;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -217,6 +219,20 @@ final class BenchCluster implements AutoCloseable {
   void restart(int index) throws Exception {
     start(index);
     awaitReady(index, System.nanoTime());
+  }
+
+  /** Restarts a member after SIGTERM, and waits until a load balancer would send it requests. */
+  void restartGracefully(int index) throws Exception {
+    processes.get(index).stop();
+    restart(index);
+    if (system == SystemUnderTest.QUORATE) {
+      int port = httpPorts().get(index);
+      await("readiness")
+          .atMost(Duration.ofNanos(START_TIMEOUT_NANOS))
+          .ignoreExceptionsInstanceOf(IOException.class)
+          .until(
+              () -> field(http(port, "/actuator/health/readiness", null), "status").equals("UP"));
+    }
   }
 
   private void start(int index) throws IOException {

@@ -78,7 +78,7 @@ final class LeaderKillWorkload {
     } else {
       int port = cluster.httpPorts().get(index);
       byte[] data = "x".repeat(100).getBytes(StandardCharsets.US_ASCII);
-      write = () -> WorkloadRunner.put(cluster.system(), port, "bench/leader", data);
+      write = () -> RestRequests.put(cluster.system(), port, "bench/leader", data);
     }
     return () -> {
       while (!stopping) {

@@ -2,6 +2,8 @@ package io.quorate.bench;
 
 import static io.quorate.bench.Profile.Operation.PUT;
 import static io.quorate.bench.Profile.Operation.READ;
+import static io.quorate.bench.Profile.Operation.REST_GET;
+import static io.quorate.bench.Profile.Operation.REST_PUT;
 import static io.quorate.bench.Profile.Operation.SET;
 
 import java.time.Duration;
@@ -11,12 +13,26 @@ import java.util.Locale;
 
 /** The conditions under which {@link ProfileBench} compares the systems, each with its rows. */
 enum Profile {
-  IDLE(0, 0, 0, SET.at(1), SET.at(64), PUT.at(64)),
-  BUSY(2, 0, 0, SET.at(1), SET.at(64), PUT.at(64)),
-  CLOUD(0, 1, 3, SET.at(1), SET.at(8), SET.at(64), SET.at(256), READ.at(0), READ.at(8), PUT.at(64)),
+  IDLE(
+      0, 0, 0, SET.at(1), SET.at(64), PUT.at(64), REST_PUT.at(1), REST_PUT.at(64), REST_GET.at(64)),
+  BUSY(2, 0, 0, SET.at(1), SET.at(64), PUT.at(64), REST_PUT.at(64)),
+  CLOUD(
+      0,
+      1,
+      3,
+      SET.at(1),
+      SET.at(8),
+      SET.at(64),
+      SET.at(256),
+      READ.at(0),
+      READ.at(8),
+      PUT.at(64),
+      REST_PUT.at(64)),
   REGIONS(0, 30, 0, SET.at(8), SET.at(64), PUT.at(64)),
+  /** Each round restarts the next member under load, and measures it as soon as it is ready. */
+  RESTART(0, 0, 0, REST_PUT.at(64)),
   /** Each round starts new clusters, with {@code java -jar}. */
-  COLD(0, 0, 0, SET.at(1), SET.at(64), PUT.at(64));
+  COLD(0, 0, 0, SET.at(1), SET.at(64), PUT.at(64), REST_PUT.at(64));
 
   /** What a row measures. */
   enum Operation {
@@ -25,17 +41,21 @@ enum Profile {
     /** One client's linearizable HTTP reads, beside {@code setData} requests. */
     READ,
     /** Puts from etcd's load generator. */
-    PUT;
+    PUT,
+    /** Writes to a follower, through the REST API or etcd's JSON gateway. */
+    REST_PUT,
+    /** Linearizable reads, like {@link #REST_PUT}. */
+    REST_GET;
 
-    Row at(int writesInFlight) {
-      return new Row(this, writesInFlight);
+    Row at(int inFlight) {
+      return new Row(this, inFlight);
     }
 
     boolean isSupportedBy(SystemUnderTest system) {
       return switch (this) {
         case SET -> system.supportsZooKeeperProtocol();
         case READ -> system == SystemUnderTest.QUORATE;
-        case PUT -> system != SystemUnderTest.ZOOKEEPER;
+        case PUT, REST_PUT, REST_GET -> system != SystemUnderTest.ZOOKEEPER;
       };
     }
 
@@ -44,11 +64,14 @@ enum Profile {
         case SET -> "`setData`";
         case READ -> "linearizable HTTP read";
         case PUT -> "etcd put";
+        case REST_PUT -> "REST `PUT`";
+        case REST_GET -> "REST `GET`";
       };
     }
   }
 
-  record Row(Operation operation, int writesInFlight) {}
+  /** For {@link Operation#READ}, {@code inFlight} counts the writes beside the reads. */
+  record Row(Operation operation, int inFlight) {}
 
   private final int busyProcesses;
   private final Duration roundTrip;

@@ -71,6 +71,7 @@ final class ProfileBench {
     List<Profile> warmProfiles =
         options.profiles().stream()
             .filter(profile -> profile != Profile.COLD && !options.rows(profile).isEmpty())
+            .sorted() // RESTART is last, because it undoes the warm-up
             .toList();
     if (!warmProfiles.isEmpty()) {
       runWarm(warmProfiles, network);
@@ -146,7 +147,7 @@ final class ProfileBench {
     }
     for (int i = 0; i < clusters.size(); i++) {
       String label = clusters.get(i).candidate().label();
-      if (clusters.get(i).leader() != leaders.get(i)) {
+      if (profile != Profile.RESTART && clusters.get(i).leader() != leaders.get(i)) {
         report.note("%s: **the leader of %s changed**".formatted(profile.label(), label));
       }
       if (!profile.syncDelay().isZero()) {
@@ -186,6 +187,11 @@ final class ProfileBench {
 
   private void measure(Profile profile, Row row, ProfileCluster cluster) throws Exception {
     String label = cluster.candidate().label();
+    if (profile == Profile.RESTART) {
+      Sample first = cluster.restartNextMember(row.inFlight(), options.coldMeasurementTime());
+      add(profile, row, label, first, "on the restarted member");
+      return;
+    }
     List<SlowDisk.Counters> before = cluster.disk().counters();
     double cpuBefore = cluster.cpuSeconds();
     long beganNanos = System.nanoTime();
@@ -193,7 +199,7 @@ final class ProfileBench {
     double seconds = (System.nanoTime() - beganNanos) / 1e9;
     String details =
         "members' CPU %.2f cores".formatted((cluster.cpuSeconds() - cpuBefore) / seconds);
-    if (!profile.syncDelay().isZero() && row.writesInFlight() > 0) {
+    if (!profile.syncDelay().isZero() && row.inFlight() > 0) {
       List<SlowDisk.Counters> after = cluster.disk().counters();
       var rates = new ArrayList<Long>();
       for (int i = 0; i < after.size(); i++) {
@@ -216,7 +222,7 @@ final class ProfileBench {
   /** Each operation gets a new cluster, because it would warm up the other's write path. */
   private void runCold() throws Exception {
     report.note(
-        "cold: medians of %d rounds that begin when all ports are open; %d s per `setData` row, in order; %d puts"
+        "cold: medians of %d rounds that begin when all ports are open; %d s per `setData` or REST row, in order; %d puts"
             .formatted(options.coldRounds(), options.coldMeasurementTime().toSeconds(), COLD_PUTS));
     for (int round = 1; round <= options.coldRounds(); round++) {
       for (Operation operation : options.operations()) {
@@ -240,7 +246,7 @@ final class ProfileBench {
         long ageSeconds = Duration.ofNanos(System.nanoTime() - launchNanos).toSeconds();
         Sample sample =
             row.operation() == Operation.PUT
-                ? cluster.puts(row.writesInFlight(), COLD_PUTS)
+                ? cluster.puts(row.inFlight(), COLD_PUTS)
                 : cluster.measure(row, options.coldMeasurementTime());
         add(Profile.COLD, row, candidate.label(), sample, "from " + ageSeconds + " s after launch");
       }
@@ -251,7 +257,7 @@ final class ProfileBench {
     report.add(profile, row, label, sample);
     String name =
         "%s, %s, %d in flight, %s"
-            .formatted(profile.label(), row.operation().label(), row.writesInFlight(), label);
+            .formatted(profile.label(), row.operation().label(), row.inFlight(), label);
     printProgress(
         "%-56s %s ms | %s"
             .formatted(

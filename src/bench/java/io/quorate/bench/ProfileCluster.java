@@ -8,10 +8,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class ProfileCluster implements AutoCloseable {
   private static final int MEMBERS = 3;
   private static final int READ_KEYS = 100;
+  private static final int REST_KEYS = 100;
+  private static final int CLIENTS_DURING_RESTART = 4;
   private static final Duration LEAD_IN = Duration.ofMillis(500);
 
   /** etcd's load generator omits the p99 of fewer than about 100 requests. */
@@ -40,6 +45,8 @@ final class ProfileCluster implements AutoCloseable {
   private final Map<Integer, Double> putRates = new HashMap<>();
 
   private @Nullable ZooKeeperLoadDriver sessions;
+  private @Nullable RestRequests rest;
+  private int restarts;
 
   /** Starts the members and waits until all ports are open. A cold cluster has no slow disk. */
   ProfileCluster(Candidate candidate, boolean cold) throws Exception {
@@ -117,22 +124,75 @@ final class ProfileCluster implements AutoCloseable {
       run(Duration.ZERO, time.dividedBy(8), reads(16));
       run(Duration.ZERO, time.dividedBy(8), reads(4), sets(8));
     }
+    if (operations.contains(Operation.REST_GET) && candidate.system().supportsHttp()) {
+      run(Duration.ZERO, time.dividedBy(4), onFollower(64, rest().gets()));
+    }
+    if (operations.contains(Operation.REST_PUT) && candidate.system().supportsHttp()) {
+      var levels = List.of(64, 1, 64, 64);
+      for (int inFlight : levels) {
+        run(Duration.ZERO, time.dividedBy(levels.size()), onFollower(inFlight, rest().puts()));
+      }
+    }
     if (operations.contains(Operation.SET) || operations.contains(Operation.READ)) {
       var levels = List.of(64, 1, 8, 256, 64, 1, 8, 64);
-      for (int writesInFlight : levels) {
-        run(Duration.ZERO, time.dividedBy(levels.size()), sets(writesInFlight));
+      for (int inFlight : levels) {
+        run(Duration.ZERO, time.dividedBy(levels.size()), sets(inFlight));
       }
     }
   }
 
   Sample measure(Row row, Duration time) throws Exception {
-    int writes = row.writesInFlight();
+    int inFlight = row.inFlight();
     return switch (row.operation()) {
-      case SET -> run(LEAD_IN, time, sets(writes));
+      case SET -> run(LEAD_IN, time, sets(inFlight));
       case READ ->
-          writes == 0 ? run(LEAD_IN, time, reads(1)) : run(LEAD_IN, time, reads(1), sets(writes));
-      case PUT -> putsFor(writes, time);
+          inFlight == 0
+              ? run(LEAD_IN, time, reads(1))
+              : run(LEAD_IN, time, reads(1), sets(inFlight));
+      case PUT -> putsFor(inFlight, time);
+      case REST_PUT -> run(LEAD_IN, time, onFollower(inFlight, rest().puts()));
+      case REST_GET -> run(LEAD_IN, time, onFollower(inFlight, rest().gets()));
     };
+  }
+
+  /**
+   * Restarts the next member while clients write through the others. Then measures the first writes
+   * through the restarted member. The failures include those during the restart.
+   */
+  Sample restartNextMember(int inFlight, Duration time) throws Exception {
+    int index = restarts++ % MEMBERS;
+    List<ByteBuffer> puts = rest().puts();
+    var otherPorts = new ArrayList<>(cluster.httpPorts());
+    int port = otherPorts.remove(index);
+    long failures = 0;
+    try (var executor = Executors.newSingleThreadExecutor()) {
+      Future<?> restart =
+          executor.submit(
+              () -> {
+                cluster.restartGracefully(index);
+                return null;
+              });
+      while (!restart.isDone()) {
+        var load = new HttpLoadGenerator(otherPorts, CLIENTS_DURING_RESTART, puts);
+        failures += run(Duration.ZERO, Duration.ofMillis(200), load).failures();
+      }
+      restart.get();
+    }
+    Sample first = run(Duration.ZERO, time, new HttpLoadGenerator(List.of(port), inFlight, puts));
+    return new Sample(
+        first.throughput(), first.p50Ms(), first.p99Ms(), first.failures() + failures);
+  }
+
+  private LoadGenerator onFollower(int connections, List<ByteBuffer> requests) throws Exception {
+    int port = cluster.httpPorts().get((cluster.leader() + 1) % MEMBERS);
+    return new HttpLoadGenerator(List.of(port), connections, requests);
+  }
+
+  private RestRequests rest() throws IOException, InterruptedException {
+    if (rest == null) {
+      rest = RestRequests.prepare(cluster, REST_KEYS, VALUE);
+    }
+    return rest;
   }
 
   /**

@@ -18,13 +18,13 @@ import java.util.Set;
  * The command-line options of {@code tools/bench --profiles}. See {@link #HELP}.
  *
  * @param candidates the systems to measure; Quorate is the first
- * @param writesInFlight replaces the profiles' own numbers, unless it is empty
+ * @param inFlight replaces the profiles' own numbers, unless it is empty
  */
 record ProfileOptions(
     List<Profile> profiles,
     List<Candidate> candidates,
     List<Operation> operations,
-    List<Integer> writesInFlight,
+    List<Integer> inFlight,
     int rounds,
     int coldRounds,
     Duration measurementTime,
@@ -41,19 +41,21 @@ record ProfileOptions(
         busy      2 processes spin beside the members
         cloud     1 ms round trip between members, 3 ms more per fsync
         regions   30 ms round trip between members
-        cold      new clusters, started with java -jar; the first setData requests and the first 20,000 puts
+        restart   a rolling restart under REST writes: each round measures the next member as soon as it is ready
+        cold      new clusters, started with java -jar; the first setData and REST requests, and the first 20,000 puts
 
       Options, with defaults in brackets:
         --profiles LIST         the profiles to run, or all
         --systems LIST          quorate and any of zookeeper, etcd and baseline [zookeeper,quorate,etcd]
         --only LIST             operations: set (setData), read (linearizable, HTTP), put (etcd's load generator; needs
-                                etcd's benchmark binary) [set,read; and put if etcd is among the systems]
-        --outstanding LIST      writes in flight for set and put [per profile]
+                                etcd's benchmark binary), rest-put and rest-get (REST, beside etcd's JSON gateway)
+                                [set,read; all if etcd is among the systems]
+        --outstanding LIST      requests in flight, except for read [per profile]
         --rounds N              [3]
         --seconds N             measurement time per row and round [3]
         --cold-rounds N         [2]
-        --cold-seconds N        measurement time per setData row of cold [10]
-        --first-warm-up N       JIT warm-up seconds for set; put gets 1/2 of that, and read 1/4 [60]
+        --cold-seconds N        measurement time per row of restart and cold [10]
+        --first-warm-up N       JIT warm-up seconds for set and rest-put; put gets 1/2 of that, and each read 1/4 [60]
         --quorate ARGUMENTS     extra arguments for Quorate, but not for the baseline
         --quorate-java OPTIONS  extra JVM options for Quorate, but not for the baseline
         --setup COMMAND         shell command to run before Quorate's load, with QUORATE_SERVER set; not for the baseline
@@ -114,7 +116,7 @@ record ProfileOptions(
                 reader.getList(
                     "only",
                     systems.contains("etcd")
-                        ? List.of("set", "read", "put")
+                        ? List.of("set", "read", "put", "rest-put", "rest-get")
                         : List.of("set", "read"))),
             reader.getIntList("outstanding", List.of()),
             positive(reader, "rounds", 3),
@@ -128,7 +130,7 @@ record ProfileOptions(
       throw new IllegalArgumentException(
           "unknown options: --" + String.join(" --", rawOptions.keySet()));
     }
-    if (options.writesInFlight.stream().anyMatch(count -> count < 1)) {
+    if (options.inFlight.stream().anyMatch(count -> count < 1)) {
       throw new IllegalArgumentException("--outstanding must list positive numbers");
     }
     if (options.profiles.stream().allMatch(profile -> options.rows(profile).isEmpty())) {
@@ -206,7 +208,7 @@ record ProfileOptions(
   private static <E extends Enum<E>> List<E> constants(Class<E> type, List<String> names) {
     List<String> known =
         Arrays.stream(type.getEnumConstants())
-            .map(constant -> constant.name().toLowerCase(Locale.ROOT))
+            .map(constant -> constant.name().toLowerCase(Locale.ROOT).replace('_', '-'))
             .toList();
     var constants = new ArrayList<E>();
     for (String name : names) {
@@ -222,10 +224,10 @@ record ProfileOptions(
   List<Row> rows(Profile profile) {
     var rows = new ArrayList<Row>();
     for (Row row : profile.rows()) {
-      if (writesInFlight.isEmpty() || row.operation() == Operation.READ) {
+      if (inFlight.isEmpty() || row.operation() == Operation.READ) {
         rows.add(row);
       } else {
-        writesInFlight.forEach(count -> rows.add(row.operation().at(count)));
+        inFlight.forEach(count -> rows.add(row.operation().at(count)));
       }
     }
     return rows.stream().filter(row -> operations.contains(row.operation())).distinct().toList();

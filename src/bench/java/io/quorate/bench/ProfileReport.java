@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 final class ProfileReport {
   private static final String HEADER =
       """
-      | profile | operation | writes in flight | Quorate, requests/s | p50, p99 in ms | beside | requests/s | p50, p99 in ms | ratio (range) |
+      | profile | operation | in flight | Quorate, requests/s | p50, p99 in ms | beside | requests/s | p50, p99 in ms | ratio (range) |
       | --- | --- | ---: | ---: | ---: | --- | ---: | ---: | ---: |
       """;
 
@@ -61,7 +61,7 @@ final class ProfileReport {
                   .formatted(
                       key.profile.label(),
                       key.row.operation().label(),
-                      key.row.writesInFlight(),
+                      key.row.inFlight(),
                       cells(ours));
           if (systems.size() == 1) {
             text.append(start).append(" | | | |\n");

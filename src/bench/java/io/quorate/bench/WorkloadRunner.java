@@ -3,15 +3,9 @@ package io.quorate.bench;
 import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -140,35 +134,15 @@ final class WorkloadRunner {
   }
 
   private void runHttpWorkloads(List<Workload> workloads) throws Exception {
-    var puts = new ArrayList<ByteBuffer>();
-    var gets = new ArrayList<ByteBuffer>();
     byte[] data = "x".repeat(DATA_BYTES).getBytes(StandardCharsets.US_ASCII);
-    for (int i = 0; i < KEYS; i++) {
-      String key = "bench/k" + i;
-      put(cluster.httpPorts().getFirst(), key, data);
-      if (cluster.system() == SystemUnderTest.QUORATE) {
-        puts.add(
-            HttpLoadGenerator.request("PUT", "/znodes/" + key, "application/octet-stream", data));
-        gets.add(HttpLoadGenerator.request("GET", "/znodes/" + key, "text/plain", new byte[0]));
-      } else {
-        puts.add(
-            HttpLoadGenerator.request(
-                "POST", "/v3/kv/put", "application/json", etcdPut(key, data)));
-        gets.add(
-            HttpLoadGenerator.request(
-                "POST",
-                "/v3/kv/range",
-                "application/json",
-                ("{\"key\":\"" + base64(key) + "\"}").getBytes(StandardCharsets.US_ASCII)));
-      }
-    }
+    var rest = RestRequests.prepare(cluster, KEYS, data);
     warmUp(
-        new HttpLoadGenerator(cluster.httpPorts(), 64, puts),
-        new HttpLoadGenerator(cluster.httpPorts(), 64, gets));
+        new HttpLoadGenerator(cluster.httpPorts(), 64, rest.puts()),
+        new HttpLoadGenerator(cluster.httpPorts(), 64, rest.gets()));
     for (Workload workload : List.of(Workload.HTTP_PUT, Workload.HTTP_GET)) {
       if (workloads.contains(workload)) {
         for (int concurrency : options.concurrencyLevels(workload)) {
-          var requests = workload == Workload.HTTP_PUT ? puts : gets;
+          var requests = workload == Workload.HTTP_PUT ? rest.puts() : rest.gets();
           measure(
               workload,
               concurrency,
@@ -178,49 +152,6 @@ final class WorkloadRunner {
       }
     }
   }
-
-  private static byte[] etcdPut(String key, byte[] data) {
-    return ("{\"key\":\""
-            + base64(key)
-            + "\",\"value\":\""
-            + Base64.getEncoder().encodeToString(data)
-            + "\"}")
-        .getBytes(StandardCharsets.US_ASCII);
-  }
-
-  private static String base64(String key) {
-    return Base64.getEncoder().encodeToString(key.getBytes(StandardCharsets.UTF_8));
-  }
-
-  /** Writes a key over HTTP and throws if the write is not acknowledged. */
-  private void put(int port, String key, byte[] data) throws IOException, InterruptedException {
-    put(cluster.system(), port, key, data);
-  }
-
-  static void put(SystemUnderTest system, int port, String key, byte[] data)
-      throws IOException, InterruptedException {
-    var request = HttpRequest.newBuilder().timeout(Duration.ofSeconds(5));
-    if (system == SystemUnderTest.QUORATE) {
-      request
-          .uri(URI.create("http://127.0.0.1:" + port + "/znodes/" + key + "?parents=true"))
-          .PUT(HttpRequest.BodyPublishers.ofByteArray(data));
-    } else {
-      request
-          .uri(URI.create("http://127.0.0.1:" + port + "/v3/kv/put"))
-          .POST(HttpRequest.BodyPublishers.ofByteArray(etcdPut(key, data)));
-    }
-    int status =
-        CONTROL_CLIENT.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
-    if (status / 100 != 2) {
-      throw new IOException("the write of " + key + " failed with status " + status);
-    }
-  }
-
-  private static final HttpClient CONTROL_CLIENT =
-      HttpClient.newBuilder()
-          .version(HttpClient.Version.HTTP_1_1)
-          .connectTimeout(Duration.ofSeconds(1))
-          .build();
 
   /** Runs the generators in sequence, each for an equal share of the first warm-up period. */
   private void warmUp(LoadGenerator... generators) throws InterruptedException {
@@ -281,8 +212,8 @@ final class WorkloadRunner {
     boolean isQuorate = cluster.system() == SystemUnderTest.QUORATE;
     int port = cluster.httpPorts().getFirst();
     byte[] data = new byte[DATA_BYTES];
-    put(port, WATCHED_KEY, data);
-    String create = "{\"create_request\":{\"key\":\"" + base64(WATCHED_KEY) + "\"}}";
+    RestRequests.put(cluster.system(), port, WATCHED_KEY, data);
+    String create = "{\"create_request\":{\"key\":\"" + RestRequests.base64(WATCHED_KEY) + "\"}}";
     String request =
         isQuorate
             ? "GET /watch?path=/%s&depth=0 HTTP/1.1\r\nHost: 127.0.0.1\r\nAccept: text/event-stream\r\n\r\n"
@@ -300,7 +231,7 @@ final class WorkloadRunner {
       for (int i = 0; i < FAN_OUT_ROUNDS; i++) {
         streams.expectEvent();
         long startNanos = System.nanoTime();
-        put(port, WATCHED_KEY, data);
+        RestRequests.put(cluster.system(), port, WATCHED_KEY, data);
         latenciesMs.add((streams.awaitNotified() - startNanos) / 1e6);
       }
     }
