@@ -209,7 +209,7 @@ function changeSetting(client, shared, changed) {
 
 function zooKeeperCard() {
   return card('Migration', el('a', { class: 'path', href: '#migration', id: 'to-migration' }, 'Migrate'),
-    el('p', { class: 'quiet pad' }, 'This cluster can replace a running ZooKeeper ensemble or etcd cluster without downtime.'));
+    el('p', { class: 'quiet pad' }, 'This cluster can replace a running ZooKeeper ensemble or etcd cluster, with a short pause in writes.'));
 }
 
 /** Prometheus' text, and what has come since it was read before. */

@@ -29,7 +29,7 @@ const DIGESTS = {
 export function migrationPage(client, page) {
   const content = el('div', { id: 'migration' });
   page.append(el('h1', {}, 'Migration'),
-    el('p', { class: 'lead' }, 'This cluster replicates a running ZooKeeper ensemble or etcd cluster, then replaces it without downtime.'),
+    el('p', { class: 'lead' }, 'This cluster replicates a running ZooKeeper ensemble or etcd cluster, then replaces it with a short pause in writes.'),
     content);
   let shown = '';
   return every(LOOK_EVERY_MS, async () => {
