@@ -191,9 +191,8 @@ final class SegmentPreallocator {
       LOG.error(
           "Write-ahead log files are missing: directory={}. The directory was deleted or moved, or"
               + " its volume was unmounted. This member persists nothing and rejects writes, but"
-              + " still serves reads. In a multi-member cluster, the other members have all data."
-              + " In a single-member cluster, save the data before stopping the member: it exists"
-              + " only in memory",
+              + " still serves reads. Unless another member still has its data directory, run"
+              + " `quorate backup FILE` before stopping any member: the data exists only in memory",
           disk.describe(""));
       logMissing = true;
       spaceStatus =

@@ -3,6 +3,9 @@ package io.quorate.consensus.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -13,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tests the write-ahead log on a nearly full disk: a small tmpfs if one can be mounted, otherwise a
@@ -135,9 +139,20 @@ class LogDiskSpaceTest {
     assertThat(log.canAppend()).isTrue();
 
     Files.move(logDir, directory.resolve("elsewhere"));
-    log.checkDiskSpace();
-    log.checkDiskSpace();
+    var lines = new ListAppender<ILoggingEvent>();
+    lines.start();
+    var logger = (Logger) LoggerFactory.getLogger(SegmentPreallocator.class);
+    logger.addAppender(lines);
+    try {
+      log.checkDiskSpace();
+      log.checkDiskSpace();
+    } finally {
+      logger.detachAppender(lines);
+    }
 
+    assertThat(lines.list.toString())
+        .as("the peers may have lost their directories too")
+        .contains("Unless another member still has its data directory, run `quorate backup FILE`");
     assertThat(log.isLogMissing()).isTrue();
     assertThat(log.canAppend()).isFalse();
     assertThat(log.hasReserve()).as("makes a leader transfer leadership").isFalse();
