@@ -88,6 +88,7 @@ final class CheckpointFile implements AutoCloseable {
   private final Map<String, MVMap<byte[], byte[]>> openMaps = new HashMap<>();
   private final SortedMap<String, Totals> totals = new TreeMap<>();
   private @Nullable Meta meta;
+  private @Nullable IOException corruptBlock;
 
   private CheckpointFile(Path path, CheckpointThrottle throttle, @Nullable FileCipher cipher) {
     this.path = path;
@@ -103,7 +104,7 @@ final class CheckpointFile implements AutoCloseable {
     this.store =
         cipher == null
             ? builder.fileName(path.toString()).open()
-            : EncryptedChannel.openStore(builder, path, cipher);
+            : EncryptedChannel.openStore(builder, path, cipher, error -> corruptBlock = error);
     store.setReuseSpace(false);
     store.setRetentionTime(Integer.MAX_VALUE);
     store.setVersionsToKeep(0);
@@ -161,7 +162,7 @@ final class CheckpointFile implements AutoCloseable {
     try {
       byte[] encodedMeta = checkpoint.map(META_MAP).get(META_KEY);
       if (encodedMeta == null) {
-        throw new IOException("the file contains no committed checkpoint");
+        throw checkpoint.missingCheckpoint("the file contains no committed checkpoint");
       }
       checkpoint.decode(verifyAndStripChecksum(META_KEY, encodedMeta));
       return checkpoint;
@@ -203,6 +204,14 @@ final class CheckpointFile implements AutoCloseable {
       }
       throw e;
     }
+  }
+
+  /**
+   * Returns the error for a file without the expected checkpoint. MVStore silently opens an older
+   * version if a chunk is unreadable, so a block that failed authentication is given as the cause.
+   */
+  IOException missingCheckpoint(String message) {
+    return new IOException(message, corruptBlock);
   }
 
   Path path() {

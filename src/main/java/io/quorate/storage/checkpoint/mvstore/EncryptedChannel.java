@@ -9,6 +9,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Path;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.h2.mvstore.MVStore;
 import org.h2.store.fs.FileBaseDefault;
 import org.h2.store.fs.FilePath;
@@ -32,21 +33,32 @@ final class EncryptedChannel extends FileBaseDefault {
 
   private final FileChannel file;
   private final FileCipher cipher;
+  private final Consumer<IOException> corruptionListener;
 
   /** The block that was read last. Consecutive pages often share one. */
   private long cachedNumber = -1;
 
   private byte[] cachedBlock = new byte[0];
 
-  private EncryptedChannel(FileChannel file, FileCipher cipher) {
+  private EncryptedChannel(
+      FileChannel file, FileCipher cipher, Consumer<IOException> corruptionListener) {
     this.file = file;
     this.cipher = cipher;
+    this.corruptionListener = corruptionListener;
   }
 
-  /** Opens an MVStore on a file that starts with the header block of {@code cipher}. */
-  static MVStore openStore(MVStore.Builder builder, Path path, FileCipher cipher) {
+  /**
+   * Opens an MVStore on a file that starts with the header block of {@code cipher}.
+   *
+   * @param corruptionListener receives the error of each block that fails authentication
+   */
+  static MVStore openStore(
+      MVStore.Builder builder,
+      Path path,
+      FileCipher cipher,
+      Consumer<IOException> corruptionListener) {
     // MVStore takes only a file name, and finds its file system in a global registry by scheme.
-    var fileSystem = new EncryptedPath("quorate" + UUID.randomUUID(), cipher);
+    var fileSystem = new EncryptedPath("quorate" + UUID.randomUUID(), cipher, corruptionListener);
     FilePath.register(fileSystem);
     try {
       return builder.fileName(fileSystem.getScheme() + ":" + path).open();
@@ -58,10 +70,12 @@ final class EncryptedChannel extends FileBaseDefault {
   private static final class EncryptedPath extends FilePathDisk {
     private final String scheme;
     private final FileCipher cipher;
+    private final Consumer<IOException> corruptionListener;
 
-    EncryptedPath(String scheme, FileCipher cipher) {
+    EncryptedPath(String scheme, FileCipher cipher, Consumer<IOException> corruptionListener) {
       this.scheme = scheme;
       this.cipher = cipher;
+      this.corruptionListener = corruptionListener;
     }
 
     @Override
@@ -71,14 +85,14 @@ final class EncryptedChannel extends FileBaseDefault {
 
     @Override
     public FilePathDisk getPath(String path) {
-      var resolved = new EncryptedPath(scheme, cipher);
+      var resolved = new EncryptedPath(scheme, cipher, corruptionListener);
       resolved.name = path.startsWith(scheme) ? path.substring(scheme.length() + 1) : path;
       return resolved;
     }
 
     @Override
     public FileChannel open(String mode) throws IOException {
-      return new EncryptedChannel(FilePath.get(name).open(mode), cipher);
+      return new EncryptedChannel(FilePath.get(name).open(mode), cipher, corruptionListener);
     }
   }
 
@@ -122,7 +136,12 @@ final class EncryptedChannel extends FileBaseDefault {
         throw new EOFException("block " + number + " is past the end of the file");
       }
     }
-    return isPlain ? stored.array() : cipher.decrypt(number, stored.array());
+    try {
+      return isPlain ? stored.array() : cipher.decrypt(number, stored.array());
+    } catch (IOException e) {
+      corruptionListener.accept(e);
+      throw e;
+    }
   }
 
   @Override

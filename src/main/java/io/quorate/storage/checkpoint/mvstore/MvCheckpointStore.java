@@ -222,7 +222,7 @@ public final class MvCheckpointStore implements CheckpointStore {
         rollBackIfNeeded();
         currentFile = CheckpointFile.open(file, current.lengthBytes, throttle, encryption);
         if (currentFile.meta().index() != current.index) {
-          throw new IOException(
+          throw currentFile.missingCheckpoint(
               "the file covers index "
                   + currentFile.meta().index()
                   + ", expected "

@@ -134,6 +134,21 @@ class EncryptedCheckpointTest {
   }
 
   @Test
+  void modifiedLastBlockIsNotReportedAsAnOlderCheckpoint() throws IOException {
+    try (CheckpointStore store = open(keys.encryption())) {
+      save(store, 1);
+      save(store, 2);
+    }
+    byte[] bytes = Files.readAllBytes(file());
+    bytes[bytes.length - 1] ^= 1;
+    Files.write(file(), bytes);
+
+    assertThatThrownBy(() -> open(keys.encryption()))
+        .isInstanceOf(CheckpointUnreadableException.class)
+        .hasMessageContaining("failed authentication");
+  }
+
+  @Test
   void modifiedBlockIsRejected() throws IOException {
     try (CheckpointStore store = open(keys.encryption())) {
       save(store, 1);
