@@ -175,7 +175,7 @@
       <artifactId>vertx-grpc-common</artifactId>
       <version>${vertx.version}</version>
       <exclusions>
-        <!-- No class of Vert.x or Protobuf refers to it. -->
+        <!-- Only unused integrations of Micrometer and OpenTelemetry refer to it. -->
         <exclusion>
           <groupId>com.google.guava</groupId>
           <artifactId>guava</artifactId>
