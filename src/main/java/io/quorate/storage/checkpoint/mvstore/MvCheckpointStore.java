@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  * use is bounded, the disk is never monopolized, a crash at any point leaves the previous
  * checkpoint intact, and no data that a checkpoint needs is ever overwritten.
  *
- * <p>The cost is space amplification: up to 2 times the live data, plus the changes of a save in
- * progress, plus a full checkpoint while a new file is being written.
+ * <p>The cost is space amplification: up to 2 times the live data (4.5 times with values of 1 MB),
+ * plus the changes of a save in progress, plus a full checkpoint while a new file is being written.
  *
  * <p>A file is under one encryption key or in plain text. If that is not the current write key, the
  * next save or compaction moves the checkpoint to a new file.
@@ -64,6 +64,12 @@ public final class MvCheckpointStore implements CheckpointStore {
   private final Encryption encryption;
   private @Nullable Marker marker;
   private @Nullable CheckpointFile currentFile;
+
+  /**
+   * File bytes per live byte after the last compaction. Each batch rewrites the last page of the
+   * batch before, so with values of 1 MB even a new file is 2/3 garbage.
+   */
+  private double compactedAmplification = 1;
 
   /**
    * Whether the marker on disk may be ahead of {@link #marker}, because a save failed while
@@ -281,8 +287,11 @@ public final class MvCheckpointStore implements CheckpointStore {
     }
   }
 
-  private static boolean needsCompaction(CheckpointFile checkpoint) throws IOException {
-    return checkpoint.lengthBytes() > 2 * checkpoint.liveBytes() + COMPACTION_SLACK_BYTES;
+  /** Requires that half of the file is garbage, and that compaction would free a third of it. */
+  private boolean needsCompaction(CheckpointFile checkpoint) throws IOException {
+    double maxAmplification = Math.max(2, 1.5 * compactedAmplification);
+    return checkpoint.lengthBytes()
+        > maxAmplification * checkpoint.liveBytes() + COMPACTION_SLACK_BYTES;
   }
 
   private static CheckpointUnreadableException unreadable(Path file, Exception cause) {
@@ -489,6 +498,8 @@ public final class MvCheckpointStore implements CheckpointStore {
       target = createFile();
       inNewFile = true;
       old.copyTo(target, limits.unsavedBytes());
+      compactedAmplification =
+          (double) target.lengthBytes() / Math.max(target.liveBytes(), COMPACTION_SLACK_BYTES);
       closeCurrentFile(); // discards the old file's uncommitted changes
     }
 

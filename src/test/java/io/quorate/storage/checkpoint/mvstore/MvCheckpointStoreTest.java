@@ -11,10 +11,14 @@ import io.quorate.storage.checkpoint.mvstore.MvCheckpointStore.Limits;
 import io.quorate.testing.TestCheckpoints;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MvCheckpointStoreTest extends CheckpointStoreTestBase {
   @Test
@@ -192,6 +196,23 @@ class MvCheckpointStoreTest extends CheckpointStoreTestBase {
       assertThat(read).hasSize(3).containsAllEntriesOf(values);
       TestCheckpoints.save(store, meta(3), Base.NEWEST, edit -> edit.clear("history"));
       assertThat(read(store, "history")).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 1000000", "1000000, 1"})
+  void largeEntriesAreNotCompactedAtEveryCheckpoint(int keyBytes, int valueBytes) {
+    try (var store = open(LOW_MEMORY)) {
+      var fileNames = new HashSet<String>();
+      for (char name = 'a'; name <= 'p'; name++) {
+        byte[] key = bytes(String.valueOf(name).repeat(keyBytes));
+        TestCheckpoints.save(
+            store, meta(name), Base.NEWEST, edit -> edit.put("tree", key, new byte[valueBytes]));
+        store.compact();
+        Collections.addAll(fileNames, directory.toFile().list((dir, file) -> file.endsWith(".mv")));
+      }
+
+      assertThat(fileNames).hasSizeBetween(1, 4);
     }
   }
 
