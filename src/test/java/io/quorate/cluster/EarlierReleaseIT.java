@@ -277,7 +277,8 @@ class EarlierReleaseIT {
             LEVEL_5_RELEASE,
             dir,
             "--quorate.encryption.key-file=" + TestKeys.create(dir).file(),
-            "--quorate.log.checkpoint-after=64KB");
+            // With less, large puts wait for checkpoints, which C1 encrypts in software.
+            "--quorate.log.checkpoint-after=4MB");
     var manual = new ArrayList<>(options);
     manual.add("--quorate.upgrade.finalize=manual");
     assertThat(write("/znodes/app/size?parents=true", "1")).isTrue();
@@ -303,6 +304,7 @@ class EarlierReleaseIT {
       Files.move(dir.resolve("m3"), dir.resolve("lost"));
       restart(LEVEL_5_RELEASE, options, dir, load, 3);
       await().until(() -> !get(1, "/cluster").body().contains("observer"));
+      assertThat(members.get(3).output()).containsPattern("Install(ing|ed the) snapshot");
       members.get(1).kill();
       restart(LEVEL_5_RELEASE, options, dir, load, 1, 2);
       load.assertNothingLost();
@@ -346,8 +348,8 @@ class EarlierReleaseIT {
     assertThat(send(1, "DELETE", "/znodes/other/gone", "").statusCode()).isEqualTo(204);
     assertThat(send(1, "DELETE", "/history?path=/other", "").statusCode()).isEqualTo(200);
     for (int round = 0; round < 2; round++) { // the second one triggers a checkpoint of the first
-      for (int i = 0; i < 5; i++) {
-        etcd(1).put("large/" + i, "\0".repeat(1_000_000));
+      for (int i = 0; i < 45; i++) {
+        etcd(1).put("large/" + i, "\0".repeat(100_000));
       }
       etcd(1)
           .call("kv/deleterange", Map.of("key", base64("large/"), "range_end", base64("large0")));
