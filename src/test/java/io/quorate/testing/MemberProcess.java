@@ -123,6 +123,14 @@ public final class MemberProcess implements AutoCloseable {
             .collect(Collectors.joining(File.pathSeparator));
     var program = new ArrayList<>(List.of(JAVA));
     program.addAll(jvmOptions(options));
+    // Without an AOT cache, these starts are the most expensive of all tests.
+    program.addAll(
+        List.of(
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-BytecodeVerificationRemote",
+            "-XX:+UseSerialGC",
+            "-Xms256m",
+            "-XX:MetaspaceSize=128m"));
     // The libraries in release-libraries, which pom.xml lists, shadow their current versions.
     String earlierLibraries =
         Path.of("target/release-libraries").toAbsolutePath() + File.separator + "*";
