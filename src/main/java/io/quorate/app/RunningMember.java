@@ -227,6 +227,7 @@ final class RunningMember implements AutoCloseable {
     return ConsensusConfig.builder(configuration.id(), configuration.dataDir())
         .voters(members(cluster.voters(), Role.VOTER))
         .observers(members(cluster.observers(), Role.OBSERVER))
+        .bootstrap(cluster.bootstrap())
         .listen(cluster.listen())
         .zone(cluster.zone())
         .followsZone(cluster.followFrom() == FollowFrom.ZONE)

@@ -18,6 +18,7 @@ import org.slf4j.LoggerFactory;
  * Settings for cluster membership, peer authentication and zones.
  *
  * @param voters the voting members of the initial cluster; empty for a single-member cluster
+ * @param bootstrap whether voters without data may form a new cluster
  * @param listen the bind address for peer traffic, if it differs from the advertised address
  * @param zone this member's zone; empty for none
  * @param leaderZones preferred zones for the leader; empty for no preference
@@ -29,6 +30,7 @@ import org.slf4j.LoggerFactory;
 public record ClusterConfiguration(
     List<MemberAddress> voters,
     List<MemberAddress> observers,
+    boolean bootstrap,
     Optional<InetSocketAddress> listen,
     String zone,
     Set<String> leaderZones,
@@ -70,9 +72,17 @@ public record ClusterConfiguration(
     List<MemberAddress> observers = values.get(ConfigKeys.OBSERVERS);
     List<MemberAddress> all = Stream.concat(voters.stream(), observers.stream()).toList();
     validateMembers(values, all);
+    if (!values.get(ConfigKeys.BOOTSTRAP)
+        && voters.stream().allMatch(voter -> voter.id() == values.get(ConfigKeys.ID))) {
+      throw values.invalid(
+          ConfigKeys.BOOTSTRAP,
+          "true, or another voter in quorate.members to copy the data from. A sole voter that lost"
+              + " its data needs \"quorate restore\"");
+    }
     return new ClusterConfiguration(
         voters,
         observers,
+        values.get(ConfigKeys.BOOTSTRAP),
         values.get(ConfigKeys.MEMBERS_LISTEN),
         values.get(ConfigKeys.ZONE).orElse(""),
         Set.copyOf(values.get(ConfigKeys.LEADER_ZONES)),

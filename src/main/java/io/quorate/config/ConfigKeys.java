@@ -62,6 +62,14 @@ public final class ConfigKeys {
           "Voting members of the initial cluster. Empty: a single-member cluster with no"
               + " replication port");
 
+  static final ConfigKey<Boolean> BOOTSTRAP =
+      define(
+          "quorate.bootstrap",
+          "true",
+          flag(),
+          "Whether voters that all have no data form a new, empty cluster. The voter with the"
+              + " lowest ID decides. Set `false` on all members once the cluster has formed");
+
   static final ConfigKey<List<MemberAddress>> OBSERVERS =
       define(
           "quorate.observers",

@@ -179,6 +179,7 @@ class MemberConfigurationTest {
         "quorate.members | 1@a:9641,1@b:9641",
         "quorate.members | 1@a:9641,2@a:9641",
         "quorate.observers | 2@a:9641",
+        "quorate.bootstrap | false",
         "quorate.members-listen | 127.0.0.1:9641",
         "quorate.zone | eu west",
         "quorate.follow-from | anybody",

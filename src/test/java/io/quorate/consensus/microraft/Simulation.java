@@ -423,6 +423,7 @@ public final class Simulation {
 
     long clockOffsetMs = random.nextInt(5000);
     long snapshotTriggerBytes = 20_000;
+    boolean bootstrap = true;
     Duration proposalTimeout = Duration.ofSeconds(10);
     long bytesReceived;
 
@@ -568,6 +569,7 @@ public final class Simulation {
             ConsensusConfig.builder(id, Path.of("simulated"))
                 .voters(voters)
                 .observers(observers)
+                .bootstrap(bootstrap)
                 .zone(zone)
                 .electionTimeout(Duration.ofSeconds(1))
                 .proposalTimeout(proposalTimeout)
@@ -1326,6 +1328,7 @@ public final class Simulation {
         members.get(random.nextInt(members.size() - (unlistedMember == null ? 0 : 1)));
     wiped.crash();
     wiped.wipe();
+    wiped.bootstrap = false;
     wiped.start();
     await(
         "the wiped member rejoins",

@@ -343,6 +343,7 @@ class SingleMemberClusterTest {
                 dataDir,
                 config.voters(),
                 config.observers(),
+                config.bootstrap(),
                 config.listen(),
                 config.zone(),
                 config.followsZone(),

@@ -95,6 +95,12 @@ public final class ClusterBootstrap {
       PeerEndpoint endpoint = hello.self();
       initialVoters.add(new PeerEndpoint(endpoint.id(), endpoint.incarnation(), voter.address()));
     }
+    if (!context.config().bootstrap()) {
+      peers.warn(
+          "No voter has data, and quorate.bootstrap is false. Move the old data directories back,"
+              + " restore a backup, or set it to true for a new, empty cluster");
+      return;
+    }
     RaftGroupMembersView initialMembers =
         new DefaultRaftGroupMembersViewOrBuilder()
             .setLogIndex(0)

@@ -20,6 +20,7 @@ import java.util.stream.Stream;
  * @param voters voters of the initial cluster, including this member; empty for a single-member
  *     cluster
  * @param observers non-voting members
+ * @param bootstrap whether voters without data may form a new cluster
  * @param listen bind address for peer connections, if it differs from the advertised address
  * @param zone zone of this member; empty for none
  * @param followsZone whether an observer prefers a member in its own zone as its feed source
@@ -41,6 +42,7 @@ public record ConsensusConfig(
     Path dataDir,
     List<Member> voters,
     List<Member> observers,
+    boolean bootstrap,
     Optional<InetSocketAddress> listen,
     String zone,
     boolean followsZone,
@@ -113,6 +115,7 @@ public record ConsensusConfig(
     private final Path dataDir;
     private List<Member> voters = List.of();
     private List<Member> observers = List.of();
+    private boolean bootstrap = true;
     private Optional<InetSocketAddress> listen = Optional.empty();
     private String zone = "";
     private boolean followsZone = true;
@@ -138,6 +141,11 @@ public record ConsensusConfig(
 
     public Builder observers(List<Member> members) {
       observers = members;
+      return this;
+    }
+
+    public Builder bootstrap(boolean allowed) {
+      bootstrap = allowed;
       return this;
     }
 
@@ -207,6 +215,7 @@ public record ConsensusConfig(
           dataDir,
           voters,
           observers,
+          bootstrap,
           listen,
           zone,
           followsZone,
