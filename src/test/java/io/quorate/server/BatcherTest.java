@@ -201,6 +201,19 @@ class BatcherTest {
     assertThat(other).isNotDone();
   }
 
+  @Test
+  void timedOutProposalFailsQueuedWritesOfItsSession() {
+    CompletableFuture<WriteResult> inFlight = submitInSession(7, 0, 1_000);
+    CompletableFuture<WriteResult> queued = submitInSession(7, 0, 2_000);
+    assertThat(proposed).hasSize(1);
+
+    nowMs = 1_500;
+    batcher.tick();
+
+    assertThat(inFlight).isCompletedExceptionally();
+    assertThat(queued.exceptionNow()).isInstanceOf(NotAppliedException.class);
+  }
+
   /** With 10,000 clients, failures are delivered one by one while the clients keep writing. */
   @Test
   void writeSubmittedBeforeEarlierTimeoutIsDeliveredAlsoFails() {

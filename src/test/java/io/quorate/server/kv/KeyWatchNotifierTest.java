@@ -11,6 +11,7 @@ import io.quorate.state.mvcc.Txn;
 import io.quorate.state.tree.Bytes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
@@ -83,6 +84,16 @@ class KeyWatchNotifierTest {
     put("a");
 
     assertThat(woken.take()).isSameAs(open);
+  }
+
+  @Test
+  void closingRangeWatchDoesNotAffectWatchOnItsFirstKey() throws InterruptedException {
+    var single = new Watcher("a");
+    notifier.open(new KeyRange(Bytes.utf8("a"), Optional.empty()), 2, () -> {}).close();
+
+    put("a");
+
+    assertThat(woken.poll(20, TimeUnit.SECONDS)).isSameAs(single);
   }
 
   /** A member that was paused applies writes and a compaction without notifying in between. */
