@@ -64,6 +64,9 @@ public final class Archive implements AutoCloseable {
   private @Nullable ArchiveWriter writer;
   private @Nullable String loggedProblem;
 
+  /** Whether all changes were archived at shutdown. */
+  private volatile boolean drained;
+
   /**
    * The archive's configuration.
    *
@@ -145,7 +148,7 @@ public final class Archive implements AutoCloseable {
               + ". The member keeps serving without it. Archiving resumes automatically once the"
               + " cause is fixed";
       status.problem(problem);
-      if (!problem.equals(loggedProblem)) {
+      if (!problem.equals(loggedProblem) && !background.isShutdown()) {
         LOG.warn(problem, e instanceof IOException ? null : e);
         loggedProblem = problem;
       }
@@ -206,10 +209,7 @@ public final class Archive implements AutoCloseable {
       succeeded = tryFlush();
     }
     closeFile();
-    if (!succeeded || (writer != null && !writer.isCaughtUp())) {
-      LOG.warn(
-          "Shut down before the latest changes were archived; they remain in the data directory");
-    }
+    drained = succeeded && (writer == null || writer.isCaughtUp());
   }
 
   /** Flushes the pending changes and stops archiving. Call it after the member has stopped. */
@@ -222,6 +222,10 @@ public final class Archive implements AutoCloseable {
       thread.join(CLOSE_TIMEOUT_MS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+    if (!drained && thread.getState() != Thread.State.NEW) {
+      LOG.warn(
+          "Shut down before the latest changes were archived; they remain in the data directory");
     }
     background.shutdownNow();
     try {
