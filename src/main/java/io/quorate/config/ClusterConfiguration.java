@@ -160,6 +160,11 @@ public record ClusterConfiguration(
     if (secret.isPresent() && secret.get().length() < MIN_SAFE_SECRET_LENGTH) {
       LOG.warn("quorate.members-secret is short enough to be guessed. Use 32 random bytes");
     }
+    if (!members.isEmpty() && !values.get(ConfigKeys.TLS_REQUIRED)) {
+      LOG.warn(
+          "The replication port accepts unauthenticated peers. Remove quorate.tls.required=false"
+              + " once all members have the secret or certificates");
+    }
     return secret;
   }
 
