@@ -127,9 +127,13 @@ final class DoctorCommand extends CliCommand {
             name + " is unreachable from the other members",
             "start it, or check its network and its disk");
       } else if (health.equals("no-leader")) {
-        report(name + " cannot reach a majority", "start members until a majority is running");
+        report(
+            name + " cannot reach a majority",
+            "start members until a majority is running, or see its log if one is");
       } else if (health.equals("stalled")) {
-        report(name + " cannot sync or apply the log", "check whether its disk is hung or full");
+        report(
+            name + " cannot sync or apply the log",
+            "check whether its disk is hung or full, and its log for a failed consistency check");
       } else if (health.equals("low-disk")) {
         report(name + " is low on disk space", "free up space; see docs/operating/recovery.md");
       } else if (!health.equals("ok")) {

@@ -16,21 +16,15 @@ import java.util.Optional;
  * by emptying the data directory.
  */
 final class DivergenceMarker {
-  private static final String REMEDY =
-      ". Keep a copy of the data directory for diagnosis, then stop this member, empty the"
-          + " directory, and restart it; the other members rebuild its state";
-
   private final Path file;
 
   DivergenceMarker(Path dataDir) {
     file = dataDir.resolve("diverged");
   }
 
-  /** Returns the reason for the divergence and the remedy, or empty if there is no marker. */
+  /** Returns the reason for the divergence, or empty if there is no marker. */
   Optional<String> read() throws IOException {
-    return Files.exists(file)
-        ? Optional.of(Files.readString(file).strip() + REMEDY)
-        : Optional.empty();
+    return Files.exists(file) ? Optional.of(Files.readString(file).strip()) : Optional.empty();
   }
 
   void write(String reason) {

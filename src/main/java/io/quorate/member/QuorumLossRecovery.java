@@ -110,6 +110,7 @@ public final class QuorumLossRecovery {
                 survivor,
                 store,
                 RestoredState.load(store))) {
+      server.skipConsistencyChecks(); // the operator chose this member's state
       server.start();
       return server
           .coordinator()

@@ -91,6 +91,8 @@ final class Applier implements LogConsumer, Loop {
   private History publishedHistory;
   private long appliedIndex;
   private boolean diverged;
+  private boolean checksConsistency = true;
+  private final MissingWriteDetector missingWrites = new MissingWriteDetector();
   private Policies publishedPolicies;
   private @Nullable KeySpace publishedKeys;
   private int treeReplacements;
@@ -189,6 +191,11 @@ final class Applier implements LogConsumer, Loop {
 
   void setEntryListener(AppliedEntryListener entryListener) {
     this.entryListener = entryListener;
+  }
+
+  /** Call it before {@link #start}. */
+  void skipConsistencyChecks() {
+    checksConsistency = false;
   }
 
   void start() {
@@ -482,6 +489,8 @@ final class Applier implements LogConsumer, Loop {
             }
           }
           case DUPLICATE, REJECTED -> {
+            // A diverged member may skip every batch of the leader.
+            batch.readSubmissions().forEach(s -> checkConsistency(s.command(), task.timestampMs()));
             publish(task.index(), changes);
             if (isLocalBatch) {
               batcher.onBatchSkipped(batch.sequence(), state.nextBatches().get(batch.member()));
@@ -541,9 +550,7 @@ final class Applier implements LogConsumer, Loop {
 
   private void onCommandResult(
       Command command, ApplyResult result, @Nullable RuntimeException failure) {
-    if (command instanceof Command.Audit check) {
-      checkConsistency(check);
-    }
+    checkConsistency(command, state.timeMs());
     metrics.onCommand(command, result.outcome());
     if (result.outcome() instanceof Outcome.Rejected rejection
         && rejection.code() == ErrorCode.RUNTIMEINCONSISTENCY
@@ -567,8 +574,11 @@ final class Applier implements LogConsumer, Loop {
   }
 
   /** Compares the leader's digest with this member's digest at the same zxid. */
-  private void checkConsistency(Command.Audit check) {
-    if (recentDigests.conflictsWith(check)) {
+  private void checkConsistency(Command command, long timeMs) {
+    if (command instanceof Command.Audit check
+        && checksConsistency
+        && (recentDigests.conflictsWith(check)
+            || missingWrites.onCheck(check.zxid(), state.zxid(), timeMs))) {
       diverged = true;
       divergenceHandler.accept(
           "consistency check failed: this member's tree differs from the leader's at zxid 0x"

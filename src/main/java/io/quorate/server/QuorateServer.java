@@ -218,7 +218,7 @@ public final class QuorateServer implements AutoCloseable {
     registerRpcHandler(LeaderRpc.MEMBER_STATUS, memberStatus::handleRequest);
     registerRpcHandler(LeaderRpc.LEASES, keys.leaseTracker()::handleRequest);
     checkpointer.setDurableListener(replicator::checkpointDurable);
-    options.divergence().ifPresent(coordinator::markDiverged);
+    options.divergence().ifPresent(this::markDiverged);
   }
 
   /**
@@ -229,9 +229,17 @@ public final class QuorateServer implements AutoCloseable {
   }
 
   private void onDivergence(String detail) {
-    LOG.error(detail);
-    coordinator.markDiverged(detail);
+    markDiverged(detail);
     options.divergenceHandler().accept(detail);
+  }
+
+  private void markDiverged(String detail) {
+    String message =
+        detail
+            + ". Keep a copy of its data directory, then rebuild it; if a majority reports this,"
+            + " first see docs/operating/recovery.md";
+    LOG.error(message);
+    coordinator.markDiverged(message);
   }
 
   private Applier.ChangeListener newChangeListener() {
@@ -323,6 +331,11 @@ public final class QuorateServer implements AutoCloseable {
   public void advertisePorts(int httpPort, int zookeeperPort) {
     memberStatus.setPorts(httpPort, zookeeperPort);
     sessions.tracker().onHttpOpened();
+  }
+
+  /** Replays a log even if the state differs from its leader's. Call it before {@link #start}. */
+  public void skipConsistencyChecks() {
+    applier.skipConsistencyChecks();
   }
 
   /** Leaves the initial cluster settings to a later member. Call it before {@link #start}. */

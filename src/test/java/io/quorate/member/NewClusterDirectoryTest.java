@@ -5,6 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.backup.BackupFile;
+import io.quorate.consensus.microraft.MicroRaftReplicator;
+import io.quorate.consensus.microraft.node.ConsensusConfig;
+import io.quorate.server.Clock;
+import io.quorate.server.QuorateServer;
+import io.quorate.server.RestoredState;
+import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
 import io.quorate.state.EtcdMigration;
@@ -16,6 +22,7 @@ import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.apply.StateMachine;
+import io.quorate.state.codec.EntryCodec;
 import io.quorate.state.kept.KeptVersion;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.kept.Past;
@@ -26,11 +33,14 @@ import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Digest;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
+import io.quorate.storage.encryption.Encryption;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
+import io.quorate.testing.Waits;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -39,6 +49,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -178,6 +189,45 @@ class NewClusterDirectoryTest {
     NewClusterDirectory.create(dir, 1, BACKUP);
 
     assertThat(recoveryPrompt(dir)).contains("one member only", "highest zxid", "2 clusters");
+  }
+
+  @Test
+  void recoveryReplaysPastAFailedConsistencyCheck() throws Exception {
+    var divergence = new CompletableFuture<String>();
+    var options =
+        new QuorateServer.Options(
+            1,
+            1,
+            ClusterSettings.DEFAULT,
+            Waits.TIMEOUT,
+            Waits.TIMEOUT,
+            Clock.SYSTEM,
+            ServerMetrics.NONE,
+            Optional.empty(),
+            divergence::complete,
+            divergence::completeExceptionally);
+    var replicator = MicroRaftReplicator.open(ConsensusConfig.builder(1, dir).build());
+    State state;
+    try (var store = Member.openStore(dir, Encryption.NONE);
+        var server = new QuorateServer(options, replicator, store, RestoredState.load(store))) {
+      server.start();
+      await().until(() -> server.coordinator().state().level() == FormatLevel.NEWEST);
+      var put = new KeyCommand.Transact(Txn.of(Txn.Put.of(SETTING_KEY, Bytes.EMPTY)));
+      state =
+          server
+              .coordinator()
+              .submit(Submission.of(Author.CLUSTER, new Command.OfKeys(put)))
+              .get()
+              .state();
+      var check =
+          new Command.Audit(
+              state.zxid(), FormatLevel.digestFunction(state.level()), new Digest(1, 2));
+      byte[] submission = EntryCodec.encodeSubmission(Submission.of(Author.CLUSTER, check));
+      replicator.propose(() -> EntryCodec.encodeUnsequenced(List.of(submission)));
+      assertThat(divergence).succeedsWithin(Waits.TIMEOUT);
+    }
+
+    assertThat(zxid(dir)).isEqualTo(state.zxid());
   }
 
   private static String recoveryPrompt(Path dataDir) {

@@ -14,6 +14,7 @@ import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
+import io.quorate.state.codec.EntryCodec;
 import io.quorate.state.codec.SnapshotCodec;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
@@ -133,6 +134,25 @@ class CoordinatorTest {
               e -> assertThat(e.reason()).isEqualTo(NotAppliedException.Reason.DIVERGED));
       assertThat(server.coordinator().read(Consistency.LOCAL)).isCompletedExceptionally();
       assertThat(server.coordinator().state().zxid()).isEqualTo(before.zxid());
+    }
+  }
+
+  @Test
+  void consistencyCheckInASkippedBatchIsCompared() {
+    try (TestServer server = TestServer.start()) {
+      State state = server.submit(create("a")).state();
+      var check =
+          new Command.Audit(
+              state.zxid(), FormatLevel.digestFunction(state.level()), new Digest(1, 2));
+      byte[] submission =
+          EntryCodec.encodeSubmission(Submission.of(Submission.Author.CLUSTER, check));
+      long sequenceAfterGap = 7;
+
+      server.replicator.propose(
+          () -> EntryCodec.encodeBatch(2, 1, sequenceAfterGap, List.of(submission)));
+
+      await().until(() -> server.coordinator().divergence().isPresent());
+      assertThat(server.coordinator().divergence().orElseThrow()).contains("rebuild");
     }
   }
 

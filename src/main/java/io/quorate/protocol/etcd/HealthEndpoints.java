@@ -31,7 +31,7 @@ final class HealthEndpoints {
 
   private static final List<String> LIVENESS_CHECKS = List.of(SERIALIZABLE_READ);
 
-  /** {@code data_corruption} always passes, because a member whose state has diverged exits. */
+  /** {@code data_corruption} always passes: a diverged member fails the read checks. */
   private static final List<String> READINESS_CHECKS =
       List.of("data_corruption", SERIALIZABLE_READ, LINEARIZABLE_READ);
 

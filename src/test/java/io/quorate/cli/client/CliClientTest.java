@@ -100,7 +100,7 @@ class CliClientTest {
       assertThat(result.status()).isEqualTo(CliException.EXIT_FAILED);
       assertThat(result.out().lines().filter(line -> !line.contains("huge pages")))
           .containsExactly(
-              "! member 1 cannot reach a majority: start members until a majority is running",
+              "! member 1 cannot reach a majority: start members until a majority is running, or see its log if one is",
               "! member 2 is unreachable from the other members: start it, or check its network and its disk",
               "! member 3 is unreachable from the other members: start it, or check its network and its disk",
               "! the cluster has no leader: start members until a majority is running; if a majority has lost its data, see docs/operating/recovery.md",
