@@ -153,10 +153,8 @@ final class CheckpointFile implements AutoCloseable {
       if (file.size() < lengthBytes) {
         throw new IOException("the file has " + file.size() + " bytes, expected " + lengthBytes);
       }
-      if (file.size() > lengthBytes) {
-        file.truncate(lengthBytes);
-        file.force(true);
-      }
+      file.truncate(lengthBytes);
+      file.force(true); // without a marker, the last process may have ended before its fsync
     }
     var checkpoint = new CheckpointFile(path, throttle, cipher);
     try {
@@ -182,6 +180,9 @@ final class CheckpointFile implements AutoCloseable {
       return 0;
     }
     FileCipher cipher = cipherOf(path, encryption);
+    if (cipher != null && Files.size(path) < EncryptedChannel.physicalOffset(HEADER_BYTES)) {
+      return 0;
+    }
     try (var file = new CheckpointFile(path, throttle, cipher)) {
       if (!file.store.hasMap(META_MAP)) {
         return 0;
