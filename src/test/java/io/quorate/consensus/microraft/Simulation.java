@@ -223,7 +223,7 @@ public final class Simulation {
       } catch (RuntimeException e) {
         // A failed member has already reported its failure; ignore exceptions while it stops.
         if (thread.alive) {
-          throw e;
+          thread.exceptionHandler.accept(e);
         }
       } finally {
         thread.running = false;
@@ -258,6 +258,11 @@ public final class Simulation {
 
     /** On a Raft thread: runs after each event of its process. */
     Runnable afterEvent = () -> {};
+
+    Consumer<RuntimeException> exceptionHandler =
+        e -> {
+          throw e;
+        };
 
     /** Supplies the delay of the tasks that this thread passes to its owner. */
     LongSupplier handoffNanos = () -> 0;
@@ -612,6 +617,7 @@ public final class Simulation {
           onMemberFailure(id, e);
           return;
         }
+        thread.exceptionHandler = replicator.member()::fail; // as in RaftThread
         replicator.addLeadershipListener(this::onLeadershipChange);
         if (scenario == null) {
           replicator.start(logConsumer);

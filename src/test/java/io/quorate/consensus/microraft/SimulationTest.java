@@ -9,6 +9,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs fixed seeds of the simulation; {@code tools/simulate} runs new ones. */
 class SimulationTest {
@@ -36,6 +38,21 @@ class SimulationTest {
     }
 
     assertThat(runner.acknowledged).isPositive();
+  }
+
+  /** A change of the simulation's random choices gives these seeds other traces. */
+  @ParameterizedTest(name = "{1}")
+  @CsvSource({
+    "22508005562, a crash tears the header of the first encrypted checkpoint",
+    "22508011882, the first checkpoint is loaded before it was synced",
+    "22508510040, an observer passes the snapshot that it is offered"
+  })
+  void seedsThatFoundBugsPass(long seed, String scenario) {
+    var runner = new SimulationRunner(errorAppender, dir);
+
+    runner.run(seed, SimulationRunner.STEPS);
+
+    assertThat(runner.acknowledged).as(scenario).isPositive();
   }
 
   @Test

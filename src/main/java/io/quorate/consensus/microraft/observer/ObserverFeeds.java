@@ -75,6 +75,8 @@ public final class ObserverFeeds {
     }
 
     void acknowledge(long index, long nowNanos) {
+      // Late frames of an earlier feed can take the observer past a snapshot that it is offered.
+      lastSentIndex = Math.max(lastSentIndex, index);
       while (!inFlight.isEmpty() && inFlight.element().lastIndex <= index) {
         inFlightBytes -= inFlight.remove().bytes;
         lastProgressNanos = nowNanos;
