@@ -223,7 +223,10 @@ public final class Simulation {
       } catch (RuntimeException e) {
         // A failed member has already reported its failure; ignore exceptions while it stops.
         if (thread.alive) {
-          thread.exceptionHandler.accept(e);
+          if (!(e instanceof UncheckedIOException diskError)) {
+            throw e;
+          }
+          thread.diskErrorHandler.accept(diskError);
         }
       } finally {
         thread.running = false;
@@ -259,7 +262,7 @@ public final class Simulation {
     /** On a Raft thread: runs after each event of its process. */
     Runnable afterEvent = () -> {};
 
-    Consumer<RuntimeException> exceptionHandler =
+    Consumer<UncheckedIOException> diskErrorHandler =
         e -> {
           throw e;
         };
@@ -617,7 +620,7 @@ public final class Simulation {
           onMemberFailure(id, e);
           return;
         }
-        thread.exceptionHandler = replicator.member()::fail; // as in RaftThread
+        thread.diskErrorHandler = replicator.member()::fail; // as in RaftThread
         replicator.addLeadershipListener(this::onLeadershipChange);
         if (scenario == null) {
           replicator.start(logConsumer);
