@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -37,6 +38,13 @@ public interface LogConsumer {
    * apply, but the applied index advances.
    */
   void onInternalEntry(long index);
+
+  /**
+   * Reports that this member was elected, before it timestamps its first entry.
+   *
+   * @param lastTimestampMs the last timestamp in the log after the snapshot, committed or not
+   */
+  default void onElected(OptionalLong lastTimestampMs) {}
 
   /**
    * Reports that a new leader's first entry was committed at {@code index}.

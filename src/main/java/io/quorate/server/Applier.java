@@ -30,6 +30,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -76,6 +77,10 @@ final class Applier implements LogConsumer, Loop {
   private final Consumer<String> divergenceHandler;
   private final UnaryOperator<byte[]> leaderRpcHandler;
   private final Environment environment;
+  private final Clock clock;
+
+  /** The log time of {@link #state}, for the replicator thread. */
+  private volatile long logTimeMs;
 
   /** Completes when the applier thread ends. */
   private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
@@ -160,6 +165,7 @@ final class Applier implements LogConsumer, Loop {
 
   Applier(
       Environment environment,
+      Clock clock,
       PublishedState published,
       Batcher batcher,
       Checkpointer checkpointer,
@@ -186,6 +192,8 @@ final class Applier implements LogConsumer, Loop {
     this.publishedKeys = state.keys();
     this.treeReplacements = state.treeReplacements();
     this.environment = environment;
+    this.clock = clock;
+    this.logTimeMs = state.timeMs();
     this.nextWarningNanos = environment.nanoTime();
   }
 
@@ -233,6 +241,11 @@ final class Applier implements LogConsumer, Loop {
   @Override
   public void onInternalEntry(long index) {
     enqueue(new Task.InternalEntry(index));
+  }
+
+  @Override
+  public void onElected(OptionalLong lastTimestampMs) {
+    clock.onElected(lastTimestampMs.orElse(logTimeMs));
   }
 
   @Override
@@ -442,6 +455,7 @@ final class Applier implements LogConsumer, Loop {
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);
     }
+    logTimeMs = state.timeMs();
     install.loaded.complete(true);
     treeReplacements = state.treeReplacements();
     appliedIndex = install.index;
@@ -598,6 +612,7 @@ final class Applier implements LogConsumer, Loop {
    */
   private void publish(long index, List<HistoryEntry> changes) {
     appliedIndex = index;
+    logTimeMs = state.timeMs();
     if (diverged) {
       unpublishedSteps.clear();
       return;

@@ -11,6 +11,9 @@ public interface Clock {
   /** Receives the leader's wall-clock time. Called on followers every 500 ms. */
   default void onLeaderTime(long leaderMs) {}
 
+  /** Receives the newest timestamp in the log when this member becomes the leader. */
+  default void onElected(long logMs) {}
+
   /** The system clocks. */
   Clock SYSTEM =
       new Clock() {

@@ -26,6 +26,10 @@ public final class GuardedClock implements Clock {
 
   private final Clock systemClock;
   private boolean initialized;
+
+  /** Whether this member has been the leader, or has heard its time, since startup. */
+  private boolean hasClusterTime;
+
   private long offsetMs;
   private long skewMs;
   private long skewSinceMs;
@@ -58,6 +62,20 @@ public final class GuardedClock implements Clock {
 
   @Override
   public synchronized void onLeaderTime(long leaderMs) {
+    hasClusterTime = true;
+    continueFrom(leaderMs);
+  }
+
+  /** The log can be much newer than the checkpoint, the only reference of a restarted member. */
+  @Override
+  public synchronized void onElected(long logMs) {
+    if (!hasClusterTime && logMs - wallMs() > MAX_JUMP_MS) {
+      continueFrom(logMs);
+    }
+    hasClusterTime = true;
+  }
+
+  private void continueFrom(long leaderMs) {
     long monotonic = systemClock.monotonicMs();
     initialized = true;
     offsetMs = leaderMs - monotonic;
@@ -67,14 +85,14 @@ public final class GuardedClock implements Clock {
   }
 
   /**
-   * Initializes the clock from the newest timestamp in the log. Must be called at startup, before
+   * Initializes the clock from the log time of the checkpoint. Must be called at startup, before
    * the first reading. A system clock that is behind the log is distrusted at first. One that is
    * ahead must be trusted, because the member's downtime is unknown.
    */
   public synchronized void initializeFromLog(long logMs) {
     long aheadMs = systemClock.wallMs() - logMs;
     if (aheadMs < -MAX_JUMP_MS) {
-      onLeaderTime(logMs);
+      continueFrom(logMs);
     } else if (logMs > 0 && aheadMs > DOWNTIME_WARNING_MS) {
       LOG.warn(
           "System clock is far ahead of the newest log entry: aheadDays={}. If the clock is wrong,"

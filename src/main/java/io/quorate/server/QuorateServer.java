@@ -204,6 +204,7 @@ public final class QuorateServer implements AutoCloseable {
     applier =
         new Applier(
             environment,
+            options.clock(),
             published,
             batcher,
             checkpointer,

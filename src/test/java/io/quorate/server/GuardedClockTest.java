@@ -106,4 +106,21 @@ class GuardedClockTest {
     assertThat(clock.wallMs()).isEqualTo(NOON + 500);
     assertThat(clock.skewMs()).isEqualTo(7_200_000);
   }
+
+  @Test
+  void restartedLeaderWithSlowClockContinuesFromItsLastEntry() {
+    clock.initializeFromLog(NOON - 1_000);
+    clock.onElected(NOON + 150_000);
+    advance(500);
+
+    assertThat(clock.wallMs()).isEqualTo(NOON + 150_500);
+  }
+
+  @Test
+  void electionKeepsACorrectionOfThePreviousLeader() {
+    clock.onLeaderTime(NOON);
+    clock.onElected(NOON + 150_000);
+
+    assertThat(clock.wallMs()).isEqualTo(NOON);
+  }
 }

@@ -1,6 +1,7 @@
 package io.quorate.consensus.microraft;
 
 import io.microraft.impl.RaftNodeImpl;
+import io.microraft.impl.log.RaftLog;
 import io.microraft.impl.statemachine.InternalCommitAware;
 import io.microraft.model.groupop.UpdateRaftGroupMembersOp;
 import io.microraft.model.log.LogEntry;
@@ -15,6 +16,8 @@ import io.quorate.consensus.microraft.store.RestoredLog;
 import io.quorate.consensus.microraft.store.SnapshotFiles;
 import java.io.InputStream;
 import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -191,6 +194,21 @@ final class CommitDispatcher implements StateMachine, InternalCommitAware {
 
   @Override
   public Object getNewTermOperation() {
+    context.logConsumer().onElected(lastTimestampMs());
     return new LogOperation.NewTerm(context.config().id(), context.config().clockMs().getAsLong());
+  }
+
+  private OptionalLong lastTimestampMs() {
+    RaftLog log = Objects.requireNonNull(context.node()).state().log();
+    for (long index = log.lastLogOrSnapshotIndex(); index > log.snapshotIndex(); index--) {
+      Object operation = log.getLogEntry(index).getOperation();
+      if (operation instanceof LogOperation.Entry entry) {
+        return OptionalLong.of(LogOperation.Entry.timestampMs(entry.encoded()));
+      }
+      if (operation instanceof LogOperation.NewTerm term) {
+        return OptionalLong.of(term.timestampMs());
+      }
+    }
+    return OptionalLong.empty();
   }
 }

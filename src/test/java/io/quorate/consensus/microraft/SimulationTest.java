@@ -44,6 +44,7 @@ class SimulationTest {
   @ParameterizedTest(name = "{1}")
   @CsvSource({
     "22508005562, a crash tears the header of the first encrypted checkpoint",
+    "22508006437, a restarted member with a slow clock is elected",
     "22508011882, the first checkpoint is loaded before it was synced",
     "22508510040, an observer passes the snapshot that it is offered"
   })
