@@ -29,7 +29,9 @@
     <campaigns>false</campaigns>
     <!-- C2 and a concurrent GC cost tests more CPU time than they save. The initial sizes avoid full GCs, and without C2
          the code cache would default to 48 MB, whose growth triggers them too. -->
-    <testJvmOptions>-Xms1g -Xmx2g -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</testJvmOptions>
+    <testJvmOptions>${hugePages} -Xms1g -Xmx2g -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</testJvmOptions>
+    <!-- Set on Linux. The default has no effect: javac rejects an empty argument. -->
+    <hugePages>-XX:-UseLargePages</hugePages>
     <!-- Without a locale, as in a container, a JVM cannot encode the non-ASCII file names and arguments of the tests. -->
     <testLocale>C.UTF-8</testLocale>
     <!-- Ends a test JVM that ignores the interrupt of JUnit's timeout (junit-platform.properties); 0 for no limit. -->
@@ -555,6 +557,7 @@
                  collector may have them all, and seldom begins. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseParallelGC</arg>
+            <arg>-J${hugePages}</arg>
             <arg>-J-Xms1g</arg>
             <arg>-J-Xmn600m</arg>
             <arg>-J-XX:MetaspaceSize=128m</arg>
@@ -626,7 +629,7 @@
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
-          <!-- 1.5 test JVMs per core, because tests also wait for I/O and timers. -->
+          <!-- 2 test JVMs per core, because tests also wait for I/O and timers. -->
           <execution>
             <id>count-test-jvms</id>
             <phase>validate</phase>
@@ -635,7 +638,7 @@
             </goals>
             <configuration>
               <cpuCount>testJvmsForCores</cpuCount>
-              <factor>1.5</factor>
+              <factor>2</factor>
             </configuration>
           </execution>
           <!-- At most 4: each needs up to 4 GB with its members. -DtestJvms=N overrides the result. -->
@@ -969,6 +972,18 @@
   </build>
 
   <profiles>
+    <!-- Page faults and TLB misses are expensive in a virtual machine. -->
+    <profile>
+      <id>huge-pages</id>
+      <activation>
+        <file>
+          <exists>/sys/kernel/mm/transparent_hugepage</exists>
+        </file>
+      </activation>
+      <properties>
+        <hugePages>-XX:+UseTransparentHugePages</hugePages>
+      </properties>
+    </profile>
     <!-- To share tests between JVMs, Maven has to load them itself, which an older JDK cannot. -->
     <profile>
       <id>one-test-jvm</id>
