@@ -321,6 +321,13 @@ public final class ConfigKeys {
           "Host names accepted in the `Host` header. IP addresses, `localhost`, this machine's host"
               + " name and the names in `quorate.members` are always accepted");
 
+  static final ConfigKey<Duration> WARM_UP =
+      define(
+          "quorate.warm-up",
+          "10s",
+          duration("0ms", "30s"),
+          "Maximum duration of the [warm-up](upgrading.md#warm-up) before a member reports ready");
+
   static final ConfigKey<Optional<String>> LOGIN_CLIENT_ID =
       define(
           "quorate.login.client-id",

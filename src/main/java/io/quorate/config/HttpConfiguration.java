@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
  * @param corsOrigins browser origins that may read responses
  * @param allowedHosts names accepted in the {@code Host} header, in addition to the member's own;
  *     {@code *} for any
+ * @param warmUp maximum duration of the JIT warm-up
  * @param loginClientId the OpenID Connect client with which users sign in
  * @param loginScopes the scopes that a sign-in requests
  * @param loginProviderOrigins origins that the console may connect to, in addition to the issuer's
@@ -24,6 +25,7 @@ public record HttpConfiguration(
     List<String> allowedOrigins,
     List<String> corsOrigins,
     List<String> allowedHosts,
+    Duration warmUp,
     Optional<String> loginClientId,
     List<String> loginScopes,
     List<String> loginProviderOrigins) {
@@ -57,6 +59,7 @@ public record HttpConfiguration(
         values.get(ConfigKeys.ALLOWED_ORIGINS),
         values.get(ConfigKeys.CORS_ORIGINS),
         values.get(ConfigKeys.ALLOWED_HOSTS),
+        values.get(ConfigKeys.WARM_UP),
         values.get(ConfigKeys.LOGIN_CLIENT_ID),
         values.get(ConfigKeys.LOGIN_SCOPES),
         values.get(ConfigKeys.LOGIN_PROVIDER_ORIGINS));

@@ -171,6 +171,7 @@ public final class MemberProcess implements AutoCloseable {
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()));
       builder.environment().put("QUORATE_ETCD_PORT", "-1"); // older releases ignore it
+      builder.environment().put("QUORATE_WARM_UP", "1s"); // enough for C1
       builder.environment().putAll(environment);
       Process process = builder.start();
       int plaintextPort =

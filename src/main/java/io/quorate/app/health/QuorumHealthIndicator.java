@@ -1,5 +1,6 @@
 package io.quorate.app.health;
 
+import io.quorate.app.warmup.WarmUp;
 import io.quorate.consensus.Replicator;
 import io.quorate.server.Coordinator;
 import io.quorate.server.GuardedClock;
@@ -12,10 +13,10 @@ import org.springframework.boot.health.contributor.Status;
 import org.springframework.stereotype.Component;
 
 /**
- * Readiness check: the member is not stalled, has heard from the leader recently and has applied up
- * to the leader's commit index, within {@link #MAX_LAG_ENTRIES}. After startup it must also have
- * caught up once in the current term, because entries from earlier terms are applied only together
- * with the leader's first entry, which follows them.
+ * Readiness check: the member is neither stalled nor warming up, has heard from the leader recently
+ * and has applied up to the leader's commit index, within {@link #MAX_LAG_ENTRIES}. After startup
+ * it must also have caught up once in the current term, because entries from earlier terms are
+ * applied only together with the leader's first entry, which follows them.
  */
 @Component("quorum")
 public final class QuorumHealthIndicator implements HealthIndicator {
@@ -25,12 +26,15 @@ public final class QuorumHealthIndicator implements HealthIndicator {
   private final Coordinator coordinator;
   private final ClusterAdmin cluster;
   private final GuardedClock clock;
+  private final WarmUp warmUp;
   private volatile boolean hasCaughtUp;
 
-  QuorumHealthIndicator(Coordinator coordinator, ClusterAdmin cluster, GuardedClock clock) {
+  QuorumHealthIndicator(
+      Coordinator coordinator, ClusterAdmin cluster, GuardedClock clock, WarmUp warmUp) {
     this.coordinator = coordinator;
     this.cluster = cluster;
     this.clock = clock;
+    this.warmUp = warmUp;
   }
 
   /** Readiness as a gauge value: 1 or 0. */
@@ -56,6 +60,7 @@ public final class QuorumHealthIndicator implements HealthIndicator {
     }
     boolean ready =
         hasCaughtUp
+            && !warmUp.isRunning()
             && coordinator.stallDetector().canServe()
             && lag.isPresent()
             && lag.getAsLong() <= MAX_LAG_ENTRIES;
@@ -65,6 +70,7 @@ public final class QuorumHealthIndicator implements HealthIndicator {
         .withDetail("applied", coordinator.appliedIndex())
         .withDetail("lag", lag.isPresent() ? lag.getAsLong() : "unknown")
         .withDetail("stalled", coordinator.stallDetector().isStalled())
+        .withDetail("warmingUp", warmUp.isRunning())
         .withDetail("clockDifferenceMs", clock.skewMs())
         .withDetail("diskRoom", replicator.headroom().hasReserve())
         .build();

@@ -132,16 +132,27 @@ public final class ReloadingCredentials implements AutoCloseable {
    * @param socket a connected socket; closed together with the returned one
    */
   public Socket upgradeClientSocket(Socket socket, String host) throws IOException {
+    SSLSocket secured = newClientSocket(socket, host);
+    SSLParameters parameters = secured.getSSLParameters();
+    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    secured.setSSLParameters(parameters);
+    secured.startHandshake();
+    return secured;
+  }
+
+  /**
+   * Upgrades a connection to a port of this process, whose address the certificate need not name.
+   */
+  public Socket upgradeConnectionToSelf(Socket socket) throws IOException {
+    return newClientSocket(socket, "localhost");
+  }
+
+  private SSLSocket newClientSocket(Socket socket, String host) throws IOException {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(new KeyManager[] {keyManager}, new TrustManager[] {trustManager}, null);
-      var secured =
-          (SSLSocket) context.getSocketFactory().createSocket(socket, host, socket.getPort(), true);
-      SSLParameters parameters = secured.getSSLParameters();
-      parameters.setEndpointIdentificationAlgorithm("HTTPS");
-      secured.setSSLParameters(parameters);
-      secured.startHandshake();
-      return secured;
+      return (SSLSocket)
+          context.getSocketFactory().createSocket(socket, host, socket.getPort(), true);
     } catch (GeneralSecurityException e) {
       throw new IOException("Cannot initialize TLS: " + e.getMessage(), e);
     }

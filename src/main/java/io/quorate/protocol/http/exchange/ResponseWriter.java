@@ -39,6 +39,11 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
     this.memoryBudget = memoryBudget;
   }
 
+  /** Returns a writer for the member's own requests. */
+  public ResponseWriter withoutRateLimits() {
+    return new ResponseWriter(coordinator, memoryBudget, RateLimiter.NONE);
+  }
+
   @Override
   public boolean supportsReturnType(MethodParameter returnType) {
     return Response.class.isAssignableFrom(returnType.getParameterType());

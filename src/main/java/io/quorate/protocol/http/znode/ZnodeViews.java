@@ -19,12 +19,8 @@ import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import io.quorate.state.tree.ZnodeTree;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -41,10 +37,6 @@ final class ZnodeViews {
   /** Maximum number of levels in a tree response, since many JSON parsers reject deeper nesting. */
   static final int MAX_TREE_LEVELS = 200;
 
-  private static final DateTimeFormatter HTTP_DATE =
-      DateTimeFormatter.ofPattern("EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ROOT)
-          .withZone(ZoneOffset.UTC);
-
   private ZnodeViews() {}
 
   /** Adds the ETag, version, modification time and ephemeral owner headers. */
@@ -52,14 +44,10 @@ final class ZnodeViews {
     response
         .etag(Etags.data(node))
         .header("Quorate-Version", Integer.toString(node.version()))
-        .header("Last-Modified", httpDate(Instant.ofEpochMilli(node.mtime())));
+        .header("Last-Modified", HttpDate.format(node.mtime()));
     return node.isEphemeral()
         ? response.header("Quorate-Ephemeral-Owner", Json.hex(node.ephemeralOwner()))
         : response;
-  }
-
-  static String httpDate(Instant time) {
-    return HTTP_DATE.format(time);
   }
 
   /**

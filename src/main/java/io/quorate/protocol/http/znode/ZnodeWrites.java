@@ -30,7 +30,6 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
@@ -243,7 +242,7 @@ final class ZnodeWrites {
     };
   }
 
-  private static Response writeResponse(WriteResult result) {
+  static Response writeResponse(WriteResult result) {
     return switch (result.outcome()) {
       case Outcome.Created created ->
           withStat(
@@ -263,7 +262,7 @@ final class ZnodeWrites {
     response
         .etag(Json.hex(stat.mzxid()))
         .header("Quorate-Version", Integer.toString(stat.version()))
-        .header("Last-Modified", ZnodeViews.httpDate(Instant.ofEpochMilli(stat.mtime())));
+        .header("Last-Modified", HttpDate.format(stat.mtime()));
     if (stat.ephemeralOwner() != 0) {
       response.header("Quorate-Ephemeral-Owner", Json.hex(stat.ephemeralOwner()));
     }

@@ -1,0 +1,118 @@
+package io.quorate.app.warmup;
+
+import io.quorate.config.MemberConfiguration;
+import io.quorate.protocol.http.connection.Https;
+import io.quorate.protocol.http.znode.WarmUpFilter;
+import io.quorate.server.Clock;
+import io.quorate.server.Coordinator;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.env.Environment;
+import org.springframework.stereotype.Component;
+
+/**
+ * Has the JIT compiler compile the HTTP request path before the member reports ready. Replication
+ * does the same for the log and the state machine.
+ *
+ * <p>The warm-up lasts only while the cluster applies writes, which shows that clients are being
+ * served. It therefore delays neither an idle cluster nor the recovery from an outage. Thread-safe.
+ */
+@Component
+public final class WarmUp {
+  static final long MIN_WRITES_PER_SECOND = 100;
+  static final long SAMPLE_INTERVAL_MS = 1_000;
+  private static final Logger LOG = LoggerFactory.getLogger(WarmUp.class);
+
+  private final MemberConfiguration configuration;
+  private final Environment environment;
+  private final Coordinator coordinator;
+  private final WarmUpFilter filter;
+  private final Https https;
+  private final Clock clock;
+  private volatile boolean running;
+  private long sampleMs;
+  private long sampleZxid;
+
+  WarmUp(
+      MemberConfiguration configuration,
+      Environment environment,
+      Coordinator coordinator,
+      WarmUpFilter filter,
+      Https https,
+      Clock clock) {
+    this.configuration = configuration;
+    this.environment = environment;
+    this.coordinator = coordinator;
+    this.filter = filter;
+    this.https = https;
+    this.clock = clock;
+    sampleMs = clock.monotonicMs();
+    sampleZxid = coordinator.state().zxid();
+  }
+
+  public boolean isRunning() {
+    return running;
+  }
+
+  /** Spring reports readiness only after this event. */
+  @EventListener(ApplicationReadyEvent.class)
+  void start() {
+    long durationMs = configuration.http().warmUp().toMillis();
+    if (durationMs > 0 && configuration.cluster().all().size() > 1 && sampleLoad()) {
+      running = true;
+      LOG.info(
+          "Warming up before reporting ready, as the cluster is under load: maxMs={}", durationMs);
+      long endMs = clock.monotonicMs() + durationMs;
+      Thread.ofPlatform().name("quorate-warm-up").daemon().start(() -> run(endMs));
+    }
+  }
+
+  @EventListener(ContextClosedEvent.class)
+  void stop() {
+    running = false;
+  }
+
+  private void run(long endMs) {
+    String contextPath =
+        environment.getProperty("server.servlet.context-path", "").replaceFirst("/$", "");
+    try (var client = new WarmUpClient(contextPath + filter.resource() + "/a/b")) {
+      client.connect(httpAddress(), https.credentials());
+      long requests = 0;
+      do {
+        requests += client.sendRequests();
+      } while (running
+          && clock.monotonicMs() < endMs
+          && (clock.monotonicMs() - sampleMs < SAMPLE_INTERVAL_MS || sampleLoad()));
+      LOG.info("Warm-up finished: requests={}", requests);
+    } catch (IOException e) {
+      LOG.info(
+          "Warm-up ended early; the first HTTP requests will be slower: error={}", e.toString());
+    } finally {
+      running = false;
+    }
+  }
+
+  /** Returns whether the cluster has been under load since the previous sample. */
+  private boolean sampleLoad() {
+    long writes = coordinator.state().zxid() - sampleZxid;
+    long elapsedMs = clock.monotonicMs() - sampleMs;
+    sampleZxid += writes;
+    sampleMs += elapsedMs;
+    return writes > 0 && writes >= MIN_WRITES_PER_SECOND * elapsedMs / 1_000;
+  }
+
+  private InetSocketAddress httpAddress() throws IOException {
+    String configured = environment.getProperty("server.address", "");
+    InetAddress address =
+        configured.isEmpty() ? configuration.listen() : InetAddress.getByName(configured);
+    return new InetSocketAddress(
+        address.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : address,
+        environment.getRequiredProperty("local.server.port", Integer.class));
+  }
+}
