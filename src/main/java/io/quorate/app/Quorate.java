@@ -2,7 +2,6 @@ package io.quorate.app;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import io.quorate.app.jvm.StartupJitDirectives;
 import io.quorate.app.training.TrainingRun;
 import io.quorate.config.MemberConfiguration;
 import java.io.IOException;
@@ -39,7 +38,6 @@ public class Quorate {
     if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof Logger root) {
       root.setLevel(Level.INFO);
     }
-    StartupJitDirectives.installAsync();
     Watchdog.start();
     // MicroRaft checks its invariants with assertions, so they stay enabled for its packages.
     ClassLoader.getSystemClassLoader().setPackageAssertionStatus("io.microraft", true);

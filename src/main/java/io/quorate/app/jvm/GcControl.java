@@ -6,6 +6,7 @@ import java.lang.management.ManagementFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import javax.management.JMException;
+import javax.management.ObjectName;
 
 /**
  * Makes HotSpot's garbage collector return free memory to the operating system. Sets manageable JVM
@@ -79,7 +80,12 @@ final class GcControl {
       vm.setVMOption(MAX_FREE_OPTION, originalMax);
       vm.setVMOption(MIN_FREE_OPTION, originalMin);
     }
-    DiagnosticCommand.run("systemTrimNativeHeap");
+    ManagementFactory.getPlatformMBeanServer()
+        .invoke(
+            new ObjectName("com.sun.management:type=DiagnosticCommand"),
+            "systemTrimNativeHeap",
+            new Object[0],
+            new String[0]);
   }
 
   /**

@@ -1,7 +1,4 @@
-/**
- * HotSpot tuning for startup time and memory footprint. Start with {@link
- * io.quorate.app.jvm.IdleMemoryReleaser}.
- */
+/** Returns the unused memory of the JVM to the operating system. */
 @NullMarked
 package io.quorate.app.jvm;
 
