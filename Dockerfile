@@ -14,7 +14,7 @@ ENV MALLOC_ARENA_MAX=2
 # Listen on all interfaces: a container's ports are reachable only if they are published.
 ENV QUORATE_LISTEN=0.0.0.0
 USER quorate
-# Build the AOT cache from a training run with clients. It speeds up startup and the first requests.
+# Build the AOT cache from a training run. It speeds up startup.
 COPY tools/lib/record-classes /app/
 RUN /app/record-classes "$(command -v java)" /app /home/quorate
 VOLUME /data

@@ -1,14 +1,13 @@
 package io.quorate.app.training;
 
 import io.quorate.config.ConfigValues;
-import io.quorate.protocol.etcd.GrpcTrainingClient;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ConnectException;
+import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,19 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The training run for the JVM's AOT cache, which stores loaded classes and method profiles:
+ * The training run for the JVM's AOT cache, which stores loaded classes:
  *
  * <pre>java -XX:AOTCacheOutput=FILE -jar quorate.jar rehearse DIRECTORY SECONDS</pre>
  *
- * <p>Runs a 3-member cluster and a standalone member in one process. Member 1 is a full server with
- * clients of every protocol; it is a follower for half of the run and then the leader. The other
- * members have only ZooKeeper clients.
+ * <p>Runs a 3-member cluster and a standalone member in one process. Member 1 is a full server that
+ * receives a few requests, first as a follower and then as the leader.
  *
  * <p>The run logs when the workload starts and ends ({@code tools/lib/record-classes} waits for
  * these lines), and the process stays alive until it is terminated. Not thread-safe.
  */
 public final class TrainingRun {
-  private static final int WRITERS = 4;
   private static final int VOTERS = 3;
 
   /** ID of the member that runs the full server. */
@@ -46,7 +43,7 @@ public final class TrainingRun {
   private static final long RETRY_DELAY_MS = 50;
 
   /** The first etcd request loads that server, which can take over 10 s on a busy machine. */
-  static final int CLIENT_TIMEOUT_MS = 60_000;
+  private static final int CLIENT_TIMEOUT_MS = 60_000;
 
   private final Path directory;
   private final int httpPort;
@@ -58,9 +55,6 @@ public final class TrainingRun {
   /** The ZooKeeper client ports of the voters, followed by that of the standalone member. */
   private final List<Integer> clientPorts;
 
-  private final HttpTrainingClient httpClient;
-  private long endNanos;
-
   public TrainingRun(Path directory) {
     this.directory = directory;
     List<Integer> ports = freePorts(2 * VOTERS + 3);
@@ -71,17 +65,6 @@ public final class TrainingRun {
             .mapToObj(id -> id + "@127.0.0.1:" + ports.get(id - 1))
             .collect(Collectors.joining(","));
     clientPorts = ports.subList(VOTERS, ports.size());
-    httpClient = new HttpTrainingClient(httpPort, etcdPort);
-  }
-
-  /** One iteration of a client's workload. */
-  private interface Iteration {
-    void run(int round) throws IOException;
-  }
-
-  /** A client's entire run, from connect to close. */
-  private interface Client {
-    void run() throws IOException;
   }
 
   /** Command-line arguments of the full server. */
@@ -107,21 +90,22 @@ public final class TrainingRun {
     starter.accept(new ConfigValues(baseConfiguration("alone", clientPorts.getLast())));
     try {
       for (int leader : List.of(FULL_SERVER_ID + 1, FULL_SERVER_ID)) {
-        endNanos = System.nanoTime();
-        startClient(() -> transferLeadership(leader)).join();
-        endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds) / 2;
-        for (Thread client : startClients()) {
-          client.join();
-        }
+        transferLeadership(leader);
+        long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds) / 2;
+        do {
+          sendRequests();
+        } while (System.nanoTime() - endNanos < 0);
       }
+    } catch (IOException e) {
+      log().warn("Training run client failed: error={}", e.toString());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     log().info("The training run is over");
   }
 
-  private void transferLeadership(int leader) throws IOException {
-    httpClient.transferLeadership(leader);
+  private void transferLeadership(int leader) throws IOException, InterruptedException {
+    send(httpPort, "POST", "/cluster/leader", "{\"id\":" + leader + "}");
     log()
         .info(
             "The training run has clients at http://127.0.0.1:{}, led by member {}",
@@ -142,19 +126,6 @@ public final class TrainingRun {
             "quorate.listen", "127.0.0.1",
             "quorate.zookeeper.port", Integer.toString(clientPort),
             "quorate.data-dir", directory.resolve(name).toString()));
-  }
-
-  private List<Thread> startClients() {
-    var clients = new ArrayList<Thread>();
-    for (int i = 0; i < WRITERS; i++) {
-      String path = "/znodes/rehearsal-" + i;
-      clients.add(startClient(() -> repeat(round -> httpClient.writeAndRead(path, round))));
-    }
-    clients.add(startClient(() -> repeat(httpClient::acquireAndReleaseLock)));
-    clients.add(startClient(() -> repeat(httpClient::putAndGetEtcdKey)));
-    clients.add(startClient(this::runGrpcClient));
-    clientPorts.forEach(port -> clients.add(startClient(() -> runZooKeeperClient(port))));
-    return clients;
   }
 
   /** Must not be called before the member has configured logging. */
@@ -180,53 +151,37 @@ public final class TrainingRun {
     return ports;
   }
 
-  private Thread startClient(Client client) {
-    return Thread.ofPlatform().name("rehearsal").start(() -> runWithRetries(client));
+  private void sendRequests() throws IOException, InterruptedException {
+    send(httpPort, "PUT", "/znodes/training", "1");
+    send(httpPort, "GET", "/znodes/training", "");
+    send(httpPort, "GET", "/actuator/health/readiness", "");
+    send(etcdPort, "POST", "/v3/kv/put", "{\"key\":\"YQ==\"}");
+    send(etcdPort, "POST", "/v3/kv/range", "{\"key\":\"YQ==\"}");
   }
 
-  /** Retries transient errors. A failed client stops alone; the others are still recorded. */
-  private void runWithRetries(Client client) {
-    try {
-      while (true) {
-        try {
-          client.run();
-          return;
-        } catch (ConnectException | EOFException | HttpTrainingClient.RetryableException e) {
-          if (System.nanoTime() - endNanos > RETRY_TIMEOUT_NANOS) {
-            throw e;
-          }
-          Thread.sleep(RETRY_DELAY_MS);
+  private static void send(int port, String method, String path, String body)
+      throws IOException, InterruptedException {
+    long deadlineNanos = System.nanoTime() + RETRY_TIMEOUT_NANOS;
+    while (true) {
+      try {
+        var connection =
+            (HttpURLConnection)
+                URI.create("http://127.0.0.1:" + port + path).toURL().openConnection();
+        connection.setRequestMethod(method);
+        connection.setReadTimeout(CLIENT_TIMEOUT_MS);
+        if (!body.isEmpty()) {
+          connection.setDoOutput(true);
+          connection.setRequestProperty("Content-Type", "application/json");
+          connection.getOutputStream().write(body.getBytes(StandardCharsets.UTF_8));
         }
+        connection.getInputStream().close(); // throws on an error status
+        return;
+      } catch (IOException e) {
+        if (System.nanoTime() - deadlineNanos > 0) {
+          throw e;
+        }
+        Thread.sleep(RETRY_DELAY_MS);
       }
-    } catch (IOException e) {
-      log().warn("Training run client failed: error={}", e.toString());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private void repeat(Iteration iteration) throws IOException {
-    for (int i = 0; i == 0 || System.nanoTime() < endNanos; i++) {
-      iteration.run(i);
-    }
-  }
-
-  private static Socket connect(int port) throws IOException {
-    var socket = new Socket(InetAddress.getLoopbackAddress(), port);
-    socket.setTcpNoDelay(true);
-    socket.setSoTimeout(CLIENT_TIMEOUT_MS);
-    return socket;
-  }
-
-  private void runGrpcClient() throws IOException {
-    try (Socket socket = connect(etcdPort)) {
-      repeat(new GrpcTrainingClient(socket)::runRound);
-    }
-  }
-
-  private void runZooKeeperClient(int port) throws IOException {
-    try (Socket socket = connect(port)) {
-      repeat(new ZooKeeperTrainingClient(socket)::runRound);
     }
   }
 }

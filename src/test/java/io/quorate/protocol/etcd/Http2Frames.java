@@ -8,8 +8,8 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 
 /**
- * Minimal client-side HTTP/2 framing, for {@link GrpcTrainingClient} and tests. An HTTP/2 client
- * library would end up in the class cache, all of which the JVM loads at every start.
+ * Minimal client-side HTTP/2 framing, for tests. An HTTP/2 client library would end up in the class
+ * cache, all of which the JVM loads at every start.
  *
  * <p>Source: RFC 9113.
  */
