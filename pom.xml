@@ -27,9 +27,10 @@
     <!-- Tests that need minutes, real networks or root; the profile "campaigns" runs them. -->
     <skippedTests>campaign</skippedTests>
     <campaigns>false</campaigns>
+    <testJvmsPerCore>2</testJvmsPerCore>
     <!-- C2 and a concurrent GC cost tests more CPU time than they save. The initial sizes avoid full GCs, and without C2
-         the code cache would default to 48 MB, whose growth triggers them too. -->
-    <testJvmOptions>${hugePages} -Xms1g -Xmx2g -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</testJvmOptions>
+         the code cache would default to 48 MB, whose growth triggers them too. Member processes do verify the bytecode. -->
+    <testJvmOptions>${hugePages} -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Xms1g -Xmx2g -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</testJvmOptions>
     <!-- Set on Linux. The default has no effect: javac rejects an empty argument. -->
     <hugePages>-XX:-UseLargePages</hugePages>
     <!-- Without a locale, as in a container, a JVM cannot encode the non-ASCII file names and arguments of the tests. -->
@@ -629,7 +630,7 @@
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
-          <!-- 2 test JVMs per core, because tests also wait for I/O and timers. -->
+          <!-- More test JVMs than cores, because tests also wait for I/O and timers. -->
           <execution>
             <id>count-test-jvms</id>
             <phase>validate</phase>
@@ -638,7 +639,7 @@
             </goals>
             <configuration>
               <cpuCount>testJvmsForCores</cpuCount>
-              <factor>2</factor>
+              <factor>${testJvmsPerCore}</factor>
             </configuration>
           </execution>
           <!-- At most 4: each needs up to 4 GB with its members. -DtestJvms=N overrides the result. -->
@@ -1028,6 +1029,8 @@
       <properties>
         <skippedTests>exclusive</skippedTests>
         <campaigns>true</campaigns>
+        <!-- Most campaigns also start 3 members. -->
+        <testJvmsPerCore>1.5</testJvmsPerCore>
         <uncheckedSources>none</uncheckedSources>
       </properties>
       <build>

@@ -8,8 +8,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 
 /**
- * Minimal client-side HTTP/2 framing, for tests. An HTTP/2 client library would end up in the class
- * cache, all of which the JVM loads at every start.
+ * Minimal client-side HTTP/2 framing, for frames that a client library would not send.
  *
  * <p>Source: RFC 9113.
  */

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http;
 
 import io.quorate.protocol.http.exchange.Json;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -76,7 +77,8 @@ public final class RawHttpClient {
       }
       socket.getOutputStream().write(out.toByteArray());
       socket.getOutputStream().flush();
-      return RawResponse.read(socket.getInputStream(), method.equals("HEAD"));
+      return RawResponse.read(
+          new BufferedInputStream(socket.getInputStream()), method.equals("HEAD"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
