@@ -29,8 +29,8 @@
     <campaigns>false</campaigns>
     <testJvmsPerCore>2</testJvmsPerCore>
     <!-- C2 and a concurrent GC cost tests more CPU time than they save. The initial sizes avoid full GCs, and without C2
-         the code cache would default to 48 MB, whose growth triggers them too. Member processes do verify the bytecode. -->
-    <testJvmOptions>${hugePages} -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Xms1g -Xmx2g -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</testJvmOptions>
+         the code cache would default to 48 MB, whose growth triggers them too. -->
+    <testJvmOptions>${hugePages} -Xms1g -Xmx2g -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</testJvmOptions>
     <!-- Set on Linux. The default has no effect: javac rejects an empty argument. -->
     <hugePages>-XX:-UseLargePages</hugePages>
     <!-- Without a locale, as in a container, a JVM cannot encode the non-ASCII file names and arguments of the tests. -->
