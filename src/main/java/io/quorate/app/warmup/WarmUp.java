@@ -20,8 +20,8 @@ import org.springframework.stereotype.Component;
  * Has the JIT compiler compile the HTTP request path before the member reports ready. Replication
  * does the same for the log and the state machine.
  *
- * <p>The warm-up lasts only while the cluster applies writes, which shows that clients are being
- * served. It therefore delays neither an idle cluster nor the recovery from an outage. Thread-safe.
+ * <p>The warm-up lasts only while this member applies writes, so an idle cluster skips it. Replayed
+ * writes count too. Thread-safe.
  */
 @Component
 public final class WarmUp {
