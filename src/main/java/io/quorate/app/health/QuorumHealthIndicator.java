@@ -29,7 +29,7 @@ public final class QuorumHealthIndicator implements HealthIndicator {
   private final WarmUp warmUp;
   private volatile boolean hasCaughtUp;
 
-  QuorumHealthIndicator(
+  public QuorumHealthIndicator(
       Coordinator coordinator, ClusterAdmin cluster, GuardedClock clock, WarmUp warmUp) {
     this.coordinator = coordinator;
     this.cluster = cluster;

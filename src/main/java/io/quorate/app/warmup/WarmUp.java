@@ -35,9 +35,9 @@ public final class WarmUp {
   private final WarmUpFilter filter;
   private final Https https;
   private final Clock clock;
-  private volatile boolean running;
+  private volatile long endMs;
+  private volatile long sampleZxid;
   private long sampleMs;
-  private long sampleZxid;
 
   WarmUp(
       MemberConfiguration configuration,
@@ -52,33 +52,39 @@ public final class WarmUp {
     this.filter = filter;
     this.https = https;
     this.clock = clock;
+    boolean enabled =
+        configuration.http().warmUp().isPositive() && configuration.cluster().all().size() > 1;
+    endMs = enabled ? Long.MAX_VALUE : Long.MIN_VALUE;
     sampleMs = clock.monotonicMs();
-    sampleZxid = coordinator.state().zxid();
+    // state() would hold up the web server's start while a snapshot loads.
+    coordinator.whenZxid(0).thenAccept(state -> sampleZxid = state.zxid());
   }
 
+  /** Also true until {@link #start} has decided, so that readiness does not flap. */
   public boolean isRunning() {
-    return running;
+    return clock.monotonicMs() < endMs;
   }
 
   /** Spring reports readiness only after this event. */
   @EventListener(ApplicationReadyEvent.class)
   void start() {
     long durationMs = configuration.http().warmUp().toMillis();
-    if (durationMs > 0 && configuration.cluster().all().size() > 1 && sampleLoad()) {
-      running = true;
+    if (isRunning() && sampleLoad()) {
+      endMs = clock.monotonicMs() + durationMs;
       LOG.info(
           "Warming up before reporting ready, as the cluster is under load: maxMs={}", durationMs);
-      long endMs = clock.monotonicMs() + durationMs;
-      Thread.ofPlatform().name("quorate-warm-up").daemon().start(() -> run(endMs));
+      Thread.ofPlatform().name("quorate-warm-up").daemon().start(this::run);
+    } else {
+      stop();
     }
   }
 
   @EventListener(ContextClosedEvent.class)
   void stop() {
-    running = false;
+    endMs = Long.MIN_VALUE;
   }
 
-  private void run(long endMs) {
+  private void run() {
     String contextPath =
         environment.getProperty("server.servlet.context-path", "").replaceFirst("/$", "");
     try (var client = new WarmUpClient(contextPath + filter.resource() + "/a/b")) {
@@ -86,23 +92,23 @@ public final class WarmUp {
       long requests = 0;
       do {
         requests += client.sendRequests();
-      } while (running
-          && clock.monotonicMs() < endMs
+      } while (isRunning()
           && (clock.monotonicMs() - sampleMs < SAMPLE_INTERVAL_MS || sampleLoad()));
       LOG.info("Warm-up finished: requests={}", requests);
     } catch (IOException e) {
       LOG.info(
           "Warm-up ended early; the first HTTP requests will be slower: error={}", e.toString());
     } finally {
-      running = false;
+      stop();
     }
   }
 
   /** Returns whether the cluster has been under load since the previous sample. */
   private boolean sampleLoad() {
-    long writes = coordinator.state().zxid() - sampleZxid;
+    long zxid = coordinator.state().zxid();
+    long writes = zxid - sampleZxid;
     long elapsedMs = clock.monotonicMs() - sampleMs;
-    sampleZxid += writes;
+    sampleZxid = zxid;
     sampleMs += elapsedMs;
     return writes > 0 && writes >= MIN_WRITES_PER_SECOND * elapsedMs / 1_000;
   }

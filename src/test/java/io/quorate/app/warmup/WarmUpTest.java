@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.app.health.QuorumHealthIndicator;
 import io.quorate.config.AuditLevel;
 import io.quorate.config.ConfigValues;
 import io.quorate.config.MemberConfiguration;
@@ -11,12 +12,17 @@ import io.quorate.protocol.http.WebServer;
 import io.quorate.protocol.http.connection.Https;
 import io.quorate.protocol.http.znode.WarmUpFilter;
 import io.quorate.security.tls.ReloadingCredentials;
+import io.quorate.server.Clock;
+import io.quorate.server.GuardedClock;
+import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.limit.RateLimiter;
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.testing.Clocks;
 import io.quorate.testing.TestCertificateAuthority;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -26,7 +32,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.core.env.Environment;
+import org.springframework.mock.env.MockEnvironment;
 
 class WarmUpTest {
   private static final String MEMBERS = "1@127.0.0.1:1,2@127.0.0.1:2,3@127.0.0.1:3";
@@ -52,6 +58,28 @@ class WarmUpTest {
     nowMs.addAndGet(500);
 
     await().until(() -> !warmUp.isRunning());
+  }
+
+  @Test
+  void memberIsUnreadyFromItsStartToTheDeadlineEvenIfRequestsHang() throws IOException {
+    try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      WarmUp warmUp = create(MEMBERS, "500ms", silent.getLocalPort());
+      var readiness =
+          new QuorumHealthIndicator(
+              WEB.member.coordinator(),
+              WEB.bean(ClusterAdmin.class),
+              new GuardedClock(Clock.SYSTEM),
+              warmUp);
+      write(1);
+      WEB.member.coordinator().sync().join();
+      assertThat(readiness.ready()).isZero();
+      warmUp.start();
+      assertThat(readiness.ready()).isZero();
+
+      nowMs.addAndGet(500);
+
+      assertThat(readiness.ready()).isOne();
+    }
   }
 
   @Test
@@ -115,24 +143,27 @@ class WarmUpTest {
   }
 
   private WarmUp startAfterWrites(String members, String duration, int writes) {
-    var values =
-        new ConfigValues(
-            Map.of("quorate.id", "1", "quorate.members", members, "quorate.warm-up", duration));
-    var warmUp =
-        new WarmUp(
-            MemberConfiguration.from(values),
-            WEB.bean(Environment.class),
-            WEB.member.coordinator(),
-            WEB.bean(WarmUpFilter.class),
-            WEB.bean(Https.class),
-            Clocks.of(
-                () -> {
-                  clockReadings.incrementAndGet();
-                  return nowMs.get();
-                }));
+    WarmUp warmUp = create(members, duration, WEB.port);
     write(writes);
     warmUp.start();
     return warmUp;
+  }
+
+  private WarmUp create(String members, String duration, int port) {
+    var values =
+        new ConfigValues(
+            Map.of("quorate.id", "1", "quorate.members", members, "quorate.warm-up", duration));
+    return new WarmUp(
+        MemberConfiguration.from(values),
+        new MockEnvironment().withProperty("local.server.port", Integer.toString(port)),
+        WEB.member.coordinator(),
+        WEB.bean(WarmUpFilter.class),
+        WEB.bean(Https.class),
+        Clocks.of(
+            () -> {
+              clockReadings.incrementAndGet();
+              return nowMs.get();
+            }));
   }
 
   private static void write(long count) {
