@@ -226,12 +226,14 @@ final class BenchCluster implements AutoCloseable {
     processes.get(index).stop();
     restart(index);
     if (system == SystemUnderTest.QUORATE) {
-      int port = httpPorts().get(index);
+      String url = "http://127.0.0.1:" + httpPorts().get(index) + "/actuator/health/readiness";
+      var request = HttpRequest.newBuilder(URI.create(url)).build();
       await("readiness")
           .atMost(Duration.ofNanos(START_TIMEOUT_NANOS))
           .ignoreExceptionsInstanceOf(IOException.class)
           .until(
-              () -> field(http(port, "/actuator/health/readiness", null), "status").equals("UP"));
+              () -> CONTROL_CLIENT.send(request, HttpResponse.BodyHandlers.discarding()),
+              response -> response.statusCode() == 200);
     }
   }
 
