@@ -63,10 +63,11 @@ final class EtcdLifecycle implements SmartLifecycle {
   private final ObjectProvider<PrometheusMeterRegistry> metrics;
   private final MicrometerMetrics memberMetrics;
 
-  /** Guarded by {@code this}, like the next three fields. */
+  private final @Nullable BoundPort metricsPort;
+
+  /** Guarded by {@code this}, like the next two fields. */
   private @Nullable BoundPort boundPort;
 
-  private @Nullable BoundPort metricsPort;
   private @Nullable EtcdServer etcdServer;
 
   private boolean running;
@@ -103,12 +104,13 @@ final class EtcdLifecycle implements SmartLifecycle {
             ? new RevisionRetention(retention.count(), retention.bytes())
             : RevisionRetention.BY_AGE);
     configuration.etcd().port().filter(port -> port > 0).ifPresent(this::requireFreePort);
-    configuration.etcd().metricsAddress().ifPresent(this::bindMetricsPort);
+    metricsPort =
+        configuration.etcd().metricsAddress().map(EtcdLifecycle::bindMetricsPort).orElse(null);
   }
 
-  private synchronized void bindMetricsPort(InetSocketAddress address) {
+  private static BoundPort bindMetricsPort(InetSocketAddress address) {
     try {
-      metricsPort = BoundPort.bind(address.getAddress(), address.getPort());
+      return BoundPort.bind(address.getAddress(), address.getPort());
     } catch (IOException e) {
       throw new StartupException(
           "Cannot bind the etcd metrics port " + address.getPort() + ": " + e.getMessage() + ".",
@@ -147,7 +149,9 @@ final class EtcdLifecycle implements SmartLifecycle {
         serve(port);
       }
     } catch (IOException | RuntimeException e) {
-      LOG.error("Failed to start the etcd server", e);
+      if (isRunning()) {
+        LOG.error("Failed to start the etcd server", e);
+      }
       stop(); // otherwise clients would hang in the accept backlog
     }
   }
@@ -158,10 +162,17 @@ final class EtcdLifecycle implements SmartLifecycle {
         || !server.coordinator().state().keys().isEmpty();
   }
 
-  private synchronized void serve(BoundPort port) throws IOException {
-    if (running) {
-      etcdServer = EtcdServer.serve(port, Optional.ofNullable(metricsPort), options(), member());
+  /** Starts the server outside the lock, so that a shutdown does not wait for its class loading. */
+  private void serve(BoundPort port) throws IOException {
+    EtcdServer started =
+        EtcdServer.serve(port, Optional.ofNullable(metricsPort), options(), member());
+    synchronized (this) {
+      if (running) {
+        etcdServer = started;
+        return;
+      }
     }
+    started.close();
   }
 
   private synchronized @Nullable BoundPort bind() {
