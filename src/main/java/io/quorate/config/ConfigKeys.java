@@ -326,7 +326,7 @@ public final class ConfigKeys {
           "quorate.warm-up",
           "10s",
           duration("0ms", "30s"),
-          "Maximum duration of the [warm-up](upgrading.md#warm-up) before a member reports ready");
+          "Maximum duration of the [warm-up](upgrading.md#warm-up) before readiness; `0ms` disables it");
 
   static final ConfigKey<Optional<String>> LOGIN_CLIENT_ID =
       define(

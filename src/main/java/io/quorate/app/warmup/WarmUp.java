@@ -96,8 +96,10 @@ public final class WarmUp {
           && (clock.monotonicMs() - sampleMs < SAMPLE_INTERVAL_MS || sampleLoad()));
       LOG.info("Warm-up finished: requests={}", requests);
     } catch (IOException e) {
-      LOG.info(
-          "Warm-up ended early; the first HTTP requests will be slower: error={}", e.toString());
+      if (isRunning()) {
+        LOG.info(
+            "Warm-up ended early; the first HTTP requests will be slower: error={}", e.toString());
+      }
     } finally {
       stop();
     }
