@@ -19,27 +19,32 @@ import org.jspecify.annotations.Nullable;
 public final class HistoryCursor {
   private final ZPath path;
   private final Scope scope;
+  private final long maxRemainderBytes;
   private EventPosition position;
 
   /**
-   * The part of a history entry that did not fit into the last batch, cached so that a large entry
-   * is decoded only once.
+   * The next events of a history entry that did not fit into the last batch, cached so that a large
+   * entry is not decoded for every batch.
    */
   private @Nullable Remainder remainder;
 
   /**
    * @param after the position of the last event that the caller has seen
+   * @param maxRemainderBytes a soft limit on {@link #remainderBytes}
    */
-  public HistoryCursor(ZPath path, Scope scope, EventPosition after) {
+  public HistoryCursor(ZPath path, Scope scope, EventPosition after, long maxRemainderBytes) {
     this.path = path;
     this.scope = scope;
     this.position = after;
+    this.maxRemainderBytes = maxRemainderBytes;
   }
 
   /**
-   * @param weightBytes the size of all events of the entry
+   * @param weightBytes the size of {@code events}
+   * @param endsEntry whether the entry has no later events
    */
-  private record Remainder(List<TreeEvent> events, int nextIndex, long weightBytes) {}
+  private record Remainder(
+      List<TreeEvent> events, int nextIndex, long weightBytes, boolean endsEntry) {}
 
   /**
    * A batch of events in log order.
@@ -108,8 +113,7 @@ public final class HistoryCursor {
     while (remainder != null || entries.nextOffset() && entries.zxid() <= untilZxid) {
       List<TreeEvent> events = remainder == null ? entries.value().events() : remainder.events;
       int i = remainder == null ? 0 : remainder.nextIndex;
-      long weight = remainder == null ? -1 : remainder.weightBytes;
-      boolean resumed = remainder != null;
+      Remainder resumed = remainder;
       remainder = null;
       for (; i < events.size(); i++) {
         TreeEvent event = events.get(i);
@@ -117,27 +121,40 @@ public final class HistoryCursor {
           continue;
         }
         if (batch.size() >= maxEvents || bytes >= maxBytes) {
-          remainder = new Remainder(events, i, weight >= 0 ? weight : weightBytes(events));
+          remainder =
+              resumed == null
+                  ? remainderOf(events, i)
+                  : new Remainder(events, i, resumed.weightBytes, resumed.endsEntry);
           return new Batch(batch, false);
         }
         batch.add(event);
         bytes += weightBytes(event);
         position = event.position();
       }
-      if (!events.isEmpty()) {
+      boolean endsEntry = resumed == null || resumed.endsEntry;
+      if (endsEntry && !events.isEmpty()) {
         position = EventPosition.after(events.get(0).position().zxid());
       }
-      if (resumed) {
+      if (resumed != null) {
         if (!readable || !isRetained(position, state.history())) {
           return new Batch(batch, false);
         }
-        entries = state.history().from(position.zxid() + 1);
+        entries = state.history().from(position.zxid() + (endsEntry ? 1 : 0));
       }
     }
     if (untilZxid > position.zxid()) {
       position = EventPosition.after(untilZxid);
     }
     return new Batch(batch, true);
+  }
+
+  private Remainder remainderOf(List<TreeEvent> events, int start) {
+    int end = start;
+    long bytes = 0;
+    do {
+      bytes += weightBytes(events.get(end++));
+    } while (end < events.size() && bytes < maxRemainderBytes);
+    return new Remainder(List.copyOf(events.subList(start, end)), 0, bytes, end == events.size());
   }
 
   /** Estimates the heap that {@code events} retain while they are queued. */

@@ -26,7 +26,8 @@ class HistoryCursorTest {
           var random = new Random(seed);
           State state = State.initial(ClusterSettings.DEFAULT);
           long first = state.zxid();
-          var cursor = new HistoryCursor(ZPath.ROOT, Scope.NODE, EventPosition.after(first));
+          var cursor =
+              new HistoryCursor(ZPath.ROOT, Scope.NODE, EventPosition.after(first), Long.MAX_VALUE);
           List<Long> seen = new ArrayList<>();
           while (state.zxid() < first + 200) {
             for (int writes = random.nextInt(20); writes >= 0; writes--) {

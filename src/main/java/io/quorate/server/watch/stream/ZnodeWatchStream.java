@@ -46,6 +46,9 @@ public final class ZnodeWatchStream {
   private static final int MAX_BATCH_EVENTS = 256;
   private static final long MAX_BATCH_BYTES = 16 << 10;
 
+  /** The unsent events of a large write may take 1/16 of the client's memory budget, per copy. */
+  private static final int REMAINDER_DIVISOR = 16;
+
   /** Limits how many streams read the history concurrently. */
   private static final ConcurrencyLimiter HISTORY_READ_LIMITER = ConcurrencyLimiter.forHalfOfCpus();
 
@@ -164,7 +167,7 @@ public final class ZnodeWatchStream {
     this.reader = reader;
     this.sink = sink;
     this.lastBookmarkNanos = sources.environment.nanoTime();
-    this.cursor = new HistoryCursor(path, scope, after);
+    this.cursor = newCursor(after);
     this.initial = initial;
     this.startZxid = start.zxid();
     this.access = new AccessMonitor(path, reader.identities, start.policies());
@@ -223,6 +226,11 @@ public final class ZnodeWatchStream {
         new ZnodeWatchStream(sources, spec, reader, sink, after, remaining, dispatched));
   }
 
+  private HistoryCursor newCursor(EventPosition after) {
+    return new HistoryCursor(
+        path, scope, after, sources.clientMemory.maxClientBytes() / REMAINDER_DIVISOR);
+  }
+
   private static Scope subscribedScope(WatchSpec spec) {
     return spec.scope == Scope.SUBTREE ? Scope.SUBTREE_WITH_ACLS : spec.scope;
   }
@@ -237,7 +245,7 @@ public final class ZnodeWatchStream {
 
   /** Whether an event after {@code since} has lost its value in a purge. */
   private static boolean replaysPurgedValue(WatchSpec spec, EventPosition since, State state) {
-    var cursor = new HistoryCursor(spec.path, subscribedScope(spec), since);
+    var cursor = new HistoryCursor(spec.path, subscribedScope(spec), since, Long.MAX_VALUE);
     Optional<HistoryCursor.Batch> batch;
     do {
       HISTORY_READ_LIMITER.acquire();
@@ -448,7 +456,7 @@ public final class ZnodeWatchStream {
     if (queue.tryBeginWrite(weightBytes)) {
       return batch;
     }
-    cursor = new HistoryCursor(path, scope, before);
+    cursor = newCursor(before);
     awaitedBytes = weightBytes;
     return Optional.of(new HistoryCursor.Batch(List.of(), false));
   }
