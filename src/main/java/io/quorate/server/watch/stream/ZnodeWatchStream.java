@@ -246,19 +246,12 @@ public final class ZnodeWatchStream {
   /** Whether an event after {@code since} has lost its value in a purge. */
   private static boolean replaysPurgedValue(WatchSpec spec, EventPosition since, State state) {
     var cursor = new HistoryCursor(spec.path, subscribedScope(spec), since, Long.MAX_VALUE);
-    Optional<HistoryCursor.Batch> batch;
-    do {
-      HISTORY_READ_LIMITER.acquire();
-      try {
-        batch = cursor.next(state, state.kept().lastPurgeZxid(), MAX_BATCH_EVENTS, MAX_BATCH_BYTES);
-      } finally {
-        HISTORY_READ_LIMITER.release();
-      }
-      if (batch.isPresent() && hasPurgedValue(batch.get())) {
-        return true;
-      }
-    } while (batch.isPresent() && !batch.get().caughtUp());
-    return false;
+    return HistorySearch.anyMatch(
+        cursor,
+        state,
+        state.kept().lastPurgeZxid(),
+        HISTORY_READ_LIMITER,
+        ZnodeWatchStream::hasPurgedValue);
   }
 
   /** Such an event must not be sent, because the client would take it for an empty value. */

@@ -1,0 +1,42 @@
+package io.quorate.server.watch.stream;
+
+import io.quorate.server.limit.ConcurrencyLimiter;
+import io.quorate.server.watch.HistoryCursor;
+import io.quorate.server.watch.HistoryCursor.Batch;
+import io.quorate.state.State;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** Searches the history for a stream that has no memory budget yet. */
+final class HistorySearch {
+  static final long SEARCH_BATCH_BYTES = 16 << 10;
+
+  private HistorySearch() {}
+
+  /**
+   * Returns whether a retained batch up to {@code untilZxid} matches. The permit is held to the end
+   * of a large entry, so that the callers who wait for it do not each retain a decoded copy.
+   */
+  static boolean anyMatch(
+      HistoryCursor cursor,
+      State state,
+      long untilZxid,
+      ConcurrencyLimiter limiter,
+      Predicate<Batch> predicate) {
+    while (true) {
+      limiter.acquire();
+      try {
+        do {
+          Optional<Batch> batch =
+              cursor.next(state, untilZxid, Integer.MAX_VALUE, SEARCH_BATCH_BYTES);
+          boolean matches = batch.filter(predicate).isPresent();
+          if (matches || batch.map(Batch::caughtUp).orElse(true)) {
+            return matches;
+          }
+        } while (cursor.remainderBytes() > SEARCH_BATCH_BYTES);
+      } finally {
+        limiter.release();
+      }
+    }
+  }
+}
