@@ -2,6 +2,7 @@ package io.quorate.app;
 
 import java.security.Security;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -26,6 +27,8 @@ public final class Main {
               + "). Start it with a newer JVM, for example: JAVA_HOME/bin/java -jar quorate.jar");
       System.exit(1);
     }
+    // Messages are in English, and scripts parse the numbers in them.
+    Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
     boolean isTrainingRun = args.length == 3 && args[0].equals("rehearse");
     if (!isTrainingRun) {
       Optional<String> etcdSettings = EtcdSettingsGuard.checkArguments(List.of(args));

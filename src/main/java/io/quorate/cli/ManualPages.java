@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -57,7 +58,8 @@ final class ManualPages extends CliCommand {
   private static String page(CommandLine command, String name, String summary) {
     CommandSpec spec = command.getCommandSpec();
     var page = new StringBuilder();
-    page.append(".TH \"%s\" 1 \"\" \"%s\"%n".formatted(name.toUpperCase(), version(command)));
+    page.append(
+        ".TH \"%s\" 1 \"\" \"%s\"%n".formatted(name.toUpperCase(Locale.ROOT), version(command)));
     page.append(".nh\n.ad l\n"); // commands and paths are not hyphenated
     page.append(section("NAME")).append(escape(name)).append(" \\- ").append(escape(summary));
     page.append('\n').append(section("SYNOPSIS"));

@@ -29,10 +29,11 @@ public final class DataDirectoryKeys {
   /** Stands for the key of a file that cannot be read. */
   public static final long UNKNOWN_KEY = -1;
 
-  private static final Pattern SEGMENT = Pattern.compile("\\d+\\.log");
-  private static final Pattern SEGMENT_OR_SPARE = Pattern.compile("\\d+\\.log.*|spare-.*");
-  private static final Pattern RECEIVED_SNAPSHOT = Pattern.compile("image-\\d+");
-  private static final Pattern SNAPSHOT = Pattern.compile("image-\\d+|incoming|outgoing-.*");
+  // Earlier releases numbered files with the digits of their locale.
+  private static final Pattern SEGMENT = Pattern.compile("\\p{Nd}+\\.log");
+  private static final Pattern SEGMENT_OR_SPARE = Pattern.compile("\\p{Nd}+\\.log.*|spare-.*");
+  private static final Pattern RECEIVED_SNAPSHOT = Pattern.compile("image-\\p{Nd}+");
+  private static final Pattern SNAPSHOT = Pattern.compile("image-\\p{Nd}+|incoming|outgoing-.*");
   private static final Pattern CHECKPOINT = Pattern.compile("checkpoint-.*\\.mv");
   private static final Pattern ETCD_SNAPSHOT = Pattern.compile("etcd-snapshot\\.tmp");
   private static final Pattern ANY = Pattern.compile(".*");

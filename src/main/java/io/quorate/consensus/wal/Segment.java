@@ -2,6 +2,7 @@ package io.quorate.consensus.wal;
 
 import io.quorate.storage.encryption.EncryptionKey;
 import java.util.Arrays;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** A segment file of the write-ahead log and the highest index that it has ever held. */
@@ -59,6 +60,6 @@ final class Segment {
   }
 
   String fileName() {
-    return "%016d".formatted(number) + SUFFIX;
+    return String.format(Locale.ROOT, "%016d", number) + SUFFIX;
   }
 }

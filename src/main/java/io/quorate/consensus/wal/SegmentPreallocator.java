@@ -6,6 +6,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -333,7 +334,7 @@ final class SegmentPreallocator {
   }
 
   private synchronized String nextName() {
-    return PREFIX + "%08d".formatted(nextNumber++);
+    return PREFIX + String.format(Locale.ROOT, "%08d", nextNumber++);
   }
 
   private synchronized long missingSpares() {

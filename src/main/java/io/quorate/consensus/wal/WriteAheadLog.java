@@ -115,6 +115,7 @@ public final class WriteAheadLog implements Closeable {
       LogMetrics metrics,
       TailListener tailListener)
       throws IOException {
+    FileNames.migrateToAsciiDigits(disk);
     this.disk = disk;
     this.tailListener = tailListener;
     this.options = options;

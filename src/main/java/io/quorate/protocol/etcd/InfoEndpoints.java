@@ -6,6 +6,7 @@ import io.quorate.protocol.etcd.rpc.ResponseHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -81,8 +82,11 @@ final class InfoEndpoints {
   /** Returns heap usage under the names that Go's {@code expvar} uses. */
   private static String debugVars() {
     Runtime jvm = Runtime.getRuntime();
-    return "{\"memstats\":{\"HeapAlloc\":%d,\"HeapSys\":%d}}"
-        .formatted(jvm.totalMemory() - jvm.freeMemory(), jvm.totalMemory());
+    return String.format(
+        Locale.ROOT,
+        "{\"memstats\":{\"HeapAlloc\":%d,\"HeapSys\":%d}}",
+        jvm.totalMemory() - jvm.freeMemory(),
+        jvm.totalMemory());
   }
 
   private void sendMetrics(HttpServerResponse response) {
@@ -98,8 +102,8 @@ final class InfoEndpoints {
     MemberRaftStatus status = responseHeaders.raftStatus();
     return Stream.of(
             "version{server_version=\"%s\"} 1".formatted(EtcdVersions.SERVER),
-            "has_leader %d".formatted(status.leaderId() == 0 ? 0 : 1),
-            "is_leader %d".formatted(status.leaderId() == status.memberId() ? 1 : 0))
+            "has_leader " + (status.leaderId() == 0 ? 0 : 1),
+            "is_leader " + (status.leaderId() == status.memberId() ? 1 : 0))
         .map(line -> "etcd_server_" + line + "\n")
         .collect(Collectors.joining());
   }

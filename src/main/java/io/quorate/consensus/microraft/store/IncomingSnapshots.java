@@ -12,6 +12,7 @@ import io.quorate.storage.encryption.FileCipher;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Locale;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -176,7 +177,7 @@ public final class IncomingSnapshots {
   }
 
   private static String snapshotFileName(long index) {
-    return SNAPSHOT_PREFIX + "%016d".formatted(index);
+    return SNAPSHOT_PREFIX + String.format(Locale.ROOT, "%016d", index);
   }
 
   private static String metadataFileName(long index) {
