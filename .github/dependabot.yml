@@ -1,7 +1,7 @@
 version: 2
 updates:
   - package-ecosystem: maven
-    directories: [/, /clients]
+    directories: [/, /clients, /examples/spring-cloud]
     schedule:
       interval: weekly
     groups:

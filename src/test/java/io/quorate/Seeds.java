@@ -24,10 +24,10 @@ public final class Seeds {
 
   /** Runs {@code test} with each seed. A failure reports its seed. */
   public static void each(int count, LongConsumer test) {
-    Long fixedSeed = Long.getLong("quorate.seed");
+    String fixedSeed = System.getProperty("quorate.seed");
     int runs = fixedSeed == null ? Integer.getInteger("quorate.seeds", scaled(count)) : 1;
     for (int i = 0; i < runs; i++) {
-      long seed = fixedSeed == null ? i : fixedSeed;
+      long seed = fixedSeed == null ? i : Long.decode(fixedSeed);
       try {
         test.accept(seed);
       } catch (Throwable e) {

@@ -30,6 +30,7 @@ public enum Prerequisite {
   UNIX_TOOLS("bash, tar and gzip on a Unix system: install them"),
   LINUX("Linux: run the build there"),
   IPV6("IPv6: enable the loopback address ::1"),
+  HOST_NAME("a host name that resolves: add it to /etc/hosts"),
   ROOT("root: run the build as root"),
   MOUNT(
       "permission to mount a tmpfs: run the build as root on Linux, in a privileged container if any"),
@@ -56,7 +57,7 @@ public enum Prerequisite {
    */
   public Optional<String> skipReason() {
     return skipReason(
-        PROBED.computeIfAbsent(this, Prerequisite::probe),
+        PROBED.computeIfAbsent(this, Prerequisite::probeAndReport),
         System.getProperty("quorate.prerequisites", "optional"));
   }
 
@@ -82,6 +83,14 @@ public enum Prerequisite {
         .findFirst();
   }
 
+  private boolean probeAndReport() {
+    boolean isPresent = probe();
+    if (!isPresent) {
+      System.out.println("Some tests need " + description);
+    }
+    return isPresent;
+  }
+
   private boolean probe() {
     return switch (this) {
       case BROWSER ->
@@ -98,6 +107,7 @@ public enum Prerequisite {
               && succeeds("command -v bash && command -v tar && command -v gzip");
       case LINUX -> OS.LINUX.isCurrentOs();
       case IPV6 -> canBindIpv6Loopback();
+      case HOST_NAME -> resolvesHostName();
       case ROOT -> succeeds("[ $(id -u) = 0 ]");
       // The namespaces, and so the mount and the link, end with the command.
       case MOUNT -> succeeds("unshare -m mount -t tmpfs probe /tmp");
@@ -109,6 +119,14 @@ public enum Prerequisite {
   private static boolean canBindIpv6Loopback() {
     try (var socket = new ServerSocket(0, 1, InetAddress.getByName("::1"))) {
       return socket.isBound();
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static boolean resolvesHostName() {
+    try {
+      return !InetAddress.getLocalHost().getHostName().isEmpty();
     } catch (IOException e) {
       return false;
     }

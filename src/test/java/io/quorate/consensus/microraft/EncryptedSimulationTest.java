@@ -14,18 +14,16 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs randomized simulations in which each member has its own keys, and switches encryption on,
- * rotates its key and switches encryption off at random times. {@code -Dquorate.first=N} repeats
- * the seeds of a run, and {@code -Dquorate.seeds=N} sets their number.
+ * rotates its key and switches encryption off at random times.
  */
 class EncryptedSimulationTest {
-  private static final long FIRST_SEED = Long.getLong("quorate.first", System.currentTimeMillis());
-
   private final Simulation.RaftErrorAppender errorAppender = Simulation.captureRaftErrors();
 
   @TempDir Path dir;
@@ -37,13 +35,9 @@ class EncryptedSimulationTest {
 
   @Test
   void invariantsHoldWhileKeysChange() {
-    System.out.println("EncryptedSimulationTest -Dquorate.first=" + FIRST_SEED);
-    long seeds = Long.getLong("quorate.seeds", Seeds.scaled(30));
-    int acknowledged = 0;
-    for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
-      acknowledged += run(seed);
-    }
-    assertThat(acknowledged).isPositive();
+    var acknowledged = new AtomicInteger();
+    Seeds.each(30, seed -> acknowledged.addAndGet(run(seed)));
+    assertThat(acknowledged).hasPositiveValue();
   }
 
   private int run(long seed) {

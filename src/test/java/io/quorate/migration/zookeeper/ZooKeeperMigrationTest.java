@@ -9,6 +9,7 @@ import io.quorate.state.Migration.Stage;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.testing.InProcessEnsemble;
+import io.quorate.testing.Prerequisite;
 import io.quorate.testing.TestServer;
 import io.quorate.testing.Waits;
 import java.nio.file.Path;
@@ -124,6 +125,9 @@ class ZooKeeperMigrationTest {
         "server.%d=[::1]:%d:%d;[::1]:%d [::1]:%3$d,[::1]:%1$d"
       })
   void acceptsZooKeeperAddressFormats(String line, String from) throws Exception {
+    if (line.contains("[::1]")) {
+      Prerequisite.IPV6.assume();
+    }
     try (var ensemble = new InProcessEnsemble(3, dir, line)) {
       startMigration(
           from.formatted(ensemble.clientPort(1), ensemble.clientPort(2), ensemble.clientPort(3)),

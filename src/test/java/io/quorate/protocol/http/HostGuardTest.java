@@ -3,6 +3,8 @@ package io.quorate.protocol.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -75,6 +77,7 @@ class HostGuardTest {
   }
 
   @Test
+  @Requires(Prerequisite.HOST_NAME)
   void localHostNameIsAccepted() throws IOException {
     assertThat(get(InetAddress.getLocalHost().getHostName(), "/znodes").status()).isEqualTo(200);
   }
