@@ -4,8 +4,9 @@ import java.util.function.LongConsumer;
 
 /**
  * Seeds for randomised tests. {@code -Dquorate.seed=} runs a single seed; otherwise {@code
- * -Dquorate.seeds=} sets the number of seeds. By default, a build with {@code quorate.campaigns}
- * (the soak tests) runs all seeds, and a regular build the first 1/3.
+ * -Dquorate.seeds=} sets the number of seeds, and {@code -Dquorate.first=} the first one (0). By
+ * default, a build with {@code quorate.campaigns} (the soak tests) runs all seeds, and a regular
+ * build the first 1/3.
  */
 public final class Seeds {
   private static final int REGULAR_BUILD_DIVISOR = 3;
@@ -26,8 +27,10 @@ public final class Seeds {
   public static void each(int count, LongConsumer test) {
     String fixedSeed = System.getProperty("quorate.seed");
     int runs = fixedSeed == null ? Integer.getInteger("quorate.seeds", scaled(count)) : 1;
+    long first =
+        Long.decode(fixedSeed == null ? System.getProperty("quorate.first", "0") : fixedSeed);
     for (int i = 0; i < runs; i++) {
-      long seed = fixedSeed == null ? i : Long.decode(fixedSeed);
+      long seed = first + i;
       try {
         test.accept(seed);
       } catch (Throwable e) {
