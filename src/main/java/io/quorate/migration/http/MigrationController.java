@@ -4,11 +4,13 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.migration.MigrationMonitor;
 import io.quorate.migration.etcd.EtcdMigrationService;
+import io.quorate.migration.http.MigrationSchemas.MigrationStatus;
 import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.ContentTypes;
+import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
@@ -27,10 +29,8 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -278,22 +278,28 @@ class MigrationController implements MigrationApi {
     if (state.migration().stage() != Stage.DONE) {
       throw new Problem(409, "CONFLICT", "the migration was aborted during the cutover");
     }
-    var document = new LinkedHashMap<String, Object>();
-    document.put("took", formatSeconds(state.migration().downtimeMs()));
-    if (etcd == null) {
-      document.put("sessions", state.sessions().size());
-      document.put("znodes", state.tree().size());
-      document.put("zxid", "0x" + Long.toHexString(state.zxid()));
-    } else {
-      putKeyCounts(document, state);
-    }
-    return Response.of(200).json(document);
+    return Response.of(200).json(cutoverDocument(state));
   }
 
-  private static void putKeyCounts(Map<String, Object> document, State state) {
-    document.put("revision", state.keys().revision());
-    document.put("keys", state.keys().keys().size());
-    document.put("leases", state.keys().leases().size());
+  private static MigrationStatus cutoverDocument(State state) {
+    boolean isEtcd = state.migration().etcd() != null;
+    return new MigrationStatus(
+        /* phase= */ null,
+        /* from= */ null,
+        isEtcd ? null : Json.hex(state.zxid()),
+        /* lagTransactions= */ null,
+        isEtcd ? null : state.tree().size(),
+        isEtcd ? null : state.sessions().size(),
+        /* kind= */ null,
+        isEtcd ? state.keys().revision() : null,
+        isEtcd ? state.keys().keys().size() : null,
+        isEtcd ? state.keys().leases().size() : null,
+        /* frozen= */ null,
+        /* cancelled= */ null,
+        /* digest= */ null,
+        /* problems= */ null,
+        /* warnings= */ null,
+        formatSeconds(state.migration().downtimeMs()));
   }
 
   static String formatSeconds(long ms) {
@@ -334,13 +340,11 @@ class MigrationController implements MigrationApi {
     return Response.of(status).json(statusDocument(current));
   }
 
-  private static Map<String, Object> statusDocument(MigrationMonitor.Status status) {
+  private static MigrationStatus statusDocument(MigrationMonitor.Status status) {
     State state = status.state();
     Migration migration = state.migration();
     State copy = migration.pendingSnapshot();
-    var document = new LinkedHashMap<String, Object>();
-    document.put(
-        "phase",
+    String phase =
         switch (migration.stage()) {
           case NONE, COPYING -> "copying";
           case FOLLOWING -> copy == null ? "following" : "copying";
@@ -352,30 +356,29 @@ class MigrationController implements MigrationApi {
           case DONE -> "done";
           case LEAVING -> "leaving";
           case ABANDONED -> "abandoned";
-        });
-    document.put("from", migration.source().clients());
-    document.put("lagTransactions", status.lagTransactions());
+        };
     EtcdMigration etcd = migration.etcd();
-    if (etcd == null) {
-      document.put("zxid", "0x" + Long.toHexString(state.zxid()));
-      document.put("znodes", (copy == null ? state : copy).tree().size());
-      document.put("sessions", (copy == null ? state : copy).sessions().size());
-    } else {
-      document.put("kind", "etcd");
-      putKeyCounts(document, state);
-      document.put("frozen", migration.stage() == Stage.TAKING_OVER && etcd.freeze().isVerified());
-      if (migration.isInProgress() && !etcd.cancelReason().isEmpty()) {
-        document.put("cancelled", etcd.cancelReason());
-      }
-    }
-    document.put("digest", migration.digestCheck().name().toLowerCase(Locale.ROOT));
+    boolean isEtcd = etcd != null;
     boolean isLockedOut = migration.stage() == Stage.ABANDONED && !isUnfreezing(migration);
-    document.put("problems", isLockedOut ? List.of(LOCKED_OUT) : status.problems());
-    if (migration.isFollowing() || migration.isFollowingEtcd()) {
-      var warnings = new ArrayList<>(status.warnings());
-      warnings.add(etcd == null ? STOP_TIMING_WARNING : AUTO_SYNC_WARNING);
-      document.put("warnings", warnings);
-    }
-    return document;
+    String cancelReason = etcd != null && migration.isInProgress() ? etcd.cancelReason() : "";
+    var warnings = new ArrayList<>(status.warnings());
+    warnings.add(isEtcd ? AUTO_SYNC_WARNING : STOP_TIMING_WARNING);
+    return new MigrationStatus(
+        phase,
+        migration.source().clients(),
+        isEtcd ? null : Json.hex(state.zxid()),
+        status.lagTransactions(),
+        isEtcd ? null : (copy == null ? state : copy).tree().size(),
+        isEtcd ? null : (copy == null ? state : copy).sessions().size(),
+        isEtcd ? "etcd" : null,
+        isEtcd ? state.keys().revision() : null,
+        isEtcd ? state.keys().keys().size() : null,
+        isEtcd ? state.keys().leases().size() : null,
+        etcd == null ? null : migration.stage() == Stage.TAKING_OVER && etcd.freeze().isVerified(),
+        cancelReason.isEmpty() ? null : cancelReason,
+        migration.digestCheck().name().toLowerCase(Locale.ROOT),
+        isLockedOut ? List.of(LOCKED_OUT) : status.problems(),
+        migration.isFollowing() || migration.isFollowingEtcd() ? warnings : null,
+        /* took= */ null);
   }
 }

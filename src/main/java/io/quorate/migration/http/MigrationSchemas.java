@@ -3,11 +3,9 @@ package io.quorate.migration.http;
 import io.quorate.protocol.http.description.Api;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/**
- * JSON schemas of the migration API, used only for the OpenAPI document. The controller builds the
- * actual responses from maps.
- */
+/** Request and response bodies of the migration API. */
 final class MigrationSchemas {
   private MigrationSchemas() {}
 
@@ -59,38 +57,39 @@ final class MigrationSchemas {
                 "leaving",
                 "abandoned"
               })
-          String phase,
-      String from,
-      @Schema(example = "0x500000007") String zxid,
+          @Nullable String phase,
+      @Nullable String from,
+      @Schema(example = "0x500000007") @Nullable String zxid,
       @Schema(description = "Number of transactions received but not yet applied.")
-          long lagTransactions,
-      int znodes,
-      int sessions,
+          @Nullable Long lagTransactions,
+      @Nullable Integer znodes,
+      @Nullable Integer sessions,
       @Schema(
               description =
                   "Present only for etcd, whose status has revision, keys and leases in place of"
                       + " zxid, znodes and sessions.",
               allowableValues = "etcd")
-          String kind,
-      long revision,
-      int keys,
-      int leases,
+          @Nullable String kind,
+      @Nullable Long revision,
+      @Nullable Integer keys,
+      @Nullable Integer leases,
       @Schema(
               description =
                   "etcd only: whether etcd is frozen and verified, so that its members can be"
                       + " stopped.")
-          boolean frozen,
-      @Schema(description = "etcd only: why the latest cutover was cancelled.") String cancelled,
+          @Nullable Boolean frozen,
+      @Schema(description = "etcd only: why the latest cutover was cancelled.")
+          @Nullable String cancelled,
       @Schema(
               description = "Result of comparing this cluster's data with the source's digest.",
               allowableValues = {"equal", "unknown", "different"})
-          String digest,
+          @Nullable String digest,
       @Schema(description = "Problems that block the migration, each with its remedy.")
-          List<String> problems,
+          @Nullable List<String> problems,
       @Schema(description = "What to check before the cutover. Warnings do not block it.")
-          List<String> warnings,
+          @Nullable List<String> warnings,
       @Schema(description = "The write downtime. Present only after the cutover.", example = "1.8s")
-          String took) {}
+          @Nullable String took) {}
 
   @Api.Sample(name = "verified", value = "{}")
   @Schema(name = "MigrationEnd")

@@ -1,6 +1,9 @@
 package io.quorate.protocol.http.cluster;
 
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.cluster.ClusterSchemas.ActivityDocument;
+import io.quorate.protocol.http.cluster.ClusterSchemas.Busy;
+import io.quorate.protocol.http.cluster.ClusterSchemas.RecentSpan;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.server.Coordinator;
@@ -10,10 +13,8 @@ import io.quorate.server.monitoring.ActivityTracker.SlowRequest;
 import io.quorate.server.monitoring.RequestRateHistory;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import org.springframework.stereotype.Controller;
 
 /**
@@ -37,50 +38,39 @@ class ActivityController implements ActivityApi {
     RequestTarget.of(request, List.of());
     operatorAuthorizer.require(request, "views client activity");
     ActivityTracker.Report report = activity.report(MAX_ENTRIES);
-    var document = new LinkedHashMap<String, Object>();
-    document.put("paths", rateDocuments(report.paths()));
-    document.put("clients", rateDocuments(report.clients()));
-    document.put(
-        "slow",
-        report.slowRequests().stream().map(ActivityController::slowRequestDocument).toList());
-    document.put("hour", report.history().stream().map(ActivityController::spanDocument).toList());
+    var document =
+        new ActivityDocument(
+            report.paths().stream().map(ActivityController::rateDocument).toList(),
+            report.clients().stream().map(ActivityController::rateDocument).toList(),
+            report.slowRequests().stream().map(ActivityController::slowRequestDocument).toList(),
+            report.history().stream().map(ActivityController::spanDocument).toList());
     return Response.of(200).json(document);
   }
 
-  private static List<Map<String, Object>> rateDocuments(List<RequestRate> busiest) {
-    return busiest.stream()
-        .map(
-            entry -> {
-              var document = new LinkedHashMap<String, Object>();
-              document.put("name", entry.name());
-              document.put("readsPerSecond", roundToTenths(entry.readsPerSecond()));
-              document.put("writesPerSecond", roundToTenths(entry.writesPerSecond()));
-              return (Map<String, Object>) document;
-            })
-        .toList();
+  private static Busy rateDocument(RequestRate rate) {
+    return new Busy(
+        rate.name(), roundToTenths(rate.readsPerSecond()), roundToTenths(rate.writesPerSecond()));
   }
 
   private static double roundToTenths(double number) {
     return Math.round(10 * number) / 10.0;
   }
 
-  private static Map<String, Object> spanDocument(RequestRateHistory.Interval span) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("time", Instant.ofEpochMilli(span.wallMs()).toString());
-    document.put("readsPerSecond", roundToTenths(span.readsPerSecond()));
-    document.put("writesPerSecond", roundToTenths(span.writesPerSecond()));
-    document.put("writeMs", roundToTenths(span.meanWriteMs()));
-    document.put("slowestWriteMs", roundToTenths(span.maxWriteMs()));
-    return document;
+  private static RecentSpan spanDocument(RequestRateHistory.Interval span) {
+    return new RecentSpan(
+        Instant.ofEpochMilli(span.wallMs()).toString(),
+        roundToTenths(span.readsPerSecond()),
+        roundToTenths(span.writesPerSecond()),
+        roundToTenths(span.meanWriteMs()),
+        roundToTenths(span.maxWriteMs()));
   }
 
-  private static Map<String, Object> slowRequestDocument(SlowRequest request) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("time", Instant.ofEpochMilli(request.wallMs()).toString());
-    document.put("tookMs", request.latencyMs());
-    document.put("kind", request.kind().name().toLowerCase(Locale.ROOT));
-    document.put("path", request.path());
-    document.put("client", request.client());
-    return document;
+  private static ClusterSchemas.SlowRequest slowRequestDocument(SlowRequest request) {
+    return new ClusterSchemas.SlowRequest(
+        Instant.ofEpochMilli(request.wallMs()).toString(),
+        request.latencyMs(),
+        request.kind().name().toLowerCase(Locale.ROOT),
+        request.path(),
+        request.client());
   }
 }

@@ -4,6 +4,10 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.config.MemberAddress;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.cluster.ClusterSchemas.Addresses;
+import io.quorate.protocol.http.cluster.ClusterSchemas.ClusterDocument;
+import io.quorate.protocol.http.cluster.ClusterSchemas.Heap;
+import io.quorate.protocol.http.cluster.ClusterSchemas.Member;
 import io.quorate.protocol.http.connection.LimitedHttpProtocol;
 import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.connection.RequestThread;
@@ -20,7 +24,6 @@ import io.quorate.server.cluster.ClusterAdmin.MemberView;
 import io.quorate.server.cluster.MemberStatusTable;
 import io.quorate.server.limit.HeapUsage;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -28,6 +31,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
 
@@ -95,49 +99,44 @@ class ClusterController implements ClusterApi {
   }
 
   private Response clusterResponse(ClusterAdmin.View view, int status) {
-    var members = new ArrayList<Map<String, Object>>();
-    for (MemberView member : view.members()) {
-      var document = new LinkedHashMap<String, Object>();
-      document.put("id", member.id());
-      document.put("role", member.role().name().toLowerCase(Locale.ROOT));
-      document.put("term", member.term());
-      document.put("applied", member.applied());
-      document.put("committed", member.committed());
-      document.put("lag", member.lagEntries());
-      document.put("addresses", addresses(member));
-      document.put("health", member.health().name().toLowerCase(Locale.ROOT).replace('_', '-'));
-      document.put("zone", member.zone());
-      document.put("roundTripMs", roundTripMs(member));
-      cluster.heapUsage(member.id()).ifPresent(usage -> document.put("heap", heap(usage)));
-      cluster
-          .upgrade()
-          .buildOf(member.id())
-          .ifPresent(
-              build -> {
-                document.put("version", build.version().isEmpty() ? "unknown" : build.version());
-                document.put("formatLevel", build.formatLevel());
-              });
-      members.add(document);
-    }
-    var document = new LinkedHashMap<String, Object>();
-    document.put("clusterId", view.clusterId());
-    document.put("formatLevel", cluster.upgrade().formatLevel());
-    document.put("members", members);
-    return Response.of(status).json(document);
+    List<Member> members = view.members().stream().map(this::memberDocument).toList();
+    return Response.of(status)
+        .json(new ClusterDocument(view.clusterId(), cluster.upgrade().formatLevel(), members));
   }
 
-  private static Map<String, Object> heap(HeapUsage usage) {
-    var heap = new LinkedHashMap<String, Object>();
-    heap.put("used", usage.usedBytes());
-    heap.put("budget", usage.heap().budgetBytes());
-    heap.put("data", usage.dataBytes());
-    heap.put("history", usage.historyBytes());
-    heap.put("keptVersions", usage.keptBytes());
-    return heap;
+  private Member memberDocument(MemberView member) {
+    var build = cluster.upgrade().buildOf(member.id());
+    return new Member(
+        member.id(),
+        member.role().name().toLowerCase(Locale.ROOT),
+        member.term(),
+        member.applied(),
+        member.committed(),
+        member.lagEntries(),
+        new Addresses(
+            emptyToNull(member.http()),
+            emptyToNull(member.zookeeper()),
+            emptyToNull(member.etcd()),
+            emptyToNull(member.address())),
+        member.health().name().toLowerCase(Locale.ROOT).replace('_', '-'),
+        member.zone(),
+        roundTripMs(member),
+        cluster.heapUsage(member.id()).map(ClusterController::heap).orElse(null),
+        build.map(known -> known.version().isEmpty() ? "unknown" : known.version()).orElse(null),
+        build.map(known -> known.formatLevel()).orElse(null));
   }
 
-  private static Map<String, Object> roundTripMs(MemberView member) {
-    var roundTrips = new LinkedHashMap<String, Object>();
+  private static Heap heap(HeapUsage usage) {
+    return new Heap(
+        usage.usedBytes(),
+        usage.heap().budgetBytes(),
+        usage.dataBytes(),
+        usage.historyBytes(),
+        usage.keptBytes());
+  }
+
+  private static Map<String, Double> roundTripMs(MemberView member) {
+    var roundTrips = new LinkedHashMap<String, Double>();
     member
         .roundTripMicros()
         .forEach(
@@ -146,19 +145,8 @@ class ClusterController implements ClusterApi {
     return roundTrips;
   }
 
-  private static Map<String, Object> addresses(MemberView member) {
-    var addresses = new LinkedHashMap<String, Object>();
-    putAddress(addresses, "http", member.http());
-    putAddress(addresses, "zookeeper", member.zookeeper());
-    putAddress(addresses, "etcd", member.etcd());
-    putAddress(addresses, "replication", member.address());
-    return addresses;
-  }
-
-  private static void putAddress(Map<String, Object> addresses, String name, String address) {
-    if (!address.isEmpty()) {
-      addresses.put(name, address);
-    }
+  private static @Nullable String emptyToNull(String address) {
+    return address.isEmpty() ? null : address;
   }
 
   @Override

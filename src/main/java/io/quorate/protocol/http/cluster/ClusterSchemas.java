@@ -4,11 +4,9 @@ import io.quorate.protocol.http.description.Api;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/**
- * OpenAPI schemas of the cluster endpoints. Used only for the API description; the controllers
- * build their responses from maps.
- */
+/** Request and response bodies of the cluster endpoints. */
 final class ClusterSchemas {
   private ClusterSchemas() {}
 
@@ -62,7 +60,11 @@ final class ClusterSchemas {
       boolean enforceQuota) {}
 
   @Schema(name = "Addresses")
-  record Addresses(String http, String zookeeper, String etcd, String replication) {}
+  record Addresses(
+      @Nullable String http,
+      @Nullable String zookeeper,
+      @Nullable String etcd,
+      @Nullable String replication) {}
 
   @Schema(name = "Member")
   record Member(
@@ -78,11 +80,11 @@ final class ClusterSchemas {
           String zone,
       @Schema(description = "Round-trip time in ms from this member to the others, by member ID.")
           Map<String, Double> roundTripMs,
-      Heap heap,
+      @Nullable Heap heap,
       @Schema(description = "Absent if the member is unreachable; `unknown` for earlier releases.")
-          String version,
+          @Nullable String version,
       @Schema(description = "The highest format level that it supports; absent if unreachable.")
-          int formatLevel) {}
+          @Nullable Integer formatLevel) {}
 
   @Schema(
       name = "Heap",

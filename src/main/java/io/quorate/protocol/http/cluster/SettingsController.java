@@ -15,9 +15,7 @@ import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
 import io.quorate.state.State;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
@@ -133,15 +131,14 @@ class SettingsController implements SettingsApi {
   }
 
   /** Formats the settings in the same format that an update request accepts. */
-  private static Map<String, Object> document(ClusterSettings settings) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put("maxDataSize", size(settings.maxDataBytes()));
-    document.put("historyEvents", settings.historyMaxEvents());
-    document.put("historySize", size(settings.historyMaxBytes()));
-    document.put("minSessionTimeout", formatDuration(settings.minSessionTimeoutMs()));
-    document.put("maxSessionTimeout", formatDuration(settings.maxSessionTimeoutMs()));
-    document.put("enforceQuota", settings.quotaEnforced());
-    return document;
+  private static ClusterSchemas.ClusterSettings document(ClusterSettings settings) {
+    return new ClusterSchemas.ClusterSettings(
+        size(settings.maxDataBytes()),
+        settings.historyMaxEvents(),
+        size(settings.historyMaxBytes()),
+        formatDuration(settings.minSessionTimeoutMs()),
+        formatDuration(settings.maxSessionTimeoutMs()),
+        settings.quotaEnforced());
   }
 
   private static String size(long bytes) {
