@@ -1,5 +1,6 @@
 package io.quorate.migration.etcd;
 
+import io.quorate.migration.FollowerLoop;
 import io.quorate.migration.MigrationMonitor;
 import io.quorate.migration.etcd.MigrationLog.SupersededException;
 import io.quorate.protocol.etcd.client.EtcdCluster;
@@ -31,7 +32,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class EtcdFollower implements MigrationMonitor.Follower, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EtcdFollower.class);
-  private static final long IDLE_POLL_MS = 500;
   private static final long RETRY_MS = 250;
 
   /** Limit on the backoff between copies, each of which makes etcd send a snapshot. */
@@ -50,8 +50,9 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
   private final Coordinator coordinator;
   private final EtcdConnector connector;
   private final SnapshotDownloader downloader;
-  private final Thread thread =
-      Thread.ofVirtual().name("quorate-migration-etcd").unstarted(this::run);
+  private final FollowerLoop loop =
+      new FollowerLoop(
+          Thread.ofVirtual().name("quorate-migration-etcd"), this::step, RETRY_MS, this::onError);
   private final Set<Long> confirmedStopped = ConcurrentHashMap.newKeySet();
   private volatile List<String> problems = List.of();
   private volatile List<String> warnings = List.of();
@@ -75,7 +76,12 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
   }
 
   public void start() {
-    thread.start();
+    try {
+      downloader.deleteFile();
+    } catch (IOException e) {
+      LOG.warn("Cannot delete the snapshot file of an interrupted migration from etcd", e);
+    }
+    loop.start();
   }
 
   @Override
@@ -109,27 +115,17 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
         && coordinator.replicator().leadership().localLeader();
   }
 
-  private void run() {
-    try {
-      downloader.deleteFile();
-    } catch (IOException e) {
-      LOG.warn("Cannot delete the snapshot file of an interrupted migration from etcd", e);
+  private long step() {
+    if (hasWork()) {
+      lead();
+    } else {
+      problems = List.of();
+      warnings = List.of();
+      confirmedStopped.clear();
     }
-    try {
-      while (true) {
-        if (hasWork()) {
-          lead();
-        } else {
-          problems = List.of();
-          warnings = List.of();
-          confirmedStopped.clear();
-        }
-        MigrationLog.sleep(
-            coordinator.state().migration().locksOutEtcdClients() ? RETRY_MS : IDLE_POLL_MS);
-      }
-    } catch (InterruptedIOException e) {
-      // The follower is closed.
-    }
+    return coordinator.state().migration().locksOutEtcdClients()
+        ? RETRY_MS
+        : FollowerLoop.IDLE_POLL_MS;
   }
 
   private void lead() {
@@ -141,10 +137,12 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
       }
     } catch (IOException e) {
       report(String.valueOf(e.getMessage()));
-    } catch (RuntimeException | Error e) { // the watchdog looks for an OutOfMemoryError in the log
-      LOG.error("Replication from etcd failed", e);
-      setProblem(e.toString());
     }
+  }
+
+  private void onError(Throwable error) {
+    LOG.error("Replication from etcd failed", error);
+    setProblem(error.toString());
   }
 
   private void setProblem(String problem) {
@@ -324,11 +322,6 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
 
   @Override
   public void close() {
-    thread.interrupt();
-    try {
-      thread.join(TimeUnit.SECONDS.toMillis(2));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    loop.close();
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.migration.mirror;
 
+import io.quorate.migration.FollowerLoop;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.Failures;
@@ -18,7 +19,6 @@ import io.quorate.state.tree.Znode;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
@@ -32,7 +32,6 @@ import tools.jackson.databind.JsonNode;
 @Component
 public final class MirrorFollower implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(MirrorFollower.class);
-  private static final long POLL_INTERVAL_MS = 500;
   private static final long RETRY_BACKOFF_MS = 2_000;
 
   /**
@@ -47,8 +46,10 @@ public final class MirrorFollower implements SmartLifecycle {
   private final ClusterAdmin cluster;
   private final QuorateServer server;
   private final SourceHttpClient sourceClient;
+  private final FollowerLoop loop =
+      new FollowerLoop(
+          Thread.ofVirtual().name("quorate-mirror"), this::step, RETRY_BACKOFF_MS, this::onError);
   private volatile MirrorProgress progress = new MirrorProgress();
-  private volatile @Nullable Thread thread;
 
   /** When this member was last seen not to run a mirror, on the monotonic clock. */
   private volatile long lastIdleMs;
@@ -79,58 +80,43 @@ public final class MirrorFollower implements SmartLifecycle {
 
   @Override
   public void start() {
-    Thread follower = Thread.ofVirtual().name("quorate-mirror").unstarted(this::run);
-    thread = follower;
-    follower.start();
+    loop.start();
   }
 
   @Override
   public void stop() {
-    Thread running = thread;
-    thread = null;
-    if (running != null) {
-      running.interrupt();
-    }
+    loop.close();
   }
 
   @Override
   public boolean isRunning() {
-    return thread != null;
+    return loop.isRunning();
   }
 
-  private void run() {
+  private long step() throws InterruptedException {
+    long id = activeMirrorId();
+    if (id != currentMirrorId) {
+      currentMirrorId = id;
+      progress = new MirrorProgress();
+    }
+    if (id == 0) {
+      lastIdleMs = now();
+      return FollowerLoop.IDLE_POLL_MS;
+    }
     try {
-      while (isRunning()) {
-        try {
-          long id = activeMirrorId();
-          if (id != currentMirrorId) {
-            currentMirrorId = id;
-            progress = new MirrorProgress();
-          }
-          if (id != 0) {
-            replicate();
-          } else {
-            lastIdleMs = now();
-            Thread.sleep(POLL_INTERVAL_MS);
-          }
-        } catch (IOException | RuntimeException e) {
-          String reason = String.valueOf(Failures.causeOf(e).getMessage());
-          LOG.warn("Mirror replication failed and will be retried: reason={}", reason);
-          backOff(reason);
-        } catch (
-            Error e) { // log the throwable, so that the watchdog can detect an OutOfMemoryError
-          LOG.error("Mirror replication failed and will be retried", e);
-          backOff(e.toString());
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      replicate();
+      return 0;
+    } catch (IOException | RuntimeException e) {
+      String reason = String.valueOf(Failures.causeOf(e).getMessage());
+      LOG.warn("Mirror replication failed and will be retried: reason={}", reason);
+      progress.setProblem(reason);
+      return RETRY_BACKOFF_MS;
     }
   }
 
-  private void backOff(String problem) throws InterruptedException {
-    progress.setProblem(problem);
-    Thread.sleep(RETRY_BACKOFF_MS);
+  private void onError(Throwable error) {
+    LOG.error("Mirror replication failed and will be retried", error);
+    progress.setProblem(error.toString());
   }
 
   /**

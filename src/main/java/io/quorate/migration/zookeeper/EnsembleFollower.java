@@ -1,5 +1,6 @@
 package io.quorate.migration.zookeeper;
 
+import io.quorate.migration.FollowerLoop;
 import io.quorate.migration.zookeeper.Ensemble.Server;
 import io.quorate.protocol.zookeeper.jute.JuteInput;
 import io.quorate.security.tls.ReloadingCredentials;
@@ -45,7 +46,6 @@ import org.slf4j.LoggerFactory;
 public final class EnsembleFollower implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EnsembleFollower.class);
   private static final byte[] ACCEPTED = {1};
-  private static final long POLL_INTERVAL_MS = 500;
   private static final long SPOOL_POLL_TIMEOUT_MS = 100;
   private static final long SWEEP_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long TIMEOUT_SECONDS = 30;
@@ -64,10 +64,14 @@ public final class EnsembleFollower implements AutoCloseable {
   private final Path directory;
   private final Encryption encryption;
   private final Optional<ReloadingCredentials> credentials;
-  private final Thread thread = new Thread(this::run, "quorate-migration");
+  private final FollowerLoop loop =
+      new FollowerLoop(
+          Thread.ofPlatform().daemon().name("quorate-migration"),
+          this::step,
+          FollowerLoop.IDLE_POLL_MS,
+          this::onError);
   private final Map<Long, CompletableFuture<Long>> probes = new ConcurrentHashMap<>();
   private final AtomicLong lastProbeId = new AtomicLong(Long.MAX_VALUE >>> 8);
-  private volatile boolean closed;
   private volatile @Nullable Connection connection;
   private volatile Ensemble lastEnsemble = new Ensemble(List.of(), false);
   private volatile @Nullable Server lastLeader;
@@ -127,11 +131,10 @@ public final class EnsembleFollower implements AutoCloseable {
     this.coordinator = coordinator;
     this.sessions = sessions;
     this.directory = directory;
-    thread.setDaemon(true);
   }
 
   public void start() {
-    thread.start();
+    loop.start();
   }
 
   /**
@@ -167,23 +170,17 @@ public final class EnsembleFollower implements AutoCloseable {
   }
 
   private boolean shouldFollow() {
-    return !closed
+    return loop.isRunning()
         && coordinator.replicator().leadership().localLeader()
         && coordinator.state().migration().isFollowing();
   }
 
-  private void run() {
-    try {
-      while (!closed) {
-        if (shouldFollow()) {
-          followOnce();
-        }
-        sweep();
-        TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private long step() throws InterruptedException {
+    if (shouldFollow()) {
+      followOnce();
     }
+    sweep();
+    return FollowerLoop.IDLE_POLL_MS;
   }
 
   private Optional<LearnerConnection.TlsWrapper> tls(Migration.Source source) throws IOException {
@@ -224,11 +221,12 @@ public final class EnsembleFollower implements AutoCloseable {
         LOG.info("Replication from the ZooKeeper ensemble is interrupted: reason={}", message);
       }
       problem = message;
-    } catch (
-        Error e) { // logged with the throwable, in which the watchdog looks for an OutOfMemoryError
-      LOG.error("Replication from the ZooKeeper ensemble failed", e);
-      problem = e.toString();
     }
+  }
+
+  private void onError(Throwable error) {
+    LOG.error("Replication from the ZooKeeper ensemble failed", error);
+    problem = error.toString();
   }
 
   private void follow()
@@ -551,12 +549,6 @@ public final class EnsembleFollower implements AutoCloseable {
 
   @Override
   public void close() {
-    closed = true;
-    thread.interrupt();
-    try {
-      thread.join(TimeUnit.SECONDS.toMillis(2));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    loop.close();
   }
 }
