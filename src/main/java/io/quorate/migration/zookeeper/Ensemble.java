@@ -1,7 +1,7 @@
 package io.quorate.migration.zookeeper;
 
-import io.quorate.protocol.zookeeper.jute.JuteInput;
-import io.quorate.protocol.zookeeper.jute.JuteOutput;
+import io.quorate.protocol.zookeeper.jute.JuteReader;
+import io.quorate.protocol.zookeeper.jute.JuteWriter;
 import io.quorate.protocol.zookeeper.jute.OpCode;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.Migration;
@@ -22,6 +22,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -288,32 +289,30 @@ record Ensemble(List<Server> servers, boolean isComplete) {
   private static @Nullable String readConfiguration(ServerAddress client) throws IOException {
     try (Socket socket = client.connect(CONNECT_TIMEOUT_MS)) {
       socket.setSoTimeout(READ_TIMEOUT_MS);
-      var in = new JuteInput(new BufferedInputStream(socket.getInputStream()));
-      var out = new JuteOutput(socket.getOutputStream());
-      out.writeBuffer(
-          JuteOutput.toBytes(
-              connectRequest ->
-                  connectRequest
-                      .writeInt(0)
-                      .writeLong(0)
-                      .writeInt(SESSION_TIMEOUT_MS)
-                      .writeLong(0)
-                      .writeBuffer(new byte[16])
-                      .writeBoolean(false)));
+      var in = new JuteReader(new BufferedInputStream(socket.getInputStream()));
+      sendFrame(
+          socket,
+          connectRequest ->
+              connectRequest
+                  .writeInt(0)
+                  .writeLong(0)
+                  .writeInt(SESSION_TIMEOUT_MS)
+                  .writeLong(0)
+                  .writeBuffer(new byte[16])
+                  .writeBoolean(false));
       in.readBuffer();
-      out.writeBuffer(
-          JuteOutput.toBytes(
-              request ->
-                  request
-                      .writeInt(1)
-                      .writeInt(OpCode.GET_DATA)
-                      .writeString(CONFIG.toString())
-                      .writeBoolean(false)));
+      sendFrame(
+          socket,
+          request ->
+              request
+                  .writeInt(1)
+                  .writeInt(OpCode.GET_DATA)
+                  .writeString(CONFIG.toString())
+                  .writeBoolean(false));
       byte[] reply = in.readBuffer();
-      out.writeBuffer(
-          JuteOutput.toBytes(request -> request.writeInt(2).writeInt(OpCode.CLOSE_SESSION)));
+      sendFrame(socket, request -> request.writeInt(2).writeInt(OpCode.CLOSE_SESSION));
       in.readBuffer();
-      var body = new JuteInput(reply == null ? new byte[0] : reply);
+      var body = new JuteReader(reply == null ? new byte[0] : reply);
       body.readInt();
       body.readLong();
       int error = body.readInt();
@@ -325,5 +324,10 @@ record Ensemble(List<Server> servers, boolean isComplete) {
       }
       return body.readString();
     }
+  }
+
+  private static void sendFrame(Socket socket, Consumer<JuteWriter> content) throws IOException {
+    byte[] frame = new JuteWriter().writeBuffer(JuteWriter.toBytes(content)).drain();
+    socket.getOutputStream().write(frame);
   }
 }

@@ -2,7 +2,7 @@ package io.quorate.migration.zookeeper;
 
 import io.quorate.migration.FollowerLoop;
 import io.quorate.migration.zookeeper.Ensemble.Server;
-import io.quorate.protocol.zookeeper.jute.JuteInput;
+import io.quorate.protocol.zookeeper.jute.JuteReader;
 import io.quorate.security.tls.ReloadingCredentials;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
@@ -401,7 +401,7 @@ public final class EnsembleFollower implements AutoCloseable {
     Connection active = connection;
     long connectionId = active != null && active.learner.isInSync() ? active.id : 0;
     try {
-      var in = new JuteInput(rpc);
+      var in = new JuteReader(rpc);
       in.readBytes(1);
       if (active != null && connectionId != 0 && in.readLong() == connectionId) {
         active.requests.add(ForwardedRequest.read(in));

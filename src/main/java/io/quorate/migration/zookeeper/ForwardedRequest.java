@@ -1,8 +1,8 @@
 package io.quorate.migration.zookeeper;
 
 import io.quorate.protocol.zookeeper.jute.CreateFlags;
-import io.quorate.protocol.zookeeper.jute.JuteInput;
-import io.quorate.protocol.zookeeper.jute.JuteOutput;
+import io.quorate.protocol.zookeeper.jute.JuteReader;
+import io.quorate.protocol.zookeeper.jute.JuteWriter;
 import io.quorate.protocol.zookeeper.jute.OpCode;
 import io.quorate.state.Command;
 import io.quorate.state.Migration;
@@ -19,8 +19,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,7 +73,7 @@ record ForwardedRequest(
     }
     long sessionId = submission.author().sessionId();
     int type;
-    JuteOutput.Content content;
+    Consumer<JuteWriter> content;
     switch (submission.command()) {
       case Command.OpenSession open -> {
         sessionId = open.id();
@@ -119,25 +119,17 @@ record ForwardedRequest(
         submission.author().identities().stream()
             .filter(identity -> FORWARDED_SCHEMES.contains(identity.scheme()))
             .toList();
-    return new ForwardedRequest(sessionId, timeoutMs, cxid, type, encode(content), identities);
+    return new ForwardedRequest(
+        sessionId, timeoutMs, cxid, type, JuteWriter.toBytes(content), identities);
   }
 
-  private static byte[] encode(JuteOutput.Content content) {
-    try {
-      return JuteOutput.toBytes(content);
-    } catch (IOException e) {
-      throw new IllegalStateException("in-memory write failed", e);
-    }
-  }
+  private record Part(int type, Consumer<JuteWriter> content) {}
 
-  private record Part(int type, JuteOutput.Content content) {}
-
-  private static void writeMulti(JuteOutput out, List<Part> parts) throws IOException {
+  private static void writeMulti(JuteWriter out, List<Part> parts) {
     for (Part part : parts) {
-      out.writeInt(part.type).writeBoolean(false).writeInt(-1);
-      part.content.writeTo(out);
+      part.content.accept(out.writeMultiHeader(part.type, false, -1));
     }
-    out.writeInt(-1).writeBoolean(true).writeInt(-1);
+    out.writeMultiHeader(OpCode.ERROR, true, -1);
   }
 
   private static @Nullable Part toPart(Command.Op op, State state) {
@@ -198,11 +190,7 @@ record ForwardedRequest(
 
   private static Part setData(ZPath path, @Nullable Bytes data, int version) {
     return new Part(
-        OpCode.SET_DATA,
-        out ->
-            out.writeString(path.toString())
-                .writeBuffer(data == null ? null : data.toArray())
-                .writeInt(version));
+        OpCode.SET_DATA, out -> out.writeString(path.toString()).writeData(data).writeInt(version));
   }
 
   private static @Nullable Part put(Command.Put put, State state) {
@@ -224,20 +212,19 @@ record ForwardedRequest(
     boolean sequential = create.naming() == Command.Naming.SEQUENTIAL;
     int sequentialFlag = sequential ? CreateFlags.SEQUENTIAL : 0;
     String path = (create.parent().isRoot() ? "" : create.parent()) + "/" + create.name();
-    byte[] data = create.data() == null ? null : Objects.requireNonNull(create.data()).toArray();
+    Bytes data = create.data();
     Acl acl = create.acl();
     return switch (create.lifetime()) {
       case Lifetime.Persistent p ->
           new Part(
               OpCode.CREATE,
-              out ->
-                  out.writeString(path).writeBuffer(data).writeAcl(acl).writeInt(sequentialFlag));
+              out -> out.writeString(path).writeData(data).writeAcl(acl).writeInt(sequentialFlag));
       case Lifetime.Ephemeral e ->
           new Part(
               OpCode.CREATE,
               out ->
                   out.writeString(path)
-                      .writeBuffer(data)
+                      .writeData(data)
                       .writeAcl(acl)
                       .writeInt(sequentialFlag | CreateFlags.EPHEMERAL));
       case Lifetime.Container c ->
@@ -247,7 +234,7 @@ record ForwardedRequest(
                   OpCode.CREATE_CONTAINER,
                   out ->
                       out.writeString(path)
-                          .writeBuffer(data)
+                          .writeData(data)
                           .writeAcl(acl)
                           .writeInt(CreateFlags.CONTAINER));
       case Lifetime.Ttl t ->
@@ -255,7 +242,7 @@ record ForwardedRequest(
               OpCode.CREATE_TTL,
               out ->
                   out.writeString(path)
-                      .writeBuffer(data)
+                      .writeData(data)
                       .writeAcl(acl)
                       .writeInt(sequential ? CreateFlags.TTL_SEQUENTIAL : CreateFlags.TTL)
                       .writeLong(t.ttlMs()));
@@ -269,8 +256,8 @@ record ForwardedRequest(
 
   // Encoding of the RPC from a member to this cluster's leader
 
-  byte[] toRpc(byte kind, long connectionId) throws IOException {
-    return JuteOutput.toBytes(
+  byte[] toRpc(byte kind, long connectionId) {
+    return JuteWriter.toBytes(
         out -> {
           out.writeRaw(new byte[] {kind}).writeLong(connectionId);
           out.writeLong(sessionId)
@@ -290,7 +277,7 @@ record ForwardedRequest(
    *
    * @param in positioned after the connection ID
    */
-  static ForwardedRequest read(JuteInput in) throws IOException {
+  static ForwardedRequest read(JuteReader in) throws IOException {
     long sessionId = in.readLong();
     int timeoutMs = in.readInt();
     int cxid = in.readInt();

@@ -1,15 +1,15 @@
 package io.quorate.migration.zookeeper;
 
 import io.quorate.migration.zookeeper.Ensemble.Server;
-import io.quorate.protocol.zookeeper.jute.JuteInput;
-import io.quorate.protocol.zookeeper.jute.JuteOutput;
+import io.quorate.protocol.zookeeper.jute.JuteReader;
+import io.quorate.protocol.zookeeper.jute.JuteWriter;
 import io.quorate.protocol.zookeeper.jute.OpCode;
 import io.quorate.state.Migration;
 import io.quorate.state.State;
 import io.quorate.state.tree.Identity;
 import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -80,12 +80,12 @@ final class LearnerConnection implements AutoCloseable {
   private final ServerAddress address;
   private final List<ServerAddress> clients;
   private final Socket socket;
-  private final JuteInput in;
+  private final JuteReader in;
   private final Map<Long, byte[]> pendingProposals = new LinkedHashMap<>();
   private long proposedBytes;
 
   /** Guarded by {@code out}. */
-  private final JuteOutput out;
+  private final OutputStream out;
 
   /**
    * Sessions that this connection owns at the leader, which therefore accepts their writes from it.
@@ -130,8 +130,8 @@ final class LearnerConnection implements AutoCloseable {
     socket.setSoTimeout(READ_TIMEOUT_MS);
     socket.setTcpNoDelay(true);
     socket.setKeepAlive(true);
-    in = new JuteInput(new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES));
-    out = new JuteOutput(new BufferedOutputStream(socket.getOutputStream()));
+    in = new JuteReader(new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES));
+    out = socket.getOutputStream();
     if (!source.user().isEmpty()) {
       QuorumSaslLogin.authenticate(source, in, out);
     }
@@ -259,10 +259,10 @@ final class LearnerConnection implements AutoCloseable {
     send(
         OBSERVER_INFO,
         0,
-        JuteOutput.toBytes(
+        JuteWriter.toBytes(
             info -> info.writeLong(SERVER_ID).writeInt(PROTOCOL_VERSION).writeLong(0)));
     Packet info = expect(LEADER_INFO);
-    send(ACK_EPOCH, lastZxid, JuteOutput.toBytes(epoch -> epoch.writeInt(NO_VOTE)));
+    send(ACK_EPOCH, lastZxid, JuteWriter.toBytes(epoch -> epoch.writeInt(NO_VOTE)));
     long epoch = info.zxid;
     while (true) {
       Packet packet = readPacket();
@@ -294,7 +294,7 @@ final class LearnerConnection implements AutoCloseable {
                 new EnsembleMessage(
                     EnsembleMessage.Kind.TRANSACTION, packet.zxid, packet.requireData()));
         case INFORM_AND_ACTIVATE -> {
-          var body = new JuteInput(packet.requireData());
+          var body = new JuteReader(packet.requireData());
           body.readLong(); // the designated leader
           byte[] transaction = body.readBytes(body.remaining());
           spool.put(
@@ -324,7 +324,7 @@ final class LearnerConnection implements AutoCloseable {
             spool.put(
                 new EnsembleMessage(
                     EnsembleMessage.Kind.PROBE_REPLY,
-                    new JuteInput(packet.requireData()).readLong()));
+                    new JuteReader(packet.requireData()).readLong()));
         case SYNC ->
             spool.put(new EnsembleMessage(EnsembleMessage.Kind.PROBE_REPLY, pendingSyncs.remove()));
         default -> {}
@@ -350,11 +350,11 @@ final class LearnerConnection implements AutoCloseable {
       send(
           REVALIDATE,
           NO_ZXID,
-          JuteOutput.toBytes(session -> session.writeLong(probeId).writeInt(0)));
+          JuteWriter.toBytes(session -> session.writeLong(probeId).writeInt(0)));
       return;
     }
     byte[] sync =
-        JuteOutput.toBytes(
+        JuteWriter.toBytes(
             request ->
                 request.writeLong(probeId).writeInt(0).writeInt(OpCode.SYNC).writeString("/"));
     synchronized (out) {
@@ -367,8 +367,8 @@ final class LearnerConnection implements AutoCloseable {
     return lastPingNanos - nanos > 0;
   }
 
-  private byte[] encodePing(Map<Long, Integer> sessions) throws IOException {
-    return JuteOutput.toBytes(
+  private byte[] encodePing(Map<Long, Integer> sessions) {
+    return JuteWriter.toBytes(
         out -> {
           for (Map.Entry<Long, Integer> entry : sessions.entrySet()) {
             out.writeLong(entry.getKey()).writeInt(entry.getValue());
@@ -403,14 +403,14 @@ final class LearnerConnection implements AutoCloseable {
       send(
           REVALIDATE,
           NO_ZXID,
-          JuteOutput.toBytes(out -> out.writeLong(sessionId).writeInt(request.timeoutMs())));
+          JuteWriter.toBytes(out -> out.writeLong(sessionId).writeInt(request.timeoutMs())));
     }
     forward(request, session);
   }
 
   private void forward(ForwardedRequest request, long session) throws IOException {
     byte[] data =
-        JuteOutput.toBytes(
+        JuteWriter.toBytes(
             out ->
                 out.writeLong(session)
                     .writeInt(request.cxid())
@@ -425,12 +425,13 @@ final class LearnerConnection implements AutoCloseable {
 
   private void send(int type, long zxid, byte @Nullable [] data, List<Identity> identities)
       throws IOException {
+    var packet = new JuteWriter();
+    packet.writeInt(type).writeLong(zxid).writeBuffer(data).writeInt(identities.size());
+    for (Identity identity : identities) {
+      packet.writeString(identity.scheme()).writeString(identity.id());
+    }
     synchronized (out) {
-      out.writeInt(type).writeLong(zxid).writeBuffer(data).writeInt(identities.size());
-      for (Identity identity : identities) {
-        out.writeString(identity.scheme()).writeString(identity.id());
-      }
-      out.flush();
+      out.write(packet.drain());
     }
   }
 

@@ -1,9 +1,10 @@
 package io.quorate.migration.zookeeper;
 
-import io.quorate.protocol.zookeeper.jute.JuteInput;
-import io.quorate.protocol.zookeeper.jute.JuteOutput;
+import io.quorate.protocol.zookeeper.jute.JuteReader;
+import io.quorate.protocol.zookeeper.jute.JuteWriter;
 import io.quorate.state.Migration;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.Map;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.NameCallback;
@@ -24,7 +25,7 @@ final class QuorumSaslLogin {
 
   private QuorumSaslLogin() {}
 
-  static void authenticate(Migration.Source source, JuteInput in, JuteOutput out)
+  static void authenticate(Migration.Source source, JuteReader in, OutputStream out)
       throws IOException {
     SaslClient client =
         Sasl.createSaslClient(
@@ -41,8 +42,8 @@ final class QuorumSaslLogin {
       int status = IN_PROGRESS;
       byte[] token = new byte[0];
       while (status == IN_PROGRESS) {
-        out.writeLong(MAGIC).writeInt(IN_PROGRESS).writeBuffer(token);
-        out.flush();
+        out.write(
+            new JuteWriter().writeLong(MAGIC).writeInt(IN_PROGRESS).writeBuffer(token).drain());
         if (in.readLong() != MAGIC) {
           throw new IOException(
               "the ensemble's leader does not use SASL authentication: omit \"sasl\"");

@@ -1,6 +1,6 @@
 package io.quorate.migration.zookeeper;
 
-import io.quorate.protocol.zookeeper.jute.JuteInput;
+import io.quorate.protocol.zookeeper.jute.JuteReader;
 import io.quorate.protocol.zookeeper.jute.OpCode;
 import io.quorate.security.auth.SessionSecret;
 import io.quorate.state.EnsembleDigest;
@@ -14,7 +14,6 @@ import io.quorate.state.tree.ZPath;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Decodes committed transactions from ZooKeeper's Jute encoding. */
 final class TransactionDecoder {
@@ -25,7 +24,7 @@ final class TransactionDecoder {
   private TransactionDecoder() {}
 
   static Txn decode(byte[] bytes) throws IOException {
-    var in = new JuteInput(bytes);
+    var in = new JuteReader(bytes);
     long sessionId = in.readLong();
     int cxid = in.readInt();
     long zxid = in.readLong();
@@ -44,7 +43,7 @@ final class TransactionDecoder {
       for (int i = in.readCount(); i > 0; i--) {
         int opType = in.readInt();
         byte[] body = in.readBuffer();
-        ops.add(decodeOp(opType, sessionId, new JuteInput(body == null ? new byte[0] : body)));
+        ops.add(decodeOp(opType, sessionId, new JuteReader(body == null ? new byte[0] : body)));
       }
     } else {
       ops.add(decodeOp(type, sessionId, in));
@@ -56,28 +55,29 @@ final class TransactionDecoder {
     return new Txn(zxid, timeMs, sessionId, cxid, ops, digest);
   }
 
-  private static Op decodeOp(int type, long sessionId, JuteInput in) throws IOException {
+  private static Op decodeOp(int type, long sessionId, JuteReader in) throws IOException {
     return switch (type) {
       case OpCode.CREATE_SESSION -> new Op.OpenSession(passwordHash(sessionId), in.readInt());
       case OpCode.CREATE, OpCode.CREATE2 -> {
         ZPath path = path(in);
-        Bytes data = data(in);
+        Bytes data = in.readData();
         Acl acl = in.readAcl();
         Lifetime lifetime =
             in.readBoolean() ? new Lifetime.Ephemeral(sessionId) : Lifetime.PERSISTENT;
         yield new Op.Create(path, data, acl, lifetime, in.readInt());
       }
       case OpCode.CREATE_CONTAINER ->
-          new Op.Create(path(in), data(in), in.readAcl(), Lifetime.CONTAINER, in.readInt());
+          new Op.Create(path(in), in.readData(), in.readAcl(), Lifetime.CONTAINER, in.readInt());
       case OpCode.CREATE_TTL -> {
         ZPath path = path(in);
-        Bytes data = data(in);
+        Bytes data = in.readData();
         Acl acl = in.readAcl();
         int parentCreations = in.readInt();
         yield new Op.Create(path, data, acl, ttl(in.readLong()), parentCreations);
       }
       case OpCode.DELETE, OpCode.DELETE_CONTAINER -> new Op.Delete(path(in));
-      case OpCode.SET_DATA, OpCode.RECONFIG -> new Op.SetData(path(in), data(in), in.readInt());
+      case OpCode.SET_DATA, OpCode.RECONFIG ->
+          new Op.SetData(path(in), in.readData(), in.readInt());
       case OpCode.SET_ACL -> new Op.SetAcl(path(in), in.readAcl(), in.readInt());
       case OpCode.CHECK -> {
         in.readString();
@@ -96,12 +96,7 @@ final class TransactionDecoder {
     return new Lifetime.Ttl(ttlMs);
   }
 
-  private static @Nullable Bytes data(JuteInput in) throws IOException {
-    byte[] data = in.readBuffer();
-    return data == null ? null : Bytes.wrap(data);
-  }
-
-  private static ZPath path(JuteInput in) throws IOException {
+  private static ZPath path(JuteReader in) throws IOException {
     return path(in.readString());
   }
 

@@ -19,8 +19,6 @@ import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
 import io.quorate.state.Submission;
 import io.quorate.state.tree.ZPath;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -183,12 +181,7 @@ final class WriteForwarder implements Upstream {
   }
 
   private void send(PendingWrite write) {
-    byte[] rpc;
-    try {
-      rpc = write.request.toRpc(LeaderRpc.FORWARD_WRITE.id(), connectionId);
-    } catch (IOException e) {
-      throw new UncheckedIOException("in-memory write failed", e);
-    }
+    byte[] rpc = write.request.toRpc(LeaderRpc.FORWARD_WRITE.id(), connectionId);
     write.sent = true;
     rpcsInFlight++;
     coordinator

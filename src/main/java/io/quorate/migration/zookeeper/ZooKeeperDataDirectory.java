@@ -1,7 +1,7 @@
 package io.quorate.migration.zookeeper;
 
-import io.quorate.protocol.zookeeper.jute.JuteInput;
-import io.quorate.protocol.zookeeper.jute.JuteOutput;
+import io.quorate.protocol.zookeeper.jute.JuteReader;
+import io.quorate.protocol.zookeeper.jute.JuteWriter;
 import io.quorate.state.Migration;
 import io.quorate.state.Migration.DigestCheck;
 import io.quorate.state.Migration.Step;
@@ -176,7 +176,7 @@ public final class ZooKeeperDataDirectory {
     load(new EnsembleMessage(EnsembleMessage.Kind.SNAPSHOT, 0));
     for (String path : List.of("", "/zookeeper", "/zookeeper/quota", "/zookeeper/config")) {
       byte[] znode =
-          JuteOutput.toBytes(
+          JuteWriter.toBytes(
               out ->
                   out.writeString(path)
                       .writeBuffer(new byte[0])
@@ -189,7 +189,7 @@ public final class ZooKeeperDataDirectory {
   private void load(ZxidFile snapshot) throws IOException {
     try (InputStream file = open(snapshot.path)) {
       var checked = new CheckedInputStream(file, new Adler32());
-      var in = new JuteInput(checked);
+      var in = new JuteReader(checked);
       if (in.readInt() != ZooKeeperSnapshotFile.MAGIC
           || in.readInt() != ZooKeeperSnapshotFile.VERSION) {
         throw new IOException("invalid snapshot header");
@@ -252,7 +252,7 @@ public final class ZooKeeperDataDirectory {
   private static void read(ZxidFile log, TransactionVisitor visitor) throws IOException {
     long zxid = log.zxid - 1; // a log is named after its first zxid
     try (InputStream file = open(log.path)) {
-      var in = new JuteInput(file);
+      var in = new JuteReader(file);
       if (in.readInt() != LOG_MAGIC) {
         return; // created but never written
       }

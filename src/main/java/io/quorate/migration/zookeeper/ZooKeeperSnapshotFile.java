@@ -1,15 +1,13 @@
 package io.quorate.migration.zookeeper;
 
-import io.quorate.protocol.zookeeper.jute.JuteOutput;
+import io.quorate.protocol.zookeeper.jute.JuteWriter;
 import io.quorate.state.EnsembleDigest;
 import io.quorate.state.Session;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
-import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import io.quorate.state.tree.ZooVector;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -33,13 +31,10 @@ final class ZooKeeperSnapshotFile {
   private static final long OPEN_ACL_ID = -1;
 
   private final CheckedOutputStream checked;
-  private final BufferedOutputStream buffered;
-  private final JuteOutput out;
+  private final JuteWriter out = new JuteWriter();
 
   private ZooKeeperSnapshotFile(OutputStream stream) {
     checked = new CheckedOutputStream(stream, new Adler32());
-    buffered = new BufferedOutputStream(checked, BUFFER_BYTES);
-    out = new JuteOutput(buffered);
   }
 
   /** Returns the file name that ZooKeeper expects. */
@@ -57,11 +52,13 @@ final class ZooKeeperSnapshotFile {
     ZooVector.Cursor<Long, Session> sessions = state.sessions().cursor();
     while (sessions.next()) {
       out.writeLong(sessions.key()).writeInt(sessions.value().timeoutMs());
+      drainIfFull();
     }
     Map<Acl, Long> acls = buildAclTable(state);
     out.writeInt(acls.size());
     for (Map.Entry<Acl, Long> entry : acls.entrySet()) {
       out.writeLong(entry.getValue()).writeAcl(entry.getKey());
+      drainIfFull();
     }
     try {
       state
@@ -79,7 +76,8 @@ final class ZooKeeperSnapshotFile {
     writeChecksum();
     out.writeLong(state.zxid());
     writeChecksum();
-    out.flush();
+    checked.write(out.drain());
+    checked.flush();
   }
 
   private static Map<Acl, Long> buildAclTable(State state) {
@@ -98,21 +96,28 @@ final class ZooKeeperSnapshotFile {
   private void write(ZPath path, Znode node, long acl) {
     try {
       out.writeString(path.isRoot() ? "" : path.toString());
-      out.writeBuffer(node.data().map(Bytes::toArray).orElse(null)).writeLong(acl);
+      out.writeData(node.data().orElse(null)).writeLong(acl);
       out.writeLong(node.czxid())
           .writeLong(node.mzxid())
           .writeLong(node.ctime())
           .writeLong(node.mtime());
       out.writeInt(node.version()).writeInt(node.childCreations()).writeInt(node.aversion());
       out.writeLong(EnsembleDigest.owner(node.lifetime())).writeLong(node.pzxid());
+      drainIfFull();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
+  private void drainIfFull() throws IOException {
+    if (out.sizeBytes() >= BUFFER_BYTES) {
+      checked.write(out.drain());
+    }
+  }
+
   /** Writes the checksum of all preceding bytes, earlier checksums included. */
   private void writeChecksum() throws IOException {
-    buffered.flush();
+    checked.write(out.drain());
     out.writeLong(checked.getChecksum().getValue()).writeString("/");
   }
 }

@@ -1,7 +1,7 @@
 package io.quorate.migration.zookeeper;
 
-import io.quorate.protocol.zookeeper.jute.JuteInput;
-import io.quorate.protocol.zookeeper.jute.JuteOutput;
+import io.quorate.protocol.zookeeper.jute.JuteReader;
+import io.quorate.protocol.zookeeper.jute.JuteWriter;
 import io.quorate.state.EnsembleDigest;
 import io.quorate.state.Migration;
 import io.quorate.state.Session;
@@ -11,7 +11,6 @@ import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.Stat;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,38 +48,32 @@ final class ZooKeeperSnapshotReader {
   }
 
   /** Splits a snapshot into messages, consuming it up to and including the terminating path. */
-  static void split(JuteInput in, Sink sink) throws IOException {
+  static void split(JuteReader in, Sink sink) throws IOException {
     int sessionCount = in.readCount();
-    var sessions = new ByteArrayOutputStream();
-    var out = new JuteOutput(sessions);
+    var out = new JuteWriter();
     for (int i = 0; i < sessionCount; i++) {
       out.writeLong(in.readLong()).writeInt(in.readInt());
     }
-    sink.put(new EnsembleMessage(EnsembleMessage.Kind.SESSIONS, 0, sessions.toByteArray()));
+    sink.put(new EnsembleMessage(EnsembleMessage.Kind.SESSIONS, 0, out.drain()));
     int aclCount = in.readCount();
-    var acls = new ByteArrayOutputStream();
-    out = new JuteOutput(acls);
     for (int i = 0; i < aclCount; i++) {
       out.writeLong(in.readLong()).writeAcl(in.readAcl());
     }
-    sink.put(new EnsembleMessage(EnsembleMessage.Kind.ACLS, 0, acls.toByteArray()));
-    var znodes = new ByteArrayOutputStream(2 * MIN_BATCH_BYTES);
-    out = new JuteOutput(znodes);
+    sink.put(new EnsembleMessage(EnsembleMessage.Kind.ACLS, 0, out.drain()));
     for (String path = in.readString(); !path.equals("/"); path = in.readString()) {
       out.writeString(path)
           .writeBuffer(in.readBuffer())
           .writeLong(in.readLong())
           .writeRaw(in.readBytes(STAT_BYTES));
-      if (znodes.size() >= MIN_BATCH_BYTES) {
-        sink.put(new EnsembleMessage(EnsembleMessage.Kind.ZNODES, 0, znodes.toByteArray()));
-        znodes.reset();
+      if (out.sizeBytes() >= MIN_BATCH_BYTES) {
+        sink.put(new EnsembleMessage(EnsembleMessage.Kind.ZNODES, 0, out.drain()));
       }
     }
-    sink.put(new EnsembleMessage(EnsembleMessage.Kind.ZNODES, 0, znodes.toByteArray()));
+    sink.put(new EnsembleMessage(EnsembleMessage.Kind.ZNODES, 0, out.drain()));
   }
 
   List<Session> readSessions(EnsembleMessage message) throws IOException {
-    var in = new JuteInput(message.bytes());
+    var in = new JuteReader(message.bytes());
     var found = new ArrayList<Session>();
     while (in.remaining() > 0) {
       long id = in.readLong();
@@ -91,30 +84,29 @@ final class ZooKeeperSnapshotReader {
   }
 
   void readAcls(EnsembleMessage message) throws IOException {
-    var in = new JuteInput(message.bytes());
+    var in = new JuteReader(message.bytes());
     while (in.remaining() > 0) {
       acls.put(in.readLong(), in.readAcl());
     }
   }
 
   List<Migration.Node> readZnodes(EnsembleMessage message) throws IOException {
-    var in = new JuteInput(message.bytes());
+    var in = new JuteReader(message.bytes());
     var znodes = new ArrayList<Migration.Node>();
     while (in.remaining() > 0) {
       ZPath path = TransactionDecoder.path(in.readString());
-      byte[] data = in.readBuffer();
+      Bytes data = in.readData();
       long aclId = in.readLong();
       Acl acl = aclId == OPEN_ACL_ID ? Acl.OPEN : acls.getOrDefault(aclId, UNKNOWN_ACL);
       if (acl == UNKNOWN_ACL) {
         pathsWithoutAcl.add(path);
       }
-      znodes.add(
-          new Migration.Node(path, readZnode(in, data == null ? null : Bytes.wrap(data), acl)));
+      znodes.add(new Migration.Node(path, readZnode(in, data, acl)));
     }
     return znodes;
   }
 
-  private Znode readZnode(JuteInput in, @org.jspecify.annotations.Nullable Bytes data, Acl acl)
+  private Znode readZnode(JuteReader in, @org.jspecify.annotations.Nullable Bytes data, Acl acl)
       throws IOException {
     long czxid = in.readLong();
     long mzxid = in.readLong();

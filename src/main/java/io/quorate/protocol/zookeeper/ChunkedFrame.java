@@ -66,7 +66,7 @@ final class ChunkedFrame {
 
   void writeData(@Nullable Bytes data) {
     if (data == null || data.size() <= MAX_COPIED_BYTES) {
-      JuteWriter.writeData(buffer(), data);
+      new JuteWriter(buffer()).writeData(data);
       return;
     }
     buffer().writeInt(data.size());

@@ -128,7 +128,7 @@ final class IncrementalReply {
   private boolean writeData(@Nullable Znode node) {
     if (node != null) {
       frame.writeData(node.data().orElse(null));
-      JuteWriter.writeStat(frame.buffer(), node.stat());
+      new JuteWriter(frame.buffer()).writeStat(node.stat());
     }
     return true;
   }
@@ -150,11 +150,11 @@ final class IncrementalReply {
       for (int i = 0; i < STEP_NODES && !isStepFull(); i++) {
         if (!children.next()) {
           if (statNode != null) {
-            JuteWriter.writeStat(frame.buffer(), statNode.stat());
+            new JuteWriter(frame.buffer()).writeStat(statNode.stat());
           }
           return true;
         }
-        JuteWriter.writeString(frame.buffer(), children.name());
+        new JuteWriter(frame.buffer()).writeString(children.name());
       }
       return false;
     }
@@ -204,7 +204,7 @@ final class IncrementalReply {
         String path = paths.value().toString();
         if (path.startsWith(prefix)) {
           count++;
-          JuteWriter.writeString(frame.buffer(), path);
+          new JuteWriter(frame.buffer()).writeString(path);
         }
       }
       return false;
@@ -230,7 +230,7 @@ final class IncrementalReply {
           }
           current = null;
         } else if (next == reads.size()) {
-          JuteWriter.writeMultiHeader(frame.buffer(), OpCode.ERROR, true, -1);
+          new JuteWriter(frame.buffer()).writeMultiHeader(OpCode.ERROR, true, -1);
           return true;
         } else {
           begin(reads.get(next++));

@@ -51,14 +51,14 @@ final class ReplyEncoder {
     return switch (outcome) {
       case Outcome.Rejected rejected -> rejected.code().number();
       case Outcome.Created created -> {
-        JuteWriter.writeString(out, created.path().toString());
+        new JuteWriter(out).writeString(created.path().toString());
         if (write.op() != OpCode.CREATE) {
-          JuteWriter.writeStat(out, created.stat());
+          new JuteWriter(out).writeStat(created.stat());
         }
         yield 0;
       }
       case Outcome.Updated updated -> {
-        JuteWriter.writeStat(out, updated.stat());
+        new JuteWriter(out).writeStat(updated.stat());
         yield 0;
       }
       default -> 0;
@@ -91,31 +91,29 @@ final class ReplyEncoder {
       }
       default -> throw new IllegalStateException("unexpected outcome of a multi: " + outcome);
     }
-    JuteWriter.writeMultiHeader(out, OpCode.ERROR, true, -1);
+    new JuteWriter(out).writeMultiHeader(OpCode.ERROR, true, -1);
     return 0;
   }
 
   private static void writeOpResult(int op, Outcome outcome, ByteBuf out) {
     switch (outcome) {
       case Outcome.Created created -> {
-        JuteWriter.writeMultiHeader(
-            out, op == OpCode.CREATE ? OpCode.CREATE : OpCode.CREATE2, false, 0);
-        JuteWriter.writeString(out, created.path().toString());
+        new JuteWriter(out)
+            .writeMultiHeader(op == OpCode.CREATE ? OpCode.CREATE : OpCode.CREATE2, false, 0)
+            .writeString(created.path().toString());
         if (op != OpCode.CREATE) {
-          JuteWriter.writeStat(out, created.stat());
+          new JuteWriter(out).writeStat(created.stat());
         }
       }
       case Outcome.Updated updated -> {
-        JuteWriter.writeMultiHeader(out, op, false, 0);
-        JuteWriter.writeStat(out, updated.stat());
+        new JuteWriter(out).writeMultiHeader(op, false, 0).writeStat(updated.stat());
       }
-      default -> JuteWriter.writeMultiHeader(out, op, false, 0);
+      default -> new JuteWriter(out).writeMultiHeader(op, false, 0);
     }
   }
 
   private static void writeErrorResult(int error, ByteBuf out) {
-    JuteWriter.writeMultiHeader(out, OpCode.ERROR, false, error);
-    out.writeInt(error);
+    new JuteWriter(out).writeMultiHeader(OpCode.ERROR, false, error).writeInt(error);
   }
 
   // Reads
@@ -149,7 +147,7 @@ final class ReplyEncoder {
       }
       case Request.Invalid invalid -> invalid.error();
       case Request.Sync sync -> {
-        JuteWriter.writeString(out, sync.path());
+        new JuteWriter(out).writeString(sync.path());
         yield 0;
       }
       case Request.AddWatch add -> {
@@ -188,7 +186,7 @@ final class ReplyEncoder {
     Znode node = find(state, path);
     int error = checkReadable(state, path, node, identities);
     if (error == 0 && node != null) {
-      JuteWriter.writeStat(out, node.stat());
+      new JuteWriter(out).writeStat(node.stat());
     }
     return error;
   }
@@ -203,8 +201,9 @@ final class ReplyEncoder {
       }
       boolean listsSourceEnsemble =
           state.migration().isServingEnsembleTree() && CONFIG_PATH.equals(path);
-      JuteWriter.writeData(out, listsSourceEnsemble ? Bytes.EMPTY : node.data().orElse(null));
-      JuteWriter.writeStat(out, node.stat());
+      new JuteWriter(out)
+          .writeData(listsSourceEnsemble ? Bytes.EMPTY : node.data().orElse(null))
+          .writeStat(node.stat());
     }
     return error;
   }
@@ -222,13 +221,13 @@ final class ReplyEncoder {
       out.writeInt(node.numChildren());
       ZnodeTree.ChildCursor children = state.tree().children(path);
       while (children.next()) {
-        JuteWriter.writeString(out, children.name());
+        new JuteWriter(out).writeString(children.name());
         if (out.writerIndex() - start > MAX_INLINE_BYTES) {
           return NEEDS_INCREMENTAL;
         }
       }
       if (get.withStat()) {
-        JuteWriter.writeStat(out, node.stat());
+        new JuteWriter(out).writeStat(node.stat());
       }
     }
     return error;
@@ -245,8 +244,9 @@ final class ReplyEncoder {
     if (!isAdmin && !state.isAllowed(Acl.READ, identities, path, node)) {
       return ErrorCode.NOAUTH.number();
     }
-    JuteWriter.writeAcl(out, (isAdmin ? node.acl() : AclView.masked(node.acl())).entries());
-    JuteWriter.writeStat(out, node.stat());
+    new JuteWriter(out)
+        .writeAcl(isAdmin ? node.acl() : AclView.masked(node.acl()))
+        .writeStat(node.stat());
     return 0;
   }
 
@@ -274,7 +274,7 @@ final class ReplyEncoder {
       String path = paths.value().toString();
       if (path.startsWith(ephemerals.prefix())) {
         count++;
-        JuteWriter.writeString(out, path);
+        new JuteWriter(out).writeString(path);
       }
       if (++visited == MAX_INLINE_NODES || out.writerIndex() - start > MAX_INLINE_BYTES) {
         return NEEDS_INCREMENTAL;
@@ -288,13 +288,13 @@ final class ReplyEncoder {
     out.writeInt(identities.size());
     for (Identity identity : identities) {
       int colon = identity.id().indexOf(':');
-      JuteWriter.writeString(out, identity.scheme());
+      new JuteWriter(out).writeString(identity.scheme());
       // Report only the user name of a digest identity, not the hash.
-      JuteWriter.writeString(
-          out,
-          identity.scheme().equals("digest") && colon >= 0
-              ? identity.id().substring(0, colon)
-              : identity.id());
+      new JuteWriter(out)
+          .writeString(
+              identity.scheme().equals("digest") && colon >= 0
+                  ? identity.id().substring(0, colon)
+                  : identity.id());
     }
     return 0;
   }
@@ -315,7 +315,7 @@ final class ReplyEncoder {
         return NEEDS_INCREMENTAL;
       }
     }
-    JuteWriter.writeMultiHeader(out, OpCode.ERROR, true, -1);
+    new JuteWriter(out).writeMultiHeader(OpCode.ERROR, true, -1);
     return 0;
   }
 
@@ -333,7 +333,8 @@ final class ReplyEncoder {
   }
 
   static void writeReadHeader(Request read, ByteBuf out) {
-    JuteWriter.writeMultiHeader(
-        out, read instanceof Request.GetData ? OpCode.GET_DATA : OpCode.GET_CHILDREN, false, 0);
+    new JuteWriter(out)
+        .writeMultiHeader(
+            read instanceof Request.GetData ? OpCode.GET_DATA : OpCode.GET_CHILDREN, false, 0);
   }
 }

@@ -2,7 +2,6 @@ package io.quorate.protocol.zookeeper;
 
 import io.quorate.protocol.zookeeper.jute.CreateFlags;
 import io.quorate.protocol.zookeeper.jute.JuteReader;
-import io.quorate.protocol.zookeeper.jute.MalformedRequestException;
 import io.quorate.protocol.zookeeper.jute.OpCode;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
@@ -12,6 +11,8 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
+import java.io.IOException;
+import java.net.ProtocolException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -61,7 +62,7 @@ final class RequestParser {
     this.aclSchemes = aclSchemes;
   }
 
-  Request parse(int op, JuteReader body) throws MalformedRequestException {
+  Request parse(int op, JuteReader body) throws IOException {
     return switch (op) {
       case OpCode.CREATE, OpCode.CREATE2, OpCode.CREATE_CONTAINER, OpCode.CREATE_TTL ->
           create(op, body);
@@ -82,7 +83,7 @@ final class RequestParser {
       case OpCode.CHECK_WATCHES -> new Request.CheckWatches(readPath(body), watchKind(body));
       case OpCode.REMOVE_WATCHES -> new Request.RemoveWatches(readPath(body), watchKind(body));
       case OpCode.SET_WATCHES, OpCode.SET_WATCHES2 -> setWatches(op, body);
-      case OpCode.SYNC -> new Request.Sync(body.readString());
+      case OpCode.SYNC -> new Request.Sync(body.readRequiredString());
       case OpCode.PING -> new Request.Ping();
       case OpCode.CLOSE_SESSION -> new Request.CloseSession(new Command.CloseSession(sessionId));
       case OpCode.RECONFIG -> reconfig(body);
@@ -92,7 +93,7 @@ final class RequestParser {
 
   // Writes
 
-  private Request create(int op, JuteReader body) throws MalformedRequestException {
+  private Request create(int op, JuteReader body) throws IOException {
     var fields = new CreateFields(op, body, false);
     if (!fields.valid) {
       return new Request.Invalid(ErrorCode.BADARGUMENTS.number());
@@ -119,10 +120,10 @@ final class RequestParser {
     /** Whether the flags, the TTL and the basic syntax of the path are valid. */
     final boolean valid;
 
-    CreateFields(int op, JuteReader body, boolean inMulti) throws MalformedRequestException {
-      path = body.readString();
+    CreateFields(int op, JuteReader body, boolean inMulti) throws IOException {
+      path = body.readRequiredString();
       data = body.readData();
-      Acl requestedAcl = body.readAcl();
+      Acl requestedAcl = body.readNullableAcl();
       acl = requestedAcl == null || !isSatisfiable(requestedAcl) ? INVALID_ACL : requestedAcl;
       aclIsNull = requestedAcl == null;
       flags = body.readInt();
@@ -170,8 +171,8 @@ final class RequestParser {
     }
   }
 
-  private static Request singleDelete(JuteReader body) throws MalformedRequestException {
-    String text = body.readString();
+  private static Request singleDelete(JuteReader body) throws IOException {
+    String text = body.readRequiredString();
     Command.Op delete = delete(text, body.readInt());
     if (delete != NO_NODE) {
       return new Request.Write(OpCode.DELETE, delete);
@@ -202,8 +203,8 @@ final class RequestParser {
         : new Command.Delete(parent.child(NONEXISTENT_NAME), new Precondition.Version(NO_VERSION));
   }
 
-  private static Command.Op setData(JuteReader body) throws MalformedRequestException {
-    ZPath path = path(body.readString());
+  private static Command.Op setData(JuteReader body) throws IOException {
+    ZPath path = path(body.readRequiredString());
     Bytes data = body.readData();
     int version = body.readInt();
     return path == null
@@ -211,9 +212,9 @@ final class RequestParser {
         : new Command.SetData(path, data, null, new Precondition.Version(version));
   }
 
-  private Command.Op setAcl(JuteReader body) throws MalformedRequestException {
-    ZPath path = path(body.readString());
-    Acl acl = body.readAcl();
+  private Command.Op setAcl(JuteReader body) throws IOException {
+    ZPath path = path(body.readRequiredString());
+    Acl acl = body.readNullableAcl();
     int version = body.readInt();
     return path == null
         ? BAD_ARGUMENTS
@@ -239,13 +240,13 @@ final class RequestParser {
     return satisfiable;
   }
 
-  private static Command.Op check(JuteReader body) throws MalformedRequestException {
-    ZPath path = path(body.readString());
+  private static Command.Op check(JuteReader body) throws IOException {
+    ZPath path = path(body.readRequiredString());
     int version = body.readInt();
     return path == null ? BAD_ARGUMENTS : new Command.Check(path, version);
   }
 
-  private Request multiWrite(JuteReader body) throws MalformedRequestException {
+  private Request multiWrite(JuteReader body) throws IOException {
     var types = new ArrayList<Integer>();
     var ops = new ArrayList<Command.Op>();
     for (int type = nextInMulti(body); type != OpCode.ERROR; type = nextInMulti(body)) {
@@ -257,23 +258,22 @@ final class RequestParser {
               opCode = fields.opCode;
               yield createInMulti(fields);
             }
-            case OpCode.DELETE -> deleteInMulti(body.readString(), body.readInt());
+            case OpCode.DELETE -> deleteInMulti(body.readRequiredString(), body.readInt());
             case OpCode.SET_DATA -> setData(body);
             case OpCode.CHECK -> check(body);
-            default ->
-                throw new MalformedRequestException("unsupported opcode " + type + " in a multi");
+            default -> throw new ProtocolException("unsupported opcode " + type + " in a multi");
           });
       types.add(opCode);
     }
     return new Request.MultiWrite(List.copyOf(types), new Command.Multi(ops));
   }
 
-  private static Command.Op createInMulti(CreateFields fields) throws MalformedRequestException {
+  private static Command.Op createInMulti(CreateFields fields) throws IOException {
     if (fields.flags < 0 || fields.flags > CreateFlags.TTL_SEQUENTIAL) {
-      throw new MalformedRequestException("invalid create flags " + fields.flags + " in a multi");
+      throw new ProtocolException("invalid create flags " + fields.flags + " in a multi");
     }
     if (fields.aclIsNull) {
-      throw new MalformedRequestException("null ACL in a multi");
+      throw new ProtocolException("null ACL in a multi");
     }
     if (!fields.valid) {
       return BAD_ARGUMENTS;
@@ -282,37 +282,36 @@ final class RequestParser {
   }
 
   /** Reads the next operation's opcode; {@link OpCode#ERROR} at the end of the multi. */
-  private static int nextInMulti(JuteReader body) throws MalformedRequestException {
+  private static int nextInMulti(JuteReader body) throws IOException {
     int type = body.readInt();
     boolean done = body.readBoolean();
     body.readInt();
     if (!done && type == OpCode.ERROR) {
-      throw new MalformedRequestException("error opcode in a multi request");
+      throw new ProtocolException("error opcode in a multi request");
     }
     return done ? OpCode.ERROR : type;
   }
 
   // Reads
 
-  private static Request exists(JuteReader body) throws MalformedRequestException {
-    String text = body.readString();
+  private static Request exists(JuteReader body) throws IOException {
+    String text = body.readRequiredString();
     boolean watch = body.readBoolean();
     return text.indexOf('\0') >= 0
         ? new Request.Invalid(ErrorCode.BADARGUMENTS.number())
         : new Request.Exists(pathToRead(text), watch);
   }
 
-  private static Request getData(JuteReader body) throws MalformedRequestException {
+  private static Request getData(JuteReader body) throws IOException {
     return new Request.GetData(readPath(body), body.readBoolean());
   }
 
-  private static Request getChildren(JuteReader body, boolean withStat)
-      throws MalformedRequestException {
+  private static Request getChildren(JuteReader body, boolean withStat) throws IOException {
     return new Request.GetChildren(readPath(body), body.readBoolean(), withStat);
   }
 
   /** Rejects a well-formed {@code reconfig}: membership cannot be changed through this protocol. */
-  private static Request reconfig(JuteReader body) throws MalformedRequestException {
+  private static Request reconfig(JuteReader body) throws IOException {
     body.readNullableString();
     body.readNullableString();
     body.readNullableString();
@@ -320,12 +319,12 @@ final class RequestParser {
     return new Request.Invalid(ErrorCode.RECONFIGDISABLED.number());
   }
 
-  private static String ephemeralsPrefix(JuteReader body) throws MalformedRequestException {
+  private static String ephemeralsPrefix(JuteReader body) throws IOException {
     String prefix = body.readNullableString();
     return prefix == null || prefix.isBlank() || prefix.trim().equals("/") ? "/" : prefix;
   }
 
-  private static Request multiRead(JuteReader body) throws MalformedRequestException {
+  private static Request multiRead(JuteReader body) throws IOException {
     var reads = new ArrayList<Request>();
     for (int type = nextInMulti(body); type != OpCode.ERROR; type = nextInMulti(body)) {
       // ZooKeeper ignores the watch flag of reads in a multi.
@@ -335,16 +334,14 @@ final class RequestParser {
             case OpCode.GET_CHILDREN ->
                 new Request.GetChildren(readPathSkippingWatch(body), false, false);
             default ->
-                throw new MalformedRequestException(
-                    "unsupported opcode " + type + " in a multi read");
+                throw new ProtocolException("unsupported opcode " + type + " in a multi read");
           };
       reads.add(read);
     }
     return new Request.MultiRead(List.copyOf(reads));
   }
 
-  private static @Nullable ZPath readPathSkippingWatch(JuteReader body)
-      throws MalformedRequestException {
+  private static @Nullable ZPath readPathSkippingWatch(JuteReader body) throws IOException {
     ZPath path = readPath(body);
     body.readBoolean();
     return path;
@@ -352,31 +349,35 @@ final class RequestParser {
 
   // Watches
 
-  private static Request addWatch(JuteReader body) throws MalformedRequestException {
+  private static Request addWatch(JuteReader body) throws IOException {
     ZPath path = readPath(body);
     int mode = body.readInt();
     if (mode != PERSISTENT_MODE && mode != RECURSIVE_MODE) {
-      throw new MalformedRequestException("invalid watch mode " + mode);
+      throw new ProtocolException("invalid watch mode " + mode);
     }
     return new Request.AddWatch(path, mode == RECURSIVE_MODE);
   }
 
-  private static Request.WatchKind watchKind(JuteReader body) throws MalformedRequestException {
+  private static Request.WatchKind watchKind(JuteReader body) throws IOException {
     int type = body.readInt();
     Request.WatchKind[] kinds = Request.WatchKind.values();
     if (type < 1 || type > kinds.length) {
-      throw new MalformedRequestException("invalid watcher type " + type);
+      throw new ProtocolException("invalid watcher type " + type);
     }
     return kinds[type - 1];
   }
 
-  private static Request setWatches(int op, JuteReader body) throws MalformedRequestException {
+  private static Request setWatches(int op, JuteReader body) throws IOException {
     long sinceZxid = body.readLong();
     var watches = new ArrayList<Request.PreviousWatch>();
     for (Request.PreviousWatch.Kind kind : Request.PreviousWatch.Kind.values()) {
       if (op == OpCode.SET_WATCHES2 || kind.compareTo(Request.PreviousWatch.Kind.CHILDREN) <= 0) {
-        for (int remaining = body.readCount(4); remaining > 0; remaining--) {
-          ZPath path = path(body.readString());
+        int count = body.readCount();
+        if (count == -1) {
+          throw new ProtocolException("null list of watches");
+        }
+        for (int i = 0; i < count; i++) {
+          ZPath path = path(body.readRequiredString());
           if (path != null) { // a watch on an invalid path can never fire
             watches.add(new Request.PreviousWatch(kind, path));
           }
@@ -388,8 +389,8 @@ final class RequestParser {
 
   // Paths
 
-  private static @Nullable ZPath readPath(JuteReader body) throws MalformedRequestException {
-    return pathToRead(body.readString());
+  private static @Nullable ZPath readPath(JuteReader body) throws IOException {
+    return pathToRead(body.readRequiredString());
   }
 
   /** Parses a path for reading. Like ZooKeeper, treats the empty path as the root. */

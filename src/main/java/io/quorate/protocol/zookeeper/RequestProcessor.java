@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.quorate.protocol.zookeeper.jute.JuteReader;
 import io.quorate.protocol.zookeeper.jute.JuteWriter;
-import io.quorate.protocol.zookeeper.jute.MalformedRequestException;
 import io.quorate.security.auth.ClientName;
 import io.quorate.server.Failures;
 import io.quorate.server.NotAppliedException;
@@ -20,6 +19,7 @@ import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -161,7 +161,7 @@ final class RequestProcessor {
     Request request;
     try {
       request = parser.parse(op, body);
-    } catch (MalformedRequestException e) {
+    } catch (IOException e) {
       request = new Request.Invalid(ErrorCode.MARSHALLINGERROR.number());
     }
     server.traffic().outstanding.increment();

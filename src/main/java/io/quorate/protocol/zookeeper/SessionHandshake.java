@@ -2,12 +2,12 @@ package io.quorate.protocol.zookeeper;
 
 import io.netty.buffer.ByteBuf;
 import io.quorate.protocol.zookeeper.jute.JuteReader;
-import io.quorate.protocol.zookeeper.jute.MalformedRequestException;
 import io.quorate.security.auth.SessionSecret;
 import io.quorate.server.Coordinator;
 import io.quorate.server.session.SessionService;
 import io.quorate.server.session.SessionService.SessionHandle;
 import io.quorate.state.State;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -29,14 +29,18 @@ record SessionHandshake(
 
   private static final long ZXID_WAIT_MS = 200;
 
-  static SessionHandshake read(JuteReader body) throws MalformedRequestException {
+  static SessionHandshake read(JuteReader body) throws IOException {
     body.readInt(); // the protocol version, always 0
     long lastZxidSeen = body.readLong();
     int timeoutMs = body.readInt();
     long sessionId = body.readLong();
     byte[] secret = body.readBuffer();
     return new SessionHandshake(
-        lastZxidSeen, timeoutMs, sessionId, secret == null ? NO_SECRET : secret, body.hasMore());
+        lastZxidSeen,
+        timeoutMs,
+        sessionId,
+        secret == null ? NO_SECRET : secret,
+        body.remaining() > 0);
   }
 
   /**

@@ -3,13 +3,13 @@ package io.quorate.protocol.zookeeper;
 import io.netty.buffer.ByteBuf;
 import io.quorate.protocol.zookeeper.jute.JuteReader;
 import io.quorate.protocol.zookeeper.jute.JuteWriter;
-import io.quorate.protocol.zookeeper.jute.MalformedRequestException;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.security.auth.SaslAuthenticator;
 import io.quorate.security.logging.RejectionLog;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -77,7 +77,7 @@ final class ZooKeeperCaller {
    *
    * @return whether the credentials were accepted
    */
-  boolean addAuth(int xid, JuteReader body, ByteBuf out) throws MalformedRequestException {
+  boolean addAuth(int xid, JuteReader body, ByteBuf out) throws IOException {
     body.readInt();
     String scheme = body.readNullableString();
     byte[] credentials = body.readBuffer();
@@ -143,8 +143,8 @@ final class ZooKeeperCaller {
           failure == null ? "too many identities" : String.valueOf(failure.getMessage()));
     }
     int start = JuteWriter.beginReply(out, xid, 0);
-    JuteWriter.writeData(
-        out, accepted && challenge != null ? challenge.map(Bytes::wrap).orElse(null) : null);
+    new JuteWriter(out)
+        .writeData(accepted && challenge != null ? challenge.map(Bytes::wrap).orElse(null) : null);
     JuteWriter.endReply(out, start, accepted ? 0 : ErrorCode.AUTHFAILED.number());
     return accepted;
   }

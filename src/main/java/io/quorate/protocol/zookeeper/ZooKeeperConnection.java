@@ -9,11 +9,11 @@ import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.quorate.protocol.zookeeper.jute.JuteReader;
-import io.quorate.protocol.zookeeper.jute.MalformedRequestException;
 import io.quorate.protocol.zookeeper.jute.OpCode;
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.server.session.SessionService.SessionHandle;
 import io.quorate.state.ErrorCode;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
@@ -467,8 +467,8 @@ final class ZooKeeperConnection extends ByteToMessageDecoder implements Connecti
       } else {
         handleRequest(processor, new JuteReader(frame), length);
       }
-    } catch (MalformedRequestException e) {
-      // A truncated request header or an invalid ConnectRequest.
+    } catch (IOException e) {
+      // A truncated request header or an invalid ConnectRequest; a frame causes no I/O.
       server.rejections().log("Disconnected ZooKeeper client {}: malformed request", address(ctx));
       disconnect();
     }
@@ -518,7 +518,7 @@ final class ZooKeeperConnection extends ByteToMessageDecoder implements Connecti
   }
 
   private void handleRequest(RequestProcessor processor, JuteReader body, int length)
-      throws MalformedRequestException {
+      throws IOException {
     int reserved = reservedBytes;
     reservedBytes = 0;
     int xid = body.readInt();
@@ -537,7 +537,7 @@ final class ZooKeeperConnection extends ByteToMessageDecoder implements Connecti
 
   // Session and authentication
 
-  private void handleHandshake(JuteReader body) throws MalformedRequestException {
+  private void handleHandshake(JuteReader body) throws IOException {
     SessionHandshake handshake = SessionHandshake.read(body);
     phase = Phase.ESTABLISHING_SESSION;
     server.onHandshake(this);
@@ -598,7 +598,7 @@ final class ZooKeeperConnection extends ByteToMessageDecoder implements Connecti
   }
 
   private void handleAddAuth(RequestProcessor processor, int xid, JuteReader body)
-      throws MalformedRequestException {
+      throws IOException {
     boolean accepted = caller().addAuth(xid, body, out().frameBuffer());
     out().endFrame();
     processor.setIdentities(caller().identities());
@@ -608,8 +608,7 @@ final class ZooKeeperConnection extends ByteToMessageDecoder implements Connecti
     }
   }
 
-  private void handleSasl(RequestProcessor processor, int xid, JuteReader body)
-      throws MalformedRequestException {
+  private void handleSasl(RequestProcessor processor, int xid, JuteReader body) throws IOException {
     byte[] token = body.readBuffer();
     phase = Phase.AUTHENTICATING;
     caller()

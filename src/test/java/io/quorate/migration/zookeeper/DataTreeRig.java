@@ -1,6 +1,6 @@
 package io.quorate.migration.zookeeper;
 
-import io.quorate.protocol.zookeeper.jute.JuteInput;
+import io.quorate.protocol.zookeeper.jute.JuteReader;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -84,7 +84,7 @@ final class DataTreeRig {
           }
         };
     SerializeUtils.serializeSnapshot(tree, archive, new TreeMap<>(sessions));
-    ZooKeeperSnapshotReader.split(new JuteInput(bytes.toByteArray()), messages::add);
+    ZooKeeperSnapshotReader.split(new JuteReader(bytes.toByteArray()), messages::add);
     messages.addAll(drainMessages());
     messages.add(new EnsembleMessage(EnsembleMessage.Kind.UP_TO_DATE, EPOCH));
     return messages;

@@ -1,11 +1,11 @@
 package io.quorate.migration.zookeeper;
 
-import io.quorate.protocol.zookeeper.jute.JuteInput;
-import io.quorate.protocol.zookeeper.jute.JuteOutput;
+import io.quorate.protocol.zookeeper.jute.JuteReader;
+import io.quorate.protocol.zookeeper.jute.JuteWriter;
 import io.quorate.protocol.zookeeper.jute.OpCode;
 import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -48,7 +48,7 @@ public final class FakeEnsemble implements AutoCloseable {
   private final List<Socket> reservedQuorumPorts = new ArrayList<>();
 
   private final List<Socket> accepted = new ArrayList<>();
-  private @Nullable JuteOutput observer;
+  private @Nullable OutputStream observer;
   private boolean repliesToRevalidations = true;
   private boolean repliesToRequests = true;
   private boolean droppedRequest;
@@ -150,15 +150,16 @@ public final class FakeEnsemble implements AutoCloseable {
 
   private void serveObserver(Socket socket) {
     try (socket) {
-      var in = new JuteInput(new BufferedInputStream(socket.getInputStream()));
-      var out = new JuteOutput(new BufferedOutputStream(socket.getOutputStream()));
+      var in = new JuteReader(new BufferedInputStream(socket.getInputStream()));
+      OutputStream out = socket.getOutputStream();
       read(in);
-      send(out, LEADER_INFO, DataTreeRig.EPOCH, JuteOutput.toBytes(info -> info.writeInt(0x10000)));
+      send(out, LEADER_INFO, DataTreeRig.EPOCH, JuteWriter.toBytes(info -> info.writeInt(0x10000)));
       read(in);
       synchronized (this) {
         set("/zookeeper/config", configuration()); // each ZooKeeper server sets this locally
         send(out, SNAP, rig.zxid(), null);
-        out.writeRaw(rig.consistentSnapshot()).writeString("BenWasHere");
+        out.write(
+            new JuteWriter().writeRaw(rig.consistentSnapshot()).writeString("BenWasHere").drain());
         rig.drainMessages();
         send(out, NEW_LEADER, DataTreeRig.EPOCH, reportsMembership ? configuration() : null);
         send(out, UP_TO_DATE, 0, null);
@@ -174,7 +175,7 @@ public final class FakeEnsemble implements AutoCloseable {
 
   private record Packet(int type, byte[] data) {}
 
-  private static Packet read(JuteInput in) throws IOException {
+  private static Packet read(JuteReader in) throws IOException {
     int type = in.readInt();
     in.readLong();
     byte[] data = in.readBuffer();
@@ -186,7 +187,7 @@ public final class FakeEnsemble implements AutoCloseable {
   }
 
   private synchronized void handlePacket(Packet packet) throws IOException {
-    var data = new JuteInput(packet.data);
+    var data = new JuteReader(packet.data);
     if (packet.type == REQUEST && !repliesToRequests) {
       droppedRequest = true;
     } else if (packet.type == REQUEST) {
@@ -210,7 +211,7 @@ public final class FakeEnsemble implements AutoCloseable {
           observer,
           REVALIDATE,
           0,
-          JuteOutput.toBytes(out -> out.writeLong(session).writeBoolean(false)));
+          JuteWriter.toBytes(out -> out.writeLong(session).writeBoolean(false)));
     }
   }
 
@@ -231,10 +232,10 @@ public final class FakeEnsemble implements AutoCloseable {
     }
   }
 
-  private static void send(JuteOutput out, int type, long zxid, byte @Nullable [] data)
+  private static void send(OutputStream out, int type, long zxid, byte @Nullable [] data)
       throws IOException {
-    out.writeInt(type).writeLong(zxid).writeBuffer(data).writeInt(0);
-    out.flush();
+    out.write(
+        new JuteWriter().writeInt(type).writeLong(zxid).writeBuffer(data).writeInt(0).drain());
   }
 
   /** Commits random transactions and sends them to the observer. */

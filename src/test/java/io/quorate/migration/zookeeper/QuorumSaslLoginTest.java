@@ -3,8 +3,7 @@ package io.quorate.migration.zookeeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.protocol.zookeeper.jute.JuteInput;
-import io.quorate.protocol.zookeeper.jute.JuteOutput;
+import io.quorate.protocol.zookeeper.jute.JuteReader;
 import io.quorate.state.Migration;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
@@ -82,8 +81,8 @@ class QuorumSaslLoginTest {
       try (var socket = new Socket(listener.getInetAddress(), listener.getLocalPort())) {
         QuorumSaslLogin.authenticate(
             new Migration.Source("zk:2181", "", false, "member", password),
-            new JuteInput(socket.getInputStream()),
-            new JuteOutput(socket.getOutputStream()));
+            new JuteReader(socket.getInputStream()),
+            socket.getOutputStream());
       }
       return serverResult;
     }

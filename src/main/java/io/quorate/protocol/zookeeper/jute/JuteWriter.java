@@ -2,19 +2,36 @@ package io.quorate.protocol.zookeeper.jute;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Stat;
-import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes reply frames in Jute, ZooKeeper's serialization format. */
+/** Writes Jute, ZooKeeper's serialization format, to a buffer. Not thread-safe. */
 public final class JuteWriter {
   private static final int NOTIFICATION_XID = -1;
   private static final int SYNC_CONNECTED = 3;
   private static final int ERROR_OFFSET = 16;
 
-  private JuteWriter() {}
+  private final ByteBuf out;
+
+  /** Appends to {@code out}, which the caller still owns. */
+  public JuteWriter(ByteBuf out) {
+    this.out = out;
+  }
+
+  /** Writes to a growing heap buffer, for {@link #drain}. */
+  public JuteWriter() {
+    this(Unpooled.buffer());
+  }
+
+  public static byte[] toBytes(Consumer<JuteWriter> content) {
+    var writer = new JuteWriter();
+    content.accept(writer);
+    return writer.drain();
+  }
 
   /**
    * Writes a reply header. {@link #endReply} completes the frame.
@@ -41,27 +58,61 @@ public final class JuteWriter {
 
   public static void writeEvent(ByteBuf out, int type, String path, long zxid) {
     int start = beginReply(out, NOTIFICATION_XID, zxid);
-    out.writeInt(type).writeInt(SYNC_CONNECTED);
-    writeString(out, path);
+    new JuteWriter(out).writeInt(type).writeInt(SYNC_CONNECTED).writeString(path);
     endReply(out, start, 0);
   }
 
-  public static void writeString(ByteBuf out, String text) {
+  public int sizeBytes() {
+    return out.readableBytes();
+  }
+
+  /** Returns the buffered bytes and empties the buffer. */
+  public byte[] drain() {
+    byte[] bytes = ByteBufUtil.getBytes(out);
+    out.clear();
+    return bytes;
+  }
+
+  public JuteWriter writeInt(int value) {
+    out.writeInt(value);
+    return this;
+  }
+
+  public JuteWriter writeLong(long value) {
+    out.writeLong(value);
+    return this;
+  }
+
+  public JuteWriter writeBoolean(boolean value) {
+    out.writeBoolean(value);
+    return this;
+  }
+
+  public JuteWriter writeRaw(byte[] bytes) {
+    out.writeBytes(bytes);
+    return this;
+  }
+
+  public JuteWriter writeBuffer(byte @Nullable [] bytes) {
+    return bytes == null ? writeInt(-1) : writeInt(bytes.length).writeRaw(bytes);
+  }
+
+  public JuteWriter writeData(@Nullable Bytes data) {
+    if (data == null) {
+      return writeInt(-1);
+    }
+    out.writeInt(data.size()).writeBytes(data.buffer());
+    return this;
+  }
+
+  public JuteWriter writeString(String text) {
     int start = out.writerIndex();
     out.writeInt(0);
     out.setInt(start, ByteBufUtil.writeUtf8(out, text));
+    return this;
   }
 
-  public static void writeData(ByteBuf out, @Nullable Bytes data) {
-    if (data == null) {
-      out.writeInt(-1);
-    } else {
-      out.writeInt(data.size());
-      out.writeBytes(data.buffer());
-    }
-  }
-
-  public static void writeStat(ByteBuf out, Stat stat) {
+  public JuteWriter writeStat(Stat stat) {
     out.writeLong(stat.czxid());
     out.writeLong(stat.mzxid());
     out.writeLong(stat.ctime());
@@ -73,22 +124,22 @@ public final class JuteWriter {
     out.writeInt(stat.dataLength());
     out.writeInt(stat.numChildren());
     out.writeLong(stat.pzxid());
+    return this;
   }
 
-  public static void writeAcl(ByteBuf out, List<Acl.Entry> entries) {
-    out.writeInt(entries.size());
-    for (Acl.Entry entry : entries) {
-      out.writeInt(entry.perms());
-      writeString(out, entry.scheme());
-      writeString(out, entry.id());
+  public JuteWriter writeAcl(Acl acl) {
+    writeInt(acl.entries().size());
+    for (Acl.Entry entry : acl.entries()) {
+      writeInt(entry.perms()).writeString(entry.scheme()).writeString(entry.id());
     }
+    return this;
   }
 
   /**
-   * Writes the header that precedes each result of a multi or, with {@code done}, terminates the
-   * results.
+   * Writes the header that precedes each operation or result of a multi or, with {@code done},
+   * terminates them.
    */
-  public static void writeMultiHeader(ByteBuf out, int type, boolean done, int error) {
-    out.writeInt(type).writeBoolean(done).writeInt(error);
+  public JuteWriter writeMultiHeader(int type, boolean done, int error) {
+    return writeInt(type).writeBoolean(done).writeInt(error);
   }
 }
