@@ -25,7 +25,6 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -258,12 +257,12 @@ public record ConnectionSettings(
       return Optional.empty();
     }
     try {
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(
-          certificate == null || key == null ? null : keyManagers(certificate, key),
-          trusted == null ? null : trustManagers(trusted),
-          null);
-      return Optional.of(context);
+      return Optional.of(
+          TlsManagers.context(
+              certificate == null || key == null ? null : keyManager(certificate, key),
+              trusted == null
+                  ? null
+                  : TlsManagers.trustManager(readPem(trusted, Pem::certificates))));
     } catch (IOException | GeneralSecurityException e) {
       throw CliException.failed(
           "cannot load the files in QUORATE_TRUSTED, QUORATE_CERTIFICATE and QUORATE_KEY: "
@@ -271,19 +270,14 @@ public record ConnectionSettings(
     }
   }
 
-  private static TrustManager[] trustManagers(String file)
-      throws IOException, GeneralSecurityException {
-    return new TrustManager[] {TlsManagers.trustManager(readPem(file, Pem::certificates))};
-  }
-
-  private static KeyManager[] keyManagers(String certificate, String key)
+  private static KeyManager keyManager(String certificate, String key)
       throws IOException, GeneralSecurityException {
     List<X509Certificate> certificates = readPem(certificate, Pem::certificates);
     CertificateChainAndKey chainAndKey =
         readPem(key, pem -> CertificateChainAndKey.find(certificates, pem))
             .orElseThrow(
                 () -> CliException.failed(key + " is not the private key of " + certificate));
-    return new KeyManager[] {TlsManagers.keyManager(chainAndKey, "client")};
+    return TlsManagers.keyManager(chainAndKey, "client");
   }
 
   private interface PemParser<T> {

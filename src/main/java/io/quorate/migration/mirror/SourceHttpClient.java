@@ -2,15 +2,14 @@ package io.quorate.migration.mirror;
 
 import io.quorate.protocol.http.connection.Https;
 import io.quorate.security.tls.ReloadingCredentials;
+import io.quorate.security.tls.TlsManagers;
 import java.net.http.HttpClient;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509TrustManager;
@@ -62,13 +61,10 @@ final class SourceHttpClient {
       var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       factory.init((KeyStore) null);
       var jdk = (X509TrustManager) factory.getTrustManagers()[0];
-      var context = SSLContext.getInstance("TLS");
       X509ExtendedKeyManager keys = credentials.keyManager();
-      context.init(
-          allowsClientAuth(keys) ? new KeyManager[] {keys} : null,
-          new TrustManager[] {new CompositeTrustManager(credentials.trustManager(), jdk)},
-          null);
-      return context;
+      return TlsManagers.context(
+          allowsClientAuth(keys) ? keys : null,
+          new CompositeTrustManager(credentials.trustManager(), jdk));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException(
           "TLS is not available, although the Java platform requires it", e);

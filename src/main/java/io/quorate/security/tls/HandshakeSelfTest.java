@@ -1,7 +1,6 @@
 package io.quorate.security.tls;
 
 import java.nio.ByteBuffer;
-import java.security.GeneralSecurityException;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -25,16 +24,9 @@ final class HandshakeSelfTest {
    * @throws SSLException with the reason of the side that rejected the handshake
    */
   static void run(KeyManager keys, TrustManager trust, String host) throws SSLException {
-    SSLEngine client;
-    SSLEngine server;
-    try {
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(new KeyManager[] {keys}, new TrustManager[] {trust}, null);
-      client = context.createSSLEngine(host, PORT);
-      server = context.createSSLEngine();
-    } catch (GeneralSecurityException e) {
-      throw new SSLException("Cannot initialize TLS: " + e.getMessage(), e);
-    }
+    SSLContext context = TlsManagers.context(keys, trust);
+    SSLEngine client = context.createSSLEngine(host, PORT);
+    SSLEngine server = context.createSSLEngine();
     client.setUseClientMode(true);
     SSLParameters parameters = client.getSSLParameters();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");

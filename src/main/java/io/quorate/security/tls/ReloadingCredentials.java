@@ -6,7 +6,6 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
@@ -19,13 +18,10 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
@@ -148,14 +144,10 @@ public final class ReloadingCredentials implements AutoCloseable {
   }
 
   private SSLSocket newClientSocket(Socket socket, String host) throws IOException {
-    try {
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(new KeyManager[] {keyManager}, new TrustManager[] {trustManager}, null);
-      return (SSLSocket)
-          context.getSocketFactory().createSocket(socket, host, socket.getPort(), true);
-    } catch (GeneralSecurityException e) {
-      throw new IOException("Cannot initialize TLS: " + e.getMessage(), e);
-    }
+    return (SSLSocket)
+        TlsManagers.context(keyManager, trustManager)
+            .getSocketFactory()
+            .createSocket(socket, host, socket.getPort(), true);
   }
 
   /** The expiry of the current certificate or of one of its issuers, whichever is earliest. */

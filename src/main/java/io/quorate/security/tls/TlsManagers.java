@@ -5,12 +5,16 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
 
-/** Builds the JDK's key and trust managers from the contents of {@link Pem} files. */
+/** Builds the JDK's key managers, trust managers and TLS contexts from parsed {@link Pem} files. */
 public final class TlsManagers {
   private static final char[] NO_PASSWORD = new char[0];
 
@@ -35,6 +39,25 @@ public final class TlsManagers {
     var factory = TrustManagerFactory.getInstance("PKIX");
     factory.init(store);
     return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
+  }
+
+  /**
+   * Creates a TLS context.
+   *
+   * @param keys null to present no certificate
+   * @param trust null to trust the JDK's default CAs
+   */
+  public static SSLContext context(@Nullable KeyManager keys, @Nullable TrustManager trust) {
+    try {
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(
+          keys == null ? null : new KeyManager[] {keys},
+          trust == null ? null : new TrustManager[] {trust},
+          null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("cannot initialize TLS: " + e.getMessage(), e);
+    }
   }
 
   private static KeyStore emptyStore() throws IOException, GeneralSecurityException {

@@ -2,7 +2,7 @@ package io.quorate.protocol.http.connection;
 
 import io.quorate.config.ClientAuthMode;
 import io.quorate.security.tls.ReloadingCredentials;
-import java.security.GeneralSecurityException;
+import io.quorate.security.tls.TlsManagers;
 import java.security.KeyManagementException;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
@@ -87,17 +87,9 @@ public record Https(
   }
 
   private static javax.net.ssl.SSLContext createContext(ReloadingCredentials credentials) {
-    try {
-      var context = javax.net.ssl.SSLContext.getInstance("TLS");
-      context.init(
-          new KeyManager[] {credentials.keyManager()},
-          new TrustManager[] {credentials.trustManager()},
-          null);
-      context.getServerSessionContext().setSessionTimeout(TLS_SESSION_TIMEOUT_SECONDS);
-      return context;
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("the JDK does not provide TLS", e);
-    }
+    var context = TlsManagers.context(credentials.keyManager(), credentials.trustManager());
+    context.getServerSessionContext().setSessionTimeout(TLS_SESSION_TIMEOUT_SECONDS);
+    return context;
   }
 
   /** Adapts the JDK's SSL context to Tomcat's interface. */
