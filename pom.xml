@@ -1035,7 +1035,7 @@
       </properties>
       <build>
         <plugins>
-          <!-- Tests that saturate the machine and measure the effect run after the others, one at a time. -->
+          <!-- Tests that need the whole machine run after the others, one at a time. -->
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
@@ -1049,6 +1049,7 @@
                   <groups>exclusive</groups>
                   <excludedGroups combine.self="override"/>
                   <forkCount>1</forkCount>
+                  <reportNameSuffix>exclusive</reportNameSuffix>
                 </configuration>
               </execution>
             </executions>

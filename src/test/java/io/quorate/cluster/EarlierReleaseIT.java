@@ -269,8 +269,12 @@ class EarlierReleaseIT {
     }
   }
 
-  /** The cluster is encrypted, and has rules and kept versions. */
+  /**
+   * The cluster is encrypted, and has rules and kept versions. The test starts 13 JVMs under load,
+   * and takes several times as long beside other clusters.
+   */
   @Test
+  @Tag("exclusive")
   void rollbackFinalizationAndMoveLoseNoWriteOrSession(@TempDir Path dir) throws Exception {
     List<String> options =
         startCluster(
