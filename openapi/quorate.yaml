@@ -3093,7 +3093,7 @@ paths:
       - name: view
         in: query
         description: "view=leader returns only the leader, and the ETag changes only\
-          \ when the leader does."
+          \ with the leader or its data."
         schema:
           type: string
           enum:

@@ -27,7 +27,8 @@ interface GroupApi {
   @Api.Param(
       name = "view",
       description =
-          "view=leader returns only the leader, and the ETag changes only when the leader does.",
+          "view=leader returns only the leader, and the ETag changes only with the leader or"
+              + " its data.",
       oneOf = {"members", "leader"})
   @RecipeOptions.GroupPath
   @Api.LongPollParams
