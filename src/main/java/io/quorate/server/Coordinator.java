@@ -417,6 +417,11 @@ public final class Coordinator {
     return admission.divergence();
   }
 
+  /** Whether peers must neither count this member as healthy nor transfer leadership to it. */
+  public boolean isStalledOrDiverged() {
+    return stallDetector().isStalled() || divergence().isPresent();
+  }
+
   /**
    * Returns a future that completes when the state reaches {@code zxid}. It has no timeout; cancel
    * it to stop waiting.

@@ -441,6 +441,7 @@ public final class QuorateServer implements AutoCloseable {
       if (now - lastStatusExchangeMs >= MemberStatusTable.PERIOD_MS) {
         lastStatusExchangeMs = now;
         checkForStall(now);
+        memberStatus.setStalled(coordinator.isStalledOrDiverged());
         memberStatus.exchange(replicator, options.member(), coordinator.appliedIndex());
         coordinator.setQuorumLowOnDisk(memberStatus.quorumLacksDiskSpace(replicator));
         coordinator.refreshStaleness();
@@ -541,7 +542,6 @@ public final class QuorateServer implements AutoCloseable {
             new StallDetector.Sample(
                 now, MemberStatusTable.PERIOD_MS, coordinator.appliedIndex(), isBehind),
             timeMs -> memberStatus.othersHadQuorumAt(timeMs, replicator.membership()));
-    memberStatus.setStalled(coordinator.stallDetector().isStalled());
   }
 
   private void transferToPreferredZone(int id) {

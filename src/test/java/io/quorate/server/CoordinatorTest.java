@@ -137,6 +137,20 @@ class CoordinatorTest {
     }
   }
 
+  /** After a restart it applies the log again, so its peers would count it towards a quorum. */
+  @Test
+  void memberThatDivergedBeforeARestartReportsAStall() {
+    try (TestServer server = TestServer.start()) {
+      ClusterAdmin admin = server.server.cluster();
+      assertThat(admin.view().members().getFirst().health()).isEqualTo(ClusterAdmin.Health.OK);
+
+      server.coordinator().markDiverged("found in the data directory");
+
+      await()
+          .until(() -> admin.view().members().getFirst().health() == ClusterAdmin.Health.STALLED);
+    }
+  }
+
   @Test
   void consistencyCheckInASkippedBatchIsCompared() {
     try (TestServer server = TestServer.start()) {

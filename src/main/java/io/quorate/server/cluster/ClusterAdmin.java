@@ -133,7 +133,7 @@ public final class ClusterAdmin {
                 statusTable.ports(),
                 FormatLevel.NEWEST,
                 statusTable.localLocation(cluster),
-                coordinator.stallDetector().isStalled())
+                coordinator.isStalledOrDiverged())
             : statusTable
                 .recentReport(member.id())
                 .orElse(

@@ -65,7 +65,7 @@ public final class MemberStatusTable {
    * @param committed its commit index
    * @param hasDiskSpace whether it has enough free disk space for writes that grow the data
    * @param level the highest {@link FormatLevel} that it supports
-   * @param stalled whether it cannot sync or apply the log
+   * @param stalled whether it cannot sync or apply the log, or its state has diverged
    */
   public record StatusReport(
       int id,
