@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
@@ -86,7 +87,7 @@ final class DoctorCommand extends CliCommand {
 
   private void checkData() {
     if (isExposed) {
-      runCheck("the ACL of /", this::checkRootAcl);
+      runCheck("the permissions of /", this::checkRootPermissions);
     }
     runCheck("large znodes", this::checkLargeZnodes);
     runCheck(
@@ -119,7 +120,9 @@ final class DoctorCommand extends CliCommand {
       hasLeader |= member.path("role").asString("").equals("leader");
       voters += member.path("role").asString("").equals("observer") ? 0 : 1;
       String http = member.path("addresses").path("http").asString("");
-      isExposed |= !LOOPBACK.matcher(http.replaceFirst("^https?://", "")).matches();
+      // A stopped member has no HTTP address.
+      isExposed |=
+          !http.isEmpty() && !LOOPBACK.matcher(http.replaceFirst("^https?://", "")).matches();
       etcdAddress = member.path("addresses").path("etcd").asString(etcdAddress);
       String health = member.path("health").asString("");
       if (health.equals("unreachable")) {
@@ -265,11 +268,15 @@ final class DoctorCommand extends CliCommand {
     }
   }
 
-  private void checkRootAcl() {
-    JsonNode root = client().send(Request.znode("GET", "/", "view", "acl")).json();
-    if (root.toString().contains("\"anyone\"") && root.toString().contains("\"delete\"")) {
+  private void checkRootPermissions() {
+    JsonNode anyone = client().send(Request.of("GET", "/policies?path=/&who=world:anyone")).json();
+    if (anyone
+        .path("perms")
+        .valueStream()
+        .map(JsonNode::asString)
+        .anyMatch(Set.of("create", "delete")::contains)) {
       report(
-          "any client can create and delete znodes under /",
+          "any client can create or delete znodes under /",
           "restrict it with an ACL or a policy if untrusted clients can connect");
     }
   }

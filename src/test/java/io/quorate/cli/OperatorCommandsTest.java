@@ -3,8 +3,10 @@ package io.quorate.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.quorate.cli.MockMember.MockResponse;
 import io.quorate.cli.client.CliException;
 import io.quorate.protocol.http.RawHttpClient;
+import io.quorate.protocol.http.WebServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -37,6 +39,53 @@ class OperatorCommandsTest extends CliTestBase {
         .contains("! /shop has 600000 bytes: ")
         .as("only this machine can connect")
         .doesNotContain("any client can create");
+  }
+
+  @Test
+  void doctorReportsOpenRootUntilAPolicyRestrictsIt() throws IOException {
+    try (WebServer dedicated = WebServer.start()) {
+      String open = doctorWithPeer(dedicated, "{\"http\":\"node2:8080\"}");
+
+      Result policy =
+          runAt(
+              "http://127.0.0.1:" + dedicated.port,
+              "policy",
+              "/",
+              "ip:127.0.0.1:all",
+              "world:anyone:r");
+      String restricted = doctorWithPeer(dedicated, "{\"http\":\"node2:8080\"}");
+
+      assertThat(policy.status()).as(policy.err()).isZero();
+      assertThat(open).contains("! any client can create or delete znodes under /");
+      assertThat(restricted).doesNotContain("any client can");
+    }
+  }
+
+  @Test
+  void doctorDoesNotTakeAStoppedMemberForARemoteOne() throws IOException {
+    assertThat(doctorWithPeer(server, "{}")).doesNotContain("any client can");
+  }
+
+  /** Runs {@code doctor} through a proxy that adds a member with these addresses to the cluster. */
+  private static String doctorWithPeer(WebServer leader, String addresses) throws IOException {
+    String cluster =
+        """
+        {"members":[
+          {"id":1,"role":"leader","health":"ok","addresses":{"http":"127.0.0.1:8080"}},
+          {"id":2,"role":"observer","health":"ok","addresses":%s}]}
+        """
+            .formatted(addresses);
+    try (var proxy =
+        new MockMember(
+            request -> {
+              if (request.equals("GET /cluster")) {
+                return MockResponse.of(200, cluster);
+              }
+              var response = leader.http().get(request.split(" ")[1]);
+              return MockResponse.of(response.status(), response.text());
+            })) {
+      return runAt(proxy.url(), "doctor").out();
+    }
   }
 
   /**

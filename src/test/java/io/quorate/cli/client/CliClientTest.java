@@ -57,23 +57,6 @@ class CliClientTest {
     }
   }
 
-  @Test
-  void doctorReportsOpenRootAclOnRemoteAddress() throws IOException {
-    String members = "{\"members\":[{\"id\":1,\"role\":\"leader\",\"health\":\"ok\",%s}]}";
-    String acl = "{\"acl\":[{\"scheme\":\"world\",\"id\":\"anyone\",\"perms\":[\"delete\"]}]}";
-    try (var member =
-        new MockMember(
-            request ->
-                MockResponse.of(
-                    200,
-                    request.equals("GET /cluster")
-                        ? members.formatted("\"addresses\":{\"http\":\"node1:8080\"}")
-                        : acl))) {
-      assertThat(CliTestBase.runAt(member.url(), "doctor").out())
-          .contains("! any client can create and delete znodes under /");
-    }
-  }
-
   /** The findings must not blame a busy CPU for the missing quorum. */
   @Test
   void doctorReportsQuorumLoss() throws IOException {
