@@ -51,8 +51,8 @@ public final class NoLeaderMonitor {
             + TimeUnit.NANOSECONDS.toSeconds(leaderlessNanos)
             + " s: writes and linearizable reads are rejected"
             + (unreachable.isEmpty()
-                ? ", although all voters are reachable: their cluster does not include this member."
-                    + " If it was removed, stop it"
+                ? ", although all voters are reachable. If this persists, their cluster may not"
+                    + " include this member. If it was removed, stop it"
                 : " until a majority of the voters can reach each other. Voters not heard from: "
                     + unreachable));
   }

@@ -27,11 +27,15 @@ class NoLeaderMonitorTest {
     assertThat(check(63, 0)).hasValueSatisfying(line -> assertThat(line).contains("for 63 s"));
   }
 
-  /** The other voters are reachable, but do not tell a removed member about their leader. */
+  /** Reachable voters do not tell a removed member about their leader. A slow start looks alike. */
   @Test
   void warningSuggestsStoppingRemovedMember() {
     assertThat(monitor.check(TimeUnit.SECONDS.toNanos(3), 0, List::of))
-        .hasValueSatisfying(line -> assertThat(line).endsWith("If it was removed, stop it"));
+        .hasValueSatisfying(
+            line ->
+                assertThat(line)
+                    .contains("If this persists")
+                    .endsWith("If it was removed, stop it"));
   }
 
   private Optional<String> check(long seconds, int leaderId) {
