@@ -272,7 +272,7 @@ final class ValueFormats {
 
   static ValueFormat<InetAddress> localAddress() {
     return ValueFormat.of(
-        "a local address, or `0.0.0.0` for all interfaces",
+        "an interface's address, or `0.0.0.0` for all",
         (key, text) ->
             localAddress(text.trim())
                 .orElseThrow(
@@ -280,8 +280,8 @@ final class ValueFormats {
                         new InvalidConfigurationException(
                             key,
                             text,
-                            "a local address such as \"127.0.0.1\", or \"0.0.0.0\" to listen"
-                                + " on all interfaces")));
+                            "the address of a local network interface, such as \"127.0.0.1\", or"
+                                + " \"0.0.0.0\" to listen on all interfaces")));
   }
 
   /** A local address with a port. */
@@ -300,8 +300,8 @@ final class ValueFormats {
           throw new InvalidConfigurationException(
               key,
               text,
-              "a local address and port such as \"127.0.0.1:9641\", or \"0.0.0.0:9641\""
-                  + " to listen on all interfaces");
+              "the address of a local network interface and a port, such as \"127.0.0.1:9641\", or"
+                  + " \"0.0.0.0:9641\" to listen on all interfaces");
         });
   }
 
