@@ -21,6 +21,9 @@ public final class FormatLevel {
   /** The initial format level. */
   public static final int FIRST = 0;
 
+  /** The highest level that this build supports. */
+  public static final int NEWEST = 7;
+
   /** Adds policies, and ACLs that name {@code jwt}, {@code group} and {@code sasl} identities. */
   public static final int POLICIES = 1;
 
@@ -65,9 +68,6 @@ public final class FormatLevel {
    * apply} authorizes every key change.
    */
   public static final int KEY_AUTHORIZATION = 5;
-
-  /** The highest level that this build supports. */
-  public static final int NEWEST = 6;
 
   /** Adds {@link Command.KeySteps}, key mirroring, and {@code ApplyContext.at}. */
   public static final int KEY_STEPS = 5;
@@ -127,6 +127,15 @@ public final class FormatLevel {
 
   /** Adds {@link Command.Promote}. */
   public static final int PROMOTION = 6;
+
+  /** A put that names a lifetime also gives it to an existing znode. */
+  public static final int PUT_LIFETIME = 7;
+
+  /** A mirror stores the cluster ID of its source. */
+  public static final int MIRROR_SOURCE_ID = 7;
+
+  /** Applying one log entry takes a limited amount of memory, for etcd keys too. */
+  public static final int APPLY_MEMORY_LIMIT = 7;
 
   private FormatLevel() {}
 
