@@ -6,6 +6,8 @@ import io.quorate.storage.checkpoint.CheckpointUnreadableException;
 import java.nio.charset.CharacterCodingException;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.yaml.snakeyaml.constructor.DuplicateKeyException;
+import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
 
@@ -38,14 +40,21 @@ public final class StartupFailureAnalyzer extends AbstractFailureAnalyzer<Runtim
       }
       if (failure instanceof MarkedYAMLException yaml) {
         return new FailureAnalysis(
-            "A configuration file is not valid YAML: " + yaml.getMessage(),
+            "A configuration file is not valid YAML" + position(yaml) + ".",
             INVALID_YAML_ACTION,
-            yaml);
+            null);
       }
       if (failure instanceof YAMLException yaml
           && yaml.getCause() instanceof CharacterCodingException) {
         return new FailureAnalysis(
             "A YAML configuration file is not valid UTF-8.", "Save it as UTF-8.", yaml);
+      }
+      if (String.valueOf(failure.getMessage()).startsWith("File extension is not known")) {
+        return new FailureAnalysis(
+            root.getMessage() + ": it is not a .yaml or .properties file.",
+            "End the name of a directory with a slash. ZooKeeper's zoo.cfg is not read: see"
+                + " docs/operating/configuration.md for the equivalent settings.",
+            failure);
       }
       if (String.valueOf(failure.getMessage()).startsWith("Malformed \\uxxxx")) {
         return new FailureAnalysis(
@@ -56,5 +65,19 @@ public final class StartupFailureAnalyzer extends AbstractFailureAnalyzer<Runtim
       }
     }
     return null;
+  }
+
+  /** The parser's own message quotes the line, which may have a secret. */
+  private static String position(MarkedYAMLException failure) {
+    Mark mark = failure.getProblemMark();
+    if (mark == null) {
+      return "";
+    }
+    Mark start = failure.getContextMark();
+    return (failure instanceof DuplicateKeyException ? ": a key is repeated" : "")
+        + " at line %d, column %d".formatted(mark.getLine() + 1, mark.getColumn() + 1)
+        + (start == null || start.getLine() == mark.getLine()
+            ? ""
+            : ", in the element that starts at line " + (start.getLine() + 1));
   }
 }

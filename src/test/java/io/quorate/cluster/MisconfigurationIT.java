@@ -117,7 +117,7 @@ class MisconfigurationIT {
 
     try (MemberProcess member = start("data", List.of("--spring.config.location=" + file))) {
       assertThat(member.awaitExit(Duration.ofSeconds(120))).isEqualTo(1);
-      assertThat(member.output()).contains("not valid YAML", "line 3", "   zone: a");
+      assertThat(member.output()).contains("not valid YAML", "line 3").doesNotContain("zone: a");
     }
   }
 
