@@ -29,9 +29,7 @@ final class EtcdSettingsGuard {
       flagName(argument).ifPresent(flag -> lines.append(line("--" + flag, flag)));
     }
     return Optional.of(
-        "quorate: the member was not started, because these are settings of etcd:\n"
-            + lines
-            + REMEDY);
+        "the member was not started, because these are settings of etcd:\n" + lines + REMEDY);
   }
 
   /**

@@ -29,17 +29,27 @@ public final class Main {
     }
     // Messages are in English, and scripts parse the numbers in them.
     Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
-    boolean isTrainingRun = args.length == 3 && args[0].equals("rehearse");
-    if (!isTrainingRun) {
-      Optional<String> etcdSettings = EtcdSettingsGuard.checkArguments(List.of(args));
-      if (etcdSettings.isPresent()) {
-        System.err.println(etcdSettings.get());
-        System.exit(1);
-      }
+    if (args.length == 3 && args[0].equals("rehearse")) {
+      configureServerJvm();
+      Quorate.runTraining(args[1], Long.parseLong(args[2]));
+      return;
     }
-    if (!isTrainingRun && isCommand(args)) {
+    Optional<List<String>> serverArguments;
+    try {
+      serverArguments = ServerArguments.parse(List.of(args));
+    } catch (IllegalArgumentException e) {
+      System.err.println("quorate: " + e.getMessage());
+      System.exit(1);
+      return;
+    }
+    if (serverArguments.isEmpty()) {
       System.exit(CommandLineMain.run(args));
     }
+    configureServerJvm();
+    Quorate.main(serverArguments.get().toArray(String[]::new));
+  }
+
+  private static void configureServerJvm() {
     // Let Netty use the packages that the JAR manifest opens to it, and disable buffer leak
     // tracking.
     setDefault("io.netty.tryReflectionSetAccessible", "true");
@@ -53,30 +63,11 @@ public final class Main {
     // short.
     Security.setProperty("networkaddress.cache.ttl", "1");
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
-    if (isTrainingRun) {
-      Quorate.runTraining(args[1], Long.parseLong(args[2]));
-    } else {
-      Quorate.main(args);
-    }
   }
 
   private static void setDefault(String property, String value) {
     if (System.getProperty(property) == null) {
       System.setProperty(property, value);
     }
-  }
-
-  /**
-   * Distinguishes a CLI command from a server start. All server arguments have the form {@code
-   * --key=value}; a command may have options before its name, as in {@code --server host:8080 get
-   * /a}.
-   */
-  static boolean isCommand(String... arguments) {
-    for (String argument : arguments) {
-      if (!argument.startsWith("--") || argument.equals("--help") || argument.equals("--version")) {
-        return true;
-      }
-    }
-    return false;
   }
 }

@@ -40,8 +40,9 @@ import picocli.CommandLine.ScopeType;
 @Command(
     name = "quorate",
     description = {
-      "Read and write znodes, and administer a Quorate cluster.",
-      "Without a command, start a member. See docs/operating/configuration.md for its settings."
+      "Start a member, read and write znodes, and administer a Quorate cluster.",
+      "To start a member: quorate server [--port PORT] [--data-dir DIRECTORY]",
+      "Without a command, quorate also starts a member."
     },
     synopsisSubcommandLabel = "COMMAND",
     versionProvider = Cli.Version.class,
@@ -145,6 +146,12 @@ public final class Cli {
     addCommands(root, List.of(args));
     root.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING, help -> "");
     root.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Cli::renderCommandList);
+    CommandLine server = root.getSubcommands().get("server");
+    if (server != null) {
+      server
+          .getHelpSectionMap()
+          .put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, Cli::renderOwnOptions);
+    }
     return root.registerConverter(Path.class, ProcessArguments::path)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setExpandAtFiles(false) // "@name" is a literal value even if such a file exists
@@ -280,6 +287,7 @@ public final class Cli {
 
   private static Map<String, Map<String, Class<?>>> groups() {
     var groups = new LinkedHashMap<String, Map<String, Class<?>>>();
+    groups.put("Server command:", byName(ServerCommand.class));
     groups.put(
         "Read commands:",
         byName(
@@ -393,6 +401,12 @@ public final class Cli {
           text.append(table);
         });
     return text.toString();
+  }
+
+  /** Omits the global options, which configure a client. */
+  private static String renderOwnOptions(Help help) {
+    return help.optionListExcludingGroups(
+        help.commandSpec().options().stream().filter(option -> !option.inherited()).toList());
   }
 
   private static String subcommandPrefix(CommandLine command) {

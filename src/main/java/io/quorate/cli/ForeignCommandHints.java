@@ -11,6 +11,7 @@ final class ForeignCommandHints {
   private static final Map<String, String> COMMANDS =
       Map.ofEntries(
           Map.entry("addauth", "--user NAME:PASSWORD"),
+          Map.entry("agent", "server"),
           Map.entry("cat", "get"),
           Map.entry("connect", "--server URL"),
           Map.entry("cp", "copy"),
@@ -26,8 +27,11 @@ final class ForeignCommandHints {
           Map.entry("mv", "move"),
           Map.entry("rm", "delete"),
           Map.entry("rmr", "delete --recursive"),
+          Map.entry("serve", "server"),
           Map.entry("setAcl", "acl"),
           Map.entry("snapshot", "backup"),
+          Map.entry("start", "server"),
+          Map.entry("start-foreground", "server"),
           Map.entry("status", "cluster"),
           Map.entry("version", "--version"));
 

@@ -6,12 +6,24 @@ import io.quorate.cli.MockMember.MockResponse;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
 import java.io.IOException;
+import java.io.OutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that common usage errors change nothing and that their messages name the remedy. */
 class UsageErrorsTest extends CliTestBase {
+  @Test
+  void helpAndStartNameTheServerCommand() {
+    var root = Cli.commandLine(new UnsupportedOfflineCommands(), OutputStream.nullOutputStream());
+
+    assertThat(root.getUsageMessage()).contains("To start a member: quorate server");
+    assertThat(root.getSubcommands().get("server").getUsageMessage())
+        .contains("--data-dir")
+        .doesNotContain("--user");
+    assertThat(run("start").err()).contains("did you mean server?");
+  }
+
   @Test
   void putOnValueSuggestsSet() {
     runOk("set", "/shop", "old");
