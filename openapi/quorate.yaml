@@ -7921,6 +7921,12 @@ components:
           description: Absent with view=leader.
           items:
             $ref: "#/components/schemas/GroupMember"
+        groups:
+          type: array
+          description: "The groups below the path; present only in a response to /groups\
+            \ or /groups?path=, without view=leader."
+          items:
+            $ref: "#/components/schemas/ListedGroup"
     GroupLeader:
       type:
       - object
@@ -8384,6 +8390,17 @@ components:
         keys:
           type: integer
           format: int64
+    ListedGroup:
+      type: object
+      properties:
+        path:
+          type: string
+        leader:
+          $ref: "#/components/schemas/GroupLeader"
+        members:
+          type: array
+          items:
+            $ref: "#/components/schemas/GroupMember"
     ListedQueue:
       type: object
       properties:

@@ -150,7 +150,22 @@ public final class RequestTarget {
           "the znode path is specified twice, in the URL path and in ?path=");
     }
     String text = pathParameter != null ? pathParameter : rest;
+    if (text.length() > 1 && text.endsWith("/")) {
+      throw trailingSlash(resource, text);
+    }
     return text.isEmpty() ? ZPath.ROOT : path(text);
+  }
+
+  /** A user who treats a znode as a directory probably wants its children. */
+  private static Problem trailingSlash(String resource, String text) {
+    ZPath path = path(text.substring(0, text.length() - 1));
+    String remedy =
+        resource.equals("/znodes")
+            ? "use %1$s for the znode, or GET %1$s?view=children to list its children"
+                .formatted(location(path))
+            : "use " + path;
+    return Problem.badArguments("a znode path must not end with \"/\"; " + remedy)
+        .with("path", text);
   }
 
   /** Parses a znode path supplied by a client. */

@@ -117,8 +117,12 @@ class GroupController implements GroupApi {
         target,
         path,
         state -> {
-          LockNodeDocuments group = LockNodeDocuments.of(state, path, caller);
-          return leaderOnly ? group.leaderView() : group.group();
+          if (leaderOnly) {
+            return LockNodeDocuments.of(state, path, caller).leaderView();
+          }
+          return LockRequests.isListRequest(request, RESOURCE)
+              ? LockNodeDocuments.groups(state, path, caller)
+              : LockNodeDocuments.of(state, path, caller).group();
         });
   }
 

@@ -6,6 +6,7 @@ import io.quorate.protocol.http.recipe.RecipeSchemas.Group;
 import io.quorate.protocol.http.recipe.RecipeSchemas.GroupLeader;
 import io.quorate.protocol.http.recipe.RecipeSchemas.GroupMember;
 import io.quorate.protocol.http.recipe.RecipeSchemas.LastTurn;
+import io.quorate.protocol.http.recipe.RecipeSchemas.ListedGroup;
 import io.quorate.protocol.http.recipe.RecipeSchemas.Lock;
 import io.quorate.protocol.http.recipe.RecipeSchemas.Place;
 import io.quorate.server.recipes.AcquisitionTimes;
@@ -240,13 +241,47 @@ final class LockNodeDocuments {
 
   LockRequests.View<Group> group() {
     List<LockNode> lockNodes = waitQueue.lockNodes(MAX_LISTED_NODES);
-    return view(lockNodes, () -> group(lockNodes));
+    return view(lockNodes, () -> new Group(leader(), members(lockNodes), null));
   }
 
-  private Group group(List<LockNode> lockNodes) {
+  /**
+   * Returns the view of the group at {@code root}, plus the groups below it that the caller may
+   * read.
+   */
+  static LockRequests.View<Group> groups(State state, ZPath root, HttpCaller caller) {
+    var groups = new ArrayList<LockRequests.View<ListedGroup>>();
+    int listed = 0;
+    for (ZPath path : WaitQueue.findBelow(state, root, MAX_LISTED_NODES)) {
+      LockNodeDocuments group = of(state, path, caller);
+      List<LockNode> lockNodes = group.waitQueue.lockNodes(MAX_LISTED_NODES);
+      if (lockNodes.stream().anyMatch(LockNodeDocuments::isGroupMember)
+          && LockRequests.mayRead(caller, path, state)) {
+        listed += lockNodes.size();
+        if (listed > MAX_LISTED_NODES) {
+          break;
+        }
+        groups.add(
+            group.view(
+                lockNodes,
+                () -> new ListedGroup(path.toString(), group.leader(), group.members(lockNodes))));
+      }
+    }
+    return of(state, root, caller)
+        .group()
+        .with(
+            groups,
+            document ->
+                document.withGroups(groups.stream().map(group -> group.document().get()).toList()));
+  }
+
+  private static boolean isGroupMember(LockNode lockNode) {
+    return lockNode.mode().family() == LockNode.Family.GROUP;
+  }
+
+  private List<GroupMember> members(List<LockNode> lockNodes) {
     var members = new ArrayList<GroupMember>();
     for (LockNode lockNode : lockNodes) {
-      if (lockNode.mode().family() == LockNode.Family.GROUP) {
+      if (isGroupMember(lockNode)) {
         Znode node = findIfReadable(lockNode);
         members.add(
             new GroupMember(
@@ -258,7 +293,7 @@ final class LockNodeDocuments {
                 ownerSession(node)));
       }
     }
-    return new Group(leader(), members);
+    return members;
   }
 
   /** Whether the member that owns this lock node is the leader of its group. */
@@ -277,7 +312,7 @@ final class LockNodeDocuments {
   }
 
   LockRequests.View<Group> leaderView() {
-    return view(leaders(), () -> new Group(leader(), null));
+    return view(leaders(), () -> new Group(leader(), null, null));
   }
 
   private List<LockNode> leaders() {

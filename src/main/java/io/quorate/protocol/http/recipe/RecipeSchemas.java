@@ -175,7 +175,20 @@ final class RecipeSchemas {
   @Schema(name = "Group")
   record Group(
       @JsonInclude(ALWAYS) @Nullable GroupLeader leader,
-      @Schema(description = "Absent with view=leader.") @Nullable List<GroupMember> members) {}
+      @Schema(description = "Absent with view=leader.") @Nullable List<GroupMember> members,
+      @Schema(
+              description =
+                  "The groups below the path; present only in a response to /groups or"
+                      + " /groups?path=, without view=leader.")
+          @Nullable List<ListedGroup> groups) {
+    Group withGroups(List<ListedGroup> below) {
+      return new Group(leader, members, below);
+    }
+  }
+
+  @Schema(name = "ListedGroup")
+  record ListedGroup(
+      String path, @JsonInclude(ALWAYS) @Nullable GroupLeader leader, List<GroupMember> members) {}
 
   @Schema(name = "QueueItem")
   record QueueItem(

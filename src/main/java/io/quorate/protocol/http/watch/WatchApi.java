@@ -19,7 +19,7 @@ interface WatchApi {
           + "\"zxid\":\"0x2a\",\"pos\":\"0x2a.0\",\"version\":1,\"etag\":\"0x2a\"}\n\n"
           + "event: bookmark\nid: 0x2a\ndata: {\"pos\":\"0x2a\"}\n\n";
 
-  @GetMapping("/watch")
+  @GetMapping({"/watch", "/watch/**"})
   @Operation(
       operationId = "watch",
       summary = "Watch a path using server-sent events",

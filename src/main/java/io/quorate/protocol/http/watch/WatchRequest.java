@@ -5,7 +5,6 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.watch.WatchMessages.Detail;
 import io.quorate.server.watch.stream.ZnodeWatchStream;
 import io.quorate.state.history.EventPosition;
-import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,11 +16,11 @@ record WatchRequest(
       List.of("path", "depth", "since", "include", "initial", "cluster");
 
   static WatchRequest of(HttpServletRequest request, RequestTarget target) {
-    String path = target.parameter("path");
+
     Detail detail = Detail.of(target.parameter("include"));
     return new WatchRequest(
         new ZnodeWatchStream.WatchSpec(
-            path == null ? ZPath.ROOT : ZPath.of(path),
+            target.znode("/watch"),
             detail.scope(WatchMessages.scope(target.parameter("depth"))),
             position(
                 isReconnect(request)

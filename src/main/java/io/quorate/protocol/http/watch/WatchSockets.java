@@ -93,7 +93,7 @@ class WatchSockets {
             new SocketHandler(), new DefaultHandshakeHandler(new UncompressedUpgradeStrategy()));
     handler.setHandshakeInterceptors(List.of(new AuthHandshakeInterceptor()));
     var mapping = new WebSocketHandlerMapping();
-    mapping.setUrlMap(Map.of("/watch", handler));
+    mapping.setUrlMap(Map.of("/watch/**", handler));
     mapping.setWebSocketUpgradeMatch(true);
     mapping.setOrder(-1);
     return mapping;
@@ -169,8 +169,14 @@ class WatchSockets {
       }
     }
 
-    /** A query string without watch parameters, such as one meant for a proxy, is ignored. */
+    /**
+     * Whether the URL names a watch. On plain {@code /watch}, a query string without watch
+     * parameters, such as one meant for a proxy, is ignored.
+     */
     private static boolean hasWatchParameters(HttpServletRequest request) {
+      if (!RequestTarget.rawPath(request).equals("/watch")) {
+        return true;
+      }
       String query = request.getQueryString();
       return query != null
           && Arrays.stream(query.split("&"))

@@ -230,6 +230,30 @@ class LocksHttpTest extends RecipeTestBase {
     assertThat(http().get("/locks/shop").json().has("locks")).isFalse();
   }
 
+  @Test
+  void groupsAreListed() {
+    expect(201, http().post("/groups/teams/b/poll", "{\"id\":\"host1\",\"ttl\":\"15s\"}"));
+    expect(201, http().post("/groups/teams/a", "{\"id\":\"x\",\"leads\":false,\"ttl\":\"15s\"}"));
+    expect(201, http().post("/locks/teams/lock", LOCK_BODY.formatted("host1")));
+    RawHttpClient owner = http().as("owner:pw");
+    expect(201, owner.put("/znodes/teams/closed?acl=creator", ""));
+    expect(201, owner.post("/groups/teams/closed", "{\"ttl\":\"15s\"}"));
+
+    RawResponse listed = expect(200, http().get("/groups?path=/teams"));
+    expect(201, http().post("/groups/teams/a", "{\"id\":\"y\",\"ttl\":\"15s\"}"));
+
+    JsonNode groups = listed.json().path("groups");
+    assertThat(groups.findValuesAsString("path")).containsExactly("/teams/a", "/teams/b/poll");
+    assertThat(groups.at("/0/leader").isNull()).isTrue();
+    assertThat(groups.at("/0/members/0/id").asString()).isEqualTo("x");
+    assertThat(groups.at("/1/leader/id").asString()).isEqualTo("host1");
+    assertThat(http().get("/groups?path=/teams").header("ETag"))
+        .isNotEqualTo(listed.header("ETag"));
+    assertThat(owner.get("/groups").json().findValuesAsString("path")).contains("/teams/closed");
+    assertThat(http().get("/groups/teams").json().has("groups")).isFalse();
+    assertThat(http().get("/groups?path=/teams&view=leader").json().has("groups")).isFalse();
+  }
+
   /** This saves the console a permission request for each of up to 1,000 locks. */
   @Test
   void listShowsWhichLocksCallerMayRelease() {

@@ -26,6 +26,15 @@ class ListingHttpTest extends ZnodeTestBase {
   }
 
   @Test
+  void trailingSlashErrorExplainsHowToListChildren() {
+    RawResponse response = http().get("/znodes/my%20app/");
+
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(response.json().path("detail").asString())
+        .endsWith("GET /znodes/my%20app?view=children to list its children");
+  }
+
+  @Test
   void statUsesZooKeeperFieldNames() {
     String target = uniqueTarget();
     http().put(target, "abc");
