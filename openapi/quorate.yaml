@@ -1832,15 +1832,14 @@ paths:
             schema:
               $ref: "#/components/schemas/NewAcl"
             examples:
-              read only:
-                description: read only
+              open:
+                description: open
                 value:
                   acl:
                   - scheme: world
                     id: anyone
                     perms:
-                    - read
-                    - admin
+                    - all
         required: true
       responses:
         "200":
@@ -2369,10 +2368,11 @@ paths:
                   - path: /app/config
                     exists: false
                   then:
-                  - create: /app
-                    data: ""
                   - create: /app/config
                     data: hello
+                    parents: true
+                  - put: app/config
+                    value: hello
                   else:
                   - get: /app/config
         required: true
@@ -4393,7 +4393,7 @@ paths:
                 description: dry run
                 value:
                   path: /app
-                  at: "0x29"
+                  at: "0x1"
                   dryRun: true
       responses:
         "200":
@@ -6095,10 +6095,10 @@ paths:
             schema:
               $ref: "#/components/schemas/Leader"
             examples:
-              to member 2:
-                description: to member 2
+              to member 1:
+                description: to member 1
                 value:
-                  id: 2
+                  id: 1
       responses:
         "200":
           description: Leadership was transferred to the requested member.
@@ -8378,7 +8378,7 @@ components:
         id:
           type: integer
           format: int32
-          example: 2
+          example: 1
     LeaseSummary:
       type: object
       properties:

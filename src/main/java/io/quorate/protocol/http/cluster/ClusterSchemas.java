@@ -124,7 +124,7 @@ final class ClusterSchemas {
   @Schema(name = "MemberUpdate")
   record MemberUpdate(@Schema(example = "host5:9641") String address) {}
 
-  @Api.Sample(name = "to member 2", value = "{\"id\":2}")
+  @Api.Sample(name = "to member 1", value = "{\"id\":1}")
   @Schema(name = "Leader")
-  record Leader(@Schema(example = "2") int id) {}
+  record Leader(@Schema(example = "1") int id) {}
 }

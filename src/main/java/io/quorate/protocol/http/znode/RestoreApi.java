@@ -49,7 +49,7 @@ interface RestoreApi {
       json = KeyRestoreResponse.class)
   Response restoreKeys(HttpServletRequest request);
 
-  @Api.Sample(name = "dry run", value = "{\"path\":\"/app\",\"at\":\"0x29\",\"dryRun\":true}")
+  @Api.Sample(name = "dry run", value = "{\"path\":\"/app\",\"at\":\"0x1\",\"dryRun\":true}")
   @Schema(name = "RestoreRequest")
   record RestoreRequest(
       @Schema(

@@ -117,8 +117,8 @@ final class ZnodeSchemas {
   record Written(String path, @Schema(example = "0x2a") String zxid, StatDocument stat) {}
 
   @Api.Sample(
-      name = "read only",
-      value = "{\"acl\":[{\"scheme\":\"world\",\"id\":\"anyone\",\"perms\":[\"read\",\"admin\"]}]}")
+      name = "open",
+      value = "{\"acl\":[{\"scheme\":\"world\",\"id\":\"anyone\",\"perms\":[\"all\"]}]}")
   @Schema(name = "NewAcl", requiredProperties = "acl")
   record NewAcl(List<AclEntry> acl) {}
 
@@ -262,8 +262,8 @@ final class ZnodeSchemas {
       name = "create if absent",
       value =
           "{\"if\":[{\"path\":\"/app/config\",\"exists\":false}],"
-              + "\"then\":[{\"create\":\"/app\",\"data\":\"\"},"
-              + "{\"create\":\"/app/config\",\"data\":\"hello\"}],"
+              + "\"then\":[{\"create\":\"/app/config\",\"data\":\"hello\",\"parents\":true},"
+              + "{\"put\":\"app/config\",\"value\":\"hello\"}],"
               + "\"else\":[{\"get\":\"/app/config\"}]}")
   @Schema(name = "Transaction")
   record Transaction(
