@@ -19,6 +19,7 @@ import io.quorate.simulation.Clients;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
 import io.quorate.state.FormatLevel;
+import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
@@ -45,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * A random run of real servers. The seed chooses the configuration, the workloads and the kinds of
  * fault. Safety is checked throughout, and liveness after the faults have stopped.
  */
-final class ServerScenario {
+final class ServerScenario implements ServerSetup {
   private static final long EPOCH_MS = 1_800_000_000_000L;
   private static final HeapSize SMALL_HEAP = new HeapSize(1 << 20, 0);
   private static final HeapSize LARGE_HEAP = new HeapSize(64 << 20, 1 << 20);
@@ -139,11 +140,34 @@ final class ServerScenario {
     }
   }
 
-  HeapSize heapOf(int id) {
+  @Override
+  public Options options() {
+    return new Options(settings, retention, requestTimeout, finalization);
+  }
+
+  @Override
+  public Observer observer() {
+    return new Observer() {
+      @Override
+      public void onApplied(
+          long index, List<Submission> applied, List<Outcome> outcomes, State after) {
+        clients.onApplied(index, applied, outcomes, after);
+      }
+
+      @Override
+      public void checkState(long index, State state) {
+        clients.checkState(index, state);
+      }
+    };
+  }
+
+  @Override
+  public HeapSize heapOf(int id) {
     return hasSmallHeaps && id <= Math.min(2, voterCount) ? SMALL_HEAP : LARGE_HEAP;
   }
 
-  boolean expectsFailure(SimMember member, Throwable failure) {
+  @Override
+  public boolean expectsFailure(SimMember member, Throwable failure) {
     if (failure instanceof HeapTooSmallException
         || failure.getCause() instanceof HeapTooSmallException) {
       // A leader that knows no small voter demands 16 MB. The operator follows the advice.

@@ -10,7 +10,6 @@ import io.quorate.server.QuorateServer;
 import io.quorate.server.RestoredState;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.server.recipes.RecipeService;
-import io.quorate.simulation.Clients;
 import io.quorate.simulation.Node;
 import io.quorate.simulation.RareBranch;
 import io.quorate.state.Command;
@@ -42,7 +41,7 @@ final class SimServer implements Node, AppliedEntryListener, ServerMetrics {
   final GuardedClock clock;
   private final Simulation simulation;
   private final SimMember.SimProcess process;
-  private final Clients clients;
+  private final ServerSetup.Observer clients;
   private final SimFileSystem files;
   private final CheckpointStore store;
   private final QuorateServer server;
@@ -53,10 +52,10 @@ final class SimServer implements Node, AppliedEntryListener, ServerMetrics {
   private boolean isStopping;
   private int queuedTasks;
 
-  SimServer(Simulation simulation, SimMember.SimProcess process, ServerScenario scenario) {
+  SimServer(Simulation simulation, SimMember.SimProcess process, ServerSetup scenario) {
     this.simulation = simulation;
     this.process = process;
-    clients = scenario.clients;
+    clients = scenario.observer();
     SimMember member = process.member();
     environment = new SimEnvironment(simulation, process, scenario.heapOf(member.id));
     files = new SimFileSystem(member.checkpointDisk, "member" + member.id);
@@ -68,7 +67,11 @@ final class SimServer implements Node, AppliedEntryListener, ServerMetrics {
     store.disableThrottling();
     RestoredState restored;
     try {
-      restored = RestoredState.load(store);
+      Optional<State> initial = scenario.initialState();
+      restored =
+          initial.isPresent() && store.latest().isEmpty()
+              ? RestoredState.bootstrap(store, initial.get())
+              : RestoredState.load(store);
     } catch (CorruptCheckpointException e) {
       throw new AssertionError(e);
     }
@@ -79,8 +82,8 @@ final class SimServer implements Node, AppliedEntryListener, ServerMetrics {
         new QuorateServer.Options(
             member.id,
             member.boot,
-            scenario.settings,
-            scenario.requestTimeout,
+            scenario.options().settings(),
+            scenario.options().requestTimeout(),
             Duration.ofSeconds(1),
             clock,
             this,
@@ -92,9 +95,9 @@ final class SimServer implements Node, AppliedEntryListener, ServerMetrics {
     requestThread = environment.newExecutor(1);
     recipes =
         new RecipeService(server.coordinator(), server.sessions(), server.watches(), requestThread);
-    server.setRevisionRetention(scenario.retention);
+    server.setRevisionRetention(scenario.options().retention());
     server.coordinator().stallDetector().setTimeout(STALL_TIMEOUT);
-    server.cluster().upgrade().configure("simulated", scenario.finalization, false);
+    server.cluster().upgrade().configure("simulated", scenario.options().finalization(), false);
     server.setEntryListener(this);
     server.start();
   }

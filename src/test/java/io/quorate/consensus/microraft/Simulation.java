@@ -138,7 +138,7 @@ public final class Simulation {
   /** The fraction of Raft messages that arrive a second time, up to 10 s late. */
   double duplicateRate;
 
-  @Nullable ServerScenario scenario;
+  @Nullable ServerSetup scenario;
   private @Nullable Consumer<Throwable> failureHandler;
 
   /**
