@@ -137,6 +137,9 @@ public final class FormatLevel {
   /** Applying one log entry takes a limited amount of memory, for etcd keys too. */
   public static final int APPLY_MEMORY_LIMIT = 7;
 
+  /** Adds {@code Command.MakePersistent}. */
+  public static final int MIRRORED_LIFETIMES = 7;
+
   private FormatLevel() {}
 
   /** Digests use {@link DigestFunction#XXH3}. */
