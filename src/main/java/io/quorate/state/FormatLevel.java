@@ -140,6 +140,9 @@ public final class FormatLevel {
   /** Adds {@code Command.MakePersistent}. */
   public static final int MIRRORED_LIFETIMES = 7;
 
+  /** Abandoning a migration from etcd takes no zxid if the key space is unused. */
+  public static final int UNUSED_KEYS_TAKE_NO_ZXID = 7;
+
   private FormatLevel() {}
 
   /** Digests use {@link DigestFunction#XXH3}. */
