@@ -98,7 +98,7 @@ final class SimServer implements Node, AppliedEntryListener, ServerMetrics {
     server.setRevisionRetention(scenario.options().retention());
     server.coordinator().stallDetector().setTimeout(STALL_TIMEOUT);
     server.cluster().upgrade().configure("simulated", scenario.options().finalization(), false);
-    server.setEntryListener(this);
+    server.setEntryListener(simulation.entryListeners.apply(this));
     server.start();
   }
 

@@ -21,6 +21,7 @@ import io.quorate.consensus.microraft.node.RaftExecutor;
 import io.quorate.consensus.transport.Transport;
 import io.quorate.consensus.wal.LogMetrics;
 import io.quorate.consensus.wal.WriteAheadLog;
+import io.quorate.server.AppliedEntryListener;
 import io.quorate.server.QuorateServer;
 import io.quorate.simulation.RareBranch;
 import io.quorate.simulation.Trace;
@@ -68,6 +69,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -162,6 +164,9 @@ public final class Simulation {
 
   /** Runs before each step of a random run, to inject further events. */
   Runnable beforeStep = () -> {};
+
+  /** Chooses the listener of a starting server, which must pass every call on to that server. */
+  Function<SimServer, AppliedEntryListener> entryListeners = server -> server;
 
   private boolean isRandomRun;
 
