@@ -66,6 +66,16 @@ class DebianPackageTest {
         .noneMatch(line -> line.startsWith("--spring"));
   }
 
+  @ParameterizedTest
+  @CsvSource({"server", "server --port 9000 --listen ::1", "--port 9000", "server --data-dir d"})
+  void serverCommandAndShortOptionsStartLocalMember(String arguments) throws Exception {
+    Files.writeString(settings.resolve("quorate.env"), "QUORATE_ID=2\n");
+
+    assertThat(quorate(Map.of(), arguments.split(" ")))
+        .contains(root + "/usr/lib/quorate/app/quorate.jar", "QUORATE_ID=2")
+        .containsSequence(arguments.split(" "));
+  }
+
   @Test
   void settingsAreReadLiterallyAndEnvironmentOverridesThem() throws Exception {
     Files.writeString(
