@@ -2342,6 +2342,12 @@ paths:
       summary: Apply multiple operations atomically at one zxid
       operationId: transact
       parameters:
+      - name: allow-lockout
+        in: query
+        description: Allows a change that irreversibly removes the caller's own admin
+          permission. Otherwise such a request fails with 409 LOCKOUT.
+        schema:
+          type: boolean
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -8869,8 +8875,8 @@ components:
           format: int32
     Operation:
       type: object
-      description: "Exactly one of create, set, delete, check, get, done, add, sequence,\
-        \ put and deleteKey, plus the fields of that operation."
+      description: "Exactly one of create, set, setAcl, delete, check, get, done,\
+        \ add, sequence, put and deleteKey, plus the fields of that operation."
       properties:
         create:
           type: string
@@ -8878,6 +8884,9 @@ components:
         set:
           type: string
           description: Replaces the value of the znode at this path.
+        setAcl:
+          type: string
+          description: Replaces the ACL of the znode at this path.
         delete:
           type: string
           description: Deletes the znode at this path.
@@ -8939,7 +8948,7 @@ components:
           type:
           - array
           - "null"
-          description: "create: the ACL."
+          description: "create, setAcl: the ACL."
           items:
             $ref: "#/components/schemas/AclEntry"
         recursive:
@@ -9582,6 +9591,10 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/Operation"
+        dryRun:
+          type: boolean
+          description: "Applies nothing. The response is the transaction's error,\
+            \ or has no results."
     TransactionAnswer:
       type: object
       properties:

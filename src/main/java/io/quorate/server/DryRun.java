@@ -15,10 +15,21 @@ public final class DryRun {
   private DryRun() {}
 
   /**
-   * Returns the outcome that {@code submission} would have, with the unchanged {@code state}. A
-   * preview needs no write permission, so a denied write counts as done.
+   * Like {@link #predict}, for a preview. That needs no write permission, so a denied write counts
+   * as done.
    */
   public static CompletableFuture<WriteResult> of(
+      Submission submission, State state, ValueValidator validator) {
+    return predict(submission, state, validator)
+        .thenApply(
+            result ->
+                isDenied(result.outcome())
+                    ? new WriteResult(new ApplyResult(Outcome.DONE, state.zxid()), state, false)
+                    : result);
+  }
+
+  /** Returns the outcome that {@code submission} would have, with the unchanged {@code state}. */
+  public static CompletableFuture<WriteResult> predict(
       Submission submission, State state, ValueValidator validator) {
     return validator.submit(
         WrittenValue.sizeBytes(submission.command()),
@@ -26,10 +37,7 @@ public final class DryRun {
           Verdict verdict = Verdict.of(submission, state, request, false);
           Outcome outcome = StateMachine.predict(state, verdict.attachTo(submission));
           return verdict.explain(
-              new WriteResult(
-                  new ApplyResult(isDenied(outcome) ? Outcome.DONE : outcome, state.zxid()),
-                  state,
-                  false));
+              new WriteResult(new ApplyResult(outcome, state.zxid()), state, false));
         });
   }
 

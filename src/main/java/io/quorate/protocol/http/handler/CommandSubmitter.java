@@ -103,6 +103,16 @@ public final class CommandSubmitter {
         command);
   }
 
+  /** Like {@link #dryRun}, but a write that the caller lacks the permission for is rejected. */
+  public WriteResult predict(WriteOptions options, State state, Command command) {
+    var unrecorded =
+        new WriteOptions(options.caller, options.session, null, options.fencingConditions);
+    return unlessRejected(
+        await(DryRun.predict(unrecorded.submission(command), state, coordinator.validator())),
+        options,
+        command);
+  }
+
   private static WriteResult unlessRejected(
       WriteResult result, WriteOptions options, Command command) {
     if (result.outcome() instanceof Outcome.Rejected rejected) {

@@ -15,6 +15,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 interface TransactionApi {
   @PostMapping("/txn")
   @Operation(operationId = "transact", summary = "Apply multiple operations atomically at one zxid")
+  @Api.AllowLockout
   @Api.IdempotencyKey
   @Api.FencingToken
   @Api.Accepts(required = true, json = ZnodeSchemas.Transaction.class)

@@ -13,6 +13,8 @@ import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.protocol.http.exchange.Violations;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
+import io.quorate.protocol.http.handler.LockoutGuard;
+import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
 import io.quorate.protocol.http.znode.ZnodeSchemas.TransactionAnswer;
 import io.quorate.protocol.http.znode.ZnodeSchemas.TransactionResult;
@@ -47,6 +49,7 @@ class TransactionController implements TransactionApi {
       List.of(
           "create",
           "set",
+          "setAcl",
           "delete",
           "check",
           "get",
@@ -60,21 +63,27 @@ class TransactionController implements TransactionApi {
   private final BodyReader bodyReader;
   private final CommandSubmitter submitter;
   private final DefaultAcls defaultAcls;
+  private final StateReader stateReader;
+  private final LockoutGuard lockoutGuard;
 
   TransactionController(
       HttpAuthenticator httpAuthenticator,
       BodyReader bodyReader,
       CommandSubmitter submitter,
-      DefaultAcls defaultAcls) {
+      DefaultAcls defaultAcls,
+      StateReader stateReader,
+      LockoutGuard lockoutGuard) {
     this.httpAuthenticator = httpAuthenticator;
     this.bodyReader = bodyReader;
     this.submitter = submitter;
     this.defaultAcls = defaultAcls;
+    this.stateReader = stateReader;
+    this.lockoutGuard = lockoutGuard;
   }
 
   @Override
   public Response transact(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of());
+    RequestTarget target = RequestTarget.of(request, List.of(LockoutGuard.PARAMETER));
     ContentTypes.requireJson(request);
     byte[] body = bodyReader.read(request, bodyReader.maxDataBytes() * BODY_SIZE_FACTOR);
     JsonNode document = bodyReader.json(request, body);
@@ -88,14 +97,37 @@ class TransactionController implements TransactionApi {
     if (command instanceof Command.Joint joint) {
       KeyOperations.checkSize(joint.keys(), bodyReader.maxDataBytes());
     }
-    WriteResult writeResult = submitter.submit(writeContext, command);
+    requireNoLockout(request, target, command);
+    boolean isDryRun = JsonFields.flag(document, "dryRun", false);
+    WriteResult writeResult =
+        isDryRun
+            ? submitter.predict(writeContext, stateReader.linearizableState(), command)
+            : submitter.submit(writeContext, command);
     return switch (writeResult.outcome()) {
+      case Outcome.MultiResult multi when isDryRun ->
+          Response.of(200)
+              .zxid(writeResult.zxid())
+              .json(
+                  new TransactionAnswer(
+                      Json.hex(writeResult.zxid()), multi.succeeded(), List.of()));
       case Outcome.MultiResult multi -> successResponse(writeResult, multi, document);
       case Outcome.MultiRejected failed -> throw failureProblem(writeResult, failed, document);
       default ->
           throw new IllegalStateException(
               "unexpected outcome of a transaction: " + writeResult.outcome());
     };
+  }
+
+  private void requireNoLockout(HttpServletRequest request, RequestTarget target, Command command) {
+    Command.Transaction znodes =
+        command instanceof Command.Joint joint ? joint.znodes() : (Command.Transaction) command;
+    for (List<Command.Op> branch : List.of(znodes.then(), znodes.otherwise())) {
+      for (Command.Op operation : branch) {
+        if (operation instanceof Command.SetAcl set) {
+          lockoutGuard.requireNoLockout(request, target, set.path(), set.acl());
+        }
+      }
+    }
   }
 
   private static Response successResponse(

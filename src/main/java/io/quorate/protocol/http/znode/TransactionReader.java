@@ -30,7 +30,7 @@ final class TransactionReader {
   /** Maximum number of reads per branch, since each may return a full-size znode. */
   private static final int MAX_READS = 100;
 
-  private static final Set<String> TRANSACTION_FIELDS = Set.of("if", "then", "else");
+  private static final Set<String> TRANSACTION_FIELDS = Set.of("if", "then", "else", "dryRun");
   private static final Set<String> CONDITION_FIELDS =
       Set.of("path", "exists", "version", "etag", "holding", "fence");
   private static final Set<String> CREATE_FIELDS =
@@ -46,6 +46,7 @@ final class TransactionReader {
           "parents");
   private static final Set<String> SET_FIELDS =
       Set.of("set", "data", "dataBase64", "contentType", "version", "etag");
+  private static final Set<String> SET_ACL_FIELDS = Set.of("setAcl", "acl");
   private static final Set<String> DELETE_FIELDS = Set.of("delete", "version", "etag", "recursive");
   private static final Set<String> CHECK_FIELDS = Set.of("check", "version");
   private static final Set<String> GET_FIELDS = Set.of("get");
@@ -136,12 +137,18 @@ final class TransactionReader {
 
   private List<Command.Op> parseOperations(JsonNode body, String branch) {
     var operations = new ArrayList<Command.Op>();
-    for (JsonNode operation : list(body, branch)) {
+    List<JsonNode> requested = list(body, branch);
+    for (int i = 0; i < requested.size(); i++) {
+      JsonNode operation = requested.get(i);
       if (!operation.isObject()) {
         throw Problem.badArguments("an operation must be a JSON object");
       }
       if (!KeyOperations.isOperation(operation)) {
-        operations.add(parseOperation(operation));
+        try {
+          operations.add(parseOperation(operation));
+        } catch (Problem invalid) {
+          throw invalid.with("branch", branch).with("failed", i);
+        }
       }
     }
     if (operations.size() > MAX_OPERATIONS) {
@@ -166,6 +173,11 @@ final class TransactionReader {
       JsonFields.requireObject(json, "an operation", SET_FIELDS);
       Bytes data = data(json);
       return new Command.SetData(path(json, "set"), data, contentType(json), precondition(json));
+    }
+    if (json.has("setAcl")) {
+      JsonFields.requireObject(json, "an operation", SET_ACL_FIELDS);
+      return new Command.SetAcl(
+          path(json, "setAcl"), Json.readAcl(json.path("acl")), Precondition.NONE);
     }
     if (json.has("delete")) {
       JsonFields.requireObject(json, "an operation", DELETE_FIELDS);

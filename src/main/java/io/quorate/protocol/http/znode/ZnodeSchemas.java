@@ -269,16 +269,21 @@ final class ZnodeSchemas {
   record Transaction(
       @Schema(name = "if") List<Condition> conditions,
       List<Operation> then,
-      @Schema(name = "else") List<Operation> otherwise) {}
+      @Schema(name = "else") List<Operation> otherwise,
+      @Schema(
+              description =
+                  "Applies nothing. The response is the transaction's error, or has no results.")
+          boolean dryRun) {}
 
   @Schema(
       name = "Operation",
       description =
-          "Exactly one of create, set, delete, check, get, done, add, sequence, put and deleteKey,"
-              + " plus the fields of that operation.")
+          "Exactly one of create, set, setAcl, delete, check, get, done, add, sequence, put and"
+              + " deleteKey, plus the fields of that operation.")
   record Operation(
       @Schema(description = "Creates the znode at this path.") String create,
       @Schema(description = "Replaces the value of the znode at this path.") String set,
+      @Schema(description = "Replaces the ACL of the znode at this path.") String setAcl,
       @Schema(description = "Deletes the znode at this path.") String delete,
       @Schema(description = "Fails unless the znode at this path has the given version.")
           String check,
@@ -305,7 +310,7 @@ final class ZnodeSchemas {
       @Schema(description = "create: appends a 10-digit sequence number to the name.")
           boolean sequential,
       @Schema(description = "create: creates missing parents.") boolean parents,
-      @Schema(description = "create: the ACL.") List<AclEntry> acl,
+      @Schema(description = "create, setAcl: the ACL.") List<AclEntry> acl,
       @Schema(description = "delete: deletes the subtree.") boolean recursive,
       @Schema(description = "done: the name of the item.") String item,
       @Schema(description = "done: the fencing token of the item.") String fence,

@@ -1,0 +1,75 @@
+package io.quorate.protocol.http.znode;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.protocol.http.RawHttpClient;
+import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import org.junit.jupiter.api.Test;
+
+/** Tests dry runs of transactions, and the operation that replaces an ACL. */
+class TransactionHttpTest extends ZnodeTestBase {
+  private static final String READ_ONLY = "[{'scheme':'world','id':'anyone','perms':['read']}]";
+
+  @Test
+  void dryRunAppliesNothing() {
+    String target = uniqueTarget();
+
+    RawResponse predicted = transact(http(), "", "{'dryRun':true,'then':[{'create':'@'}]}", target);
+
+    assertThat(predicted.json().path("succeeded").asBoolean()).isTrue();
+    assertThat(http().get(target).status()).isEqualTo(404);
+  }
+
+  @Test
+  void dryRunGetsTheErrorOfTheTransaction() {
+    String target = uniqueTarget();
+    String operations = "'then':[{'create':'@','acl':" + READ_ONLY + "},{'create':'@/child'}]}";
+
+    RawResponse predicted = transact(http(), "", "{'dryRun':true," + operations, target);
+    RawResponse rejected = transact(http(), "", "{" + operations, target);
+
+    assertThat(predicted.code()).isEqualTo("NOAUTH");
+    assertThat(predicted.json().path("results")).isEqualTo(rejected.json().path("results"));
+  }
+
+  @Test
+  void malformedOperationIsIdentifiedByItsIndex() {
+    String body = "{'then':[{'create':'@'},{'create':'@/a','ttl':'never'}]}";
+
+    RawResponse rejected = transact(http(), "", body, uniqueTarget());
+
+    assertThat(rejected.status()).isEqualTo(400);
+    assertThat(rejected.json().path("failed").asInt()).isEqualTo(1);
+  }
+
+  @Test
+  void folderIsFilledAndMadeReadOnlyAtomically() {
+    String target = uniqueTarget();
+    String body =
+        "{'then':[{'create':'@'},{'create':'@/a'},{'setAcl':'@','acl':" + READ_ONLY + "}]}";
+
+    assertThat(transact(http(), "", body, target).status()).isEqualTo(200);
+
+    assertThat(http().get(target + "/a").status()).isEqualTo(200);
+    assertThat(http().put(target + "/b", "").code()).isEqualTo("NOAUTH");
+  }
+
+  @Test
+  void aclThatLocksTheCallerOutNeedsAllowLockout() {
+    String target = uniqueTarget();
+    RawHttpClient owner = http().as("erp:pw");
+    owner.put(target + "?acl=creator", "x");
+    String body = "{'then':[{'setAcl':'@','acl':[{'scheme':'x509','id':'CN=a','perms':['all']}]}]}";
+
+    assertThat(transact(owner, "", body, target).code()).isEqualTo("LOCKOUT");
+    assertThat(transact(owner, "?allow-lockout=true", body, target).status()).isEqualTo(200);
+  }
+
+  /** Sends {@code body}, in which ' stands for " and @ for the target's path. */
+  private static RawResponse transact(
+      RawHttpClient client, String query, String body, String target) {
+    return client
+        .with("Content-Type", "application/json")
+        .post("/txn" + query, body.replace('\'', '"').replace("@", path(target)));
+  }
+}
