@@ -12,6 +12,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.http.HttpVersion;
 import io.vertx.grpc.common.GrpcStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -76,6 +77,9 @@ final class JsonGatewayHandler {
   private <Q extends Message, A extends Message> void open(
       RpcMethod<Q, A> rpc, HttpServerRequest request) {
     HttpServerResponse response = request.response();
+    if (request.version() == HttpVersion.HTTP_1_0) {
+      response.headersEndHandler(headers -> closeAfterBodyWithoutLength(request));
+    }
     boolean serverStreaming = rpc.method().isServerStreaming();
     EtcdCaller client =
         dispatcher.resolveCaller(request.headers(), request.connection(), RESPONSE_COPIES);
@@ -92,6 +96,15 @@ final class JsonGatewayHandler {
     var reader = new RequestReader<>(rpc, activeCall, responses);
     request.handler(reader::onData);
     request.endHandler(end -> reader.onEnd());
+  }
+
+  /** RFC 9112 §6.3: HTTP/1.0 has no chunks, so such a body ends when the connection closes. */
+  private static void closeAfterBodyWithoutLength(HttpServerRequest request) {
+    HttpServerResponse response = request.response();
+    if (!response.headers().contains("Content-Length")) {
+      response.headers().set("Connection", "close");
+      response.bodyEndHandler(ended -> request.connection().close());
+    }
   }
 
   /** Reads the request body: one JSON object, or a sequence of them for a client-streaming call. */

@@ -1,5 +1,6 @@
 package io.quorate.protocol.etcd;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,6 +47,24 @@ class JsonGatewayTest {
     assertThat(post("kv/range", "{\"key\":\"Zm9v\"}").body())
         .contains("\"key\":\"Zm9v\"", "\"value\":\"YmFy\"", "\"version\":\"1\"", "\"count\":\"1\"")
         .doesNotContain("lease", "more");
+  }
+
+  @Test
+  void largeResponseToHttp10ClientEndsWithTheConnection() throws Exception {
+    String value = GatewayClient.base64("x".repeat(300_000));
+    post("kv/put", "{\"key\":\"bGFyZ2U=\",\"value\":\"" + value + "\"}");
+    String range = "{\"key\":\"bGFyZ2U=\"}";
+
+    try (var socket = new Socket("127.0.0.1", server.port())) {
+      socket.setSoTimeout(60_000);
+      String head = "POST /v3/kv/range HTTP/1.0\r\nConnection: keep-alive\r\nContent-Length: ";
+      socket
+          .getOutputStream()
+          .write((head + range.length() + "\r\n\r\n" + range).getBytes(US_ASCII));
+      String response = new String(socket.getInputStream().readAllBytes(), US_ASCII);
+
+      assertThat(response).containsIgnoringCase("connection: close").contains(value).endsWith("}");
+    }
   }
 
   @Test
