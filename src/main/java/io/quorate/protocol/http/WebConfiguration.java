@@ -22,7 +22,6 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.validation.Errors;
 import org.springframework.validation.Validator;
 import org.springframework.web.method.support.HandlerMethodReturnValueHandler;
-import org.springframework.web.servlet.config.annotation.AsyncSupportConfigurer;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandlerAdapter;
 
@@ -48,12 +47,6 @@ class WebConfiguration implements WebMvcConfigurer {
   @Override
   public void addReturnValueHandlers(List<HandlerMethodReturnValueHandler> handlers) {
     handlers.add(writer);
-  }
-
-  /** Disables the container's async timeout; every waiting request has its own. */
-  @Override
-  public void configureAsyncSupport(AsyncSupportConfigurer async) {
-    async.setDefaultTimeout(-1);
   }
 
   /** Routes controller calls through the {@link Responder}. */

@@ -7,6 +7,7 @@ import io.quorate.Seeds;
 import io.quorate.config.ClientAuthMode;
 import io.quorate.config.TlsFiles;
 import io.quorate.protocol.http.connection.Https;
+import io.quorate.protocol.http.connection.LimitedHttpProtocol;
 import io.quorate.security.tls.ReloadingCredentials;
 import io.quorate.state.mvcc.auth.Permission;
 import io.quorate.testing.EtcdAccounts;
@@ -133,6 +134,35 @@ class HttpsTest {
         assertThat(stream.lines().filter(line -> line.startsWith("event: ")).findFirst())
             .contains("event: created");
       }
+    }
+  }
+
+  @Test
+  void springKeysApplyToBothPorts() throws Exception {
+    TlsFiles files = ca.files(directory, ca.issue("CN=member1", MONTH));
+    try (ReloadingCredentials credentials = ReloadingCredentials.open(files);
+        WebServer server =
+            WebServer.start(
+                new Https(Optional.of(credentials), ClientAuthMode.NONE, 0),
+                "--server.tomcat.keep-alive-timeout=620s",
+                "--server.tomcat.connection-timeout=700s",
+                "--server.tomcat.max-swallow-size=1KB",
+                "--server.tomcat.accept-count=77",
+                "--server.tomcat.relaxed-path-chars=|",
+                "--server.max-http-request-header-size=64KB")) {
+      assertThat(server.tomcat().getService().findConnectors())
+          .hasSize(2)
+          .allSatisfy(
+              connector -> {
+                var http = (LimitedHttpProtocol) connector.getProtocolHandler();
+                assertThat(http.getKeepAliveTimeout()).isEqualTo(620_000);
+                assertThat(http.getConnectionTimeout()).isEqualTo(700_000);
+                assertThat(http.getMaxSwallowSize()).isEqualTo(1 << 10);
+                assertThat(http.getAcceptCount()).isEqualTo(77);
+                assertThat(http.getRelaxedPathChars()).isEqualTo("|");
+                assertThat(http.getRelaxedQueryChars()).isEqualTo("\"<>[\\]^`{|}");
+                assertThat(http.getMaxHttpRequestHeaderSize()).isEqualTo(64 << 10);
+              });
     }
   }
 

@@ -41,6 +41,9 @@ public record Https(
     if (credentials.isEmpty()) {
       return;
     }
+    if (plainPort >= 0) {
+      tomcat.addAdditionalConnectors(plaintextConnector(tomcat));
+    }
     SSLContext context = new JdkContextAdapter(createContext(credentials.get()));
     tomcat.addConnectorCustomizers(
         connector -> {
@@ -52,9 +55,6 @@ public record Https(
             http.setPortCount(plainPort < 0 ? 1 : 2);
           }
         });
-    if (plainPort >= 0) {
-      tomcat.addAdditionalConnectors(plaintextConnector(tomcat));
-    }
   }
 
   private SSLHostConfig hostConfig(SSLContext context) {
@@ -72,16 +72,16 @@ public record Https(
     return host;
   }
 
+  /** Must be called before the customizer for TLS is added. */
   private Connector plaintextConnector(TomcatServletWebServerFactory tomcat) {
     var connector = new Connector(LimitedHttpProtocol.class.getName());
     connector.setPort(plainPort);
+    tomcat.getConnectorCustomizers().forEach(customizer -> customizer.customize(connector));
     ConnectorSettings.apply(connector);
     if (connector.getProtocolHandler() instanceof LimitedHttpProtocol http) {
       http.setAddress(tomcat.getAddress());
       http.setPortCount(2);
       http.setExecutor(new VirtualThreadExecutor("http-plain-"));
-      http.setAcceptCount(4096);
-      http.setMaxKeepAliveRequests(-1);
     }
     return connector;
   }

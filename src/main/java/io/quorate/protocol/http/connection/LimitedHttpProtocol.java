@@ -38,6 +38,9 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
   /** Measured heap usage of a TLS connection. */
   private static final long TLS_CONNECTION_BYTES = 150 << 10;
 
+  /** Time to send the request line and headers, unless the keep-alive timeout is shorter. */
+  private static final int MAX_HEADERS_TIMEOUT_SECONDS = 60;
+
   /** Request attribute that holds the request's {@link TimedProcessor}. */
   private static final String PROCESSOR_ATTRIBUTE = "quorate.processor";
 
@@ -127,14 +130,20 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
     ((Endpoint) getEndpoint()).connectionLimiter = connectionLimiter;
   }
 
+  /** A keep-alive timeout of -1 is infinite. */
+  long headersTimeoutMs() {
+    long maxMs = TimeUnit.SECONDS.toMillis(MAX_HEADERS_TIMEOUT_SECONDS);
+    return getKeepAliveTimeout() > 0 ? Math.min(getKeepAliveTimeout(), maxMs) : maxMs;
+  }
+
   @Override
   protected Processor createProcessor() {
     return new TimedProcessor(this);
   }
 
   /**
-   * Closes a connection whose request line and headers take longer than the keep-alive timeout to
-   * arrive. Tomcat alone would wait forever for a client that trickles bytes (Slowloris).
+   * Closes a connection whose request line and headers take too long to arrive. Tomcat alone would
+   * wait forever for a client that trickles bytes (Slowloris).
    */
   private static final class TimedProcessor extends Http11Processor {
     private final LimitedHttpProtocol protocol;
@@ -162,9 +171,9 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
           != socket) { // Tomcat reuses a processor across connections
         incompleteHeadersSocket = socket;
         headersStartNanos = System.nanoTime();
-        socket.setReadTimeout(protocol.getKeepAliveTimeout());
+        socket.setReadTimeout(protocol.headersTimeoutMs());
       } else if (System.nanoTime() - headersStartNanos
-          > TimeUnit.MILLISECONDS.toNanos(protocol.getKeepAliveTimeout())) {
+          > TimeUnit.MILLISECONDS.toNanos(protocol.headersTimeoutMs())) {
         incompleteHeadersSocket = null;
         return SocketState.CLOSED;
       }
