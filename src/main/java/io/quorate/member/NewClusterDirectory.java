@@ -59,6 +59,18 @@ public final class NewClusterDirectory {
   /** Exceeds the number of revisions that a cluster can create within the age of a backup. */
   private static final long REVISION_GAP = 1_000_000_000;
 
+  /** Lua's cjson, and so APISIX, rounds a number to 14 digits. */
+  private static final long MAX_REVISION = 100_000_000_000_000L - 1;
+
+  /** The time from which a clock-derived revision counts: 2025-01-01T00:00:00Z. */
+  private static final long REVISION_EPOCH_MS = 1_735_689_600_000L;
+
+  /** No cluster sustains 100,000 revisions per second from one restore to the next. */
+  private static final long REVISIONS_PER_MS = 100;
+
+  /** Reached in 2053. A clock-derived revision then grows by 1 per ms, for 300 more years. */
+  private static final long SLOW_REVISIONS_FROM = 90_000_000_000_000L;
+
   private enum Origin {
     BACKUP,
     SURVIVOR
@@ -205,10 +217,18 @@ public final class NewClusterDirectory {
         : ((known >>> ZXID_COUNTER_BITS) + 1) << ZXID_COUNTER_BITS;
   }
 
-  /** Returns a revision above any that a lost cluster may have assigned after {@code known}. */
+  /**
+   * Returns a revision above any that a lost cluster may have assigned after {@code known}. A later
+   * call returns a higher one. It has at most 14 digits, unless {@code known} is near that limit or
+   * above it.
+   */
   public static long revisionAfterLoss(long known, long wallMs) {
-    long clockValue = counterFromClock(wallMs);
-    return clockValue > known ? clockValue : known + REVISION_GAP;
+    long elapsedMs = Math.max(0, wallMs - REVISION_EPOCH_MS);
+    long clockValue =
+        known > MAX_REVISION
+            ? counterFromClock(wallMs) // the scale on which earlier releases restored
+            : Math.min(elapsedMs * REVISIONS_PER_MS, SLOW_REVISIONS_FROM + elapsedMs);
+    return clockValue > known ? clockValue : known + REVISION_GAP + elapsedMs;
   }
 
   private static long counterFromClock(long wallMs) {

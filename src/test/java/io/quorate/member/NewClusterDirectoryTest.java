@@ -46,6 +46,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -57,6 +58,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class NewClusterDirectoryTest {
+  private static final long TEN_TO_THE_14 = 100_000_000_000_000L;
   private static final State BACKUP = State.initial(ClusterSettings.DEFAULT);
   private static final ZPath SETTING = ZPath.of("/setting");
   private static final Bytes SETTING_KEY = Bytes.utf8("setting");
@@ -105,13 +107,45 @@ class NewClusterDirectoryTest {
     for (State backup :
         List.of(withoutKeys, NewClusterDirectory.initialState(withoutKeys, nowMs - 5_000))) {
       State first = NewClusterDirectory.initialState(backup, nowMs);
-      State second = NewClusterDirectory.initialState(backup, nowMs + 200);
+      State second = NewClusterDirectory.initialState(backup, nowMs + 2_000);
 
       assertThat(first.keys().compactRevision()).isGreaterThan(backup.keys().revision() + 100_000);
       assertThat(second.keys().compactRevision()).isGreaterThan(first.keys().revision() + 100_000);
       assertThat(second.zxid()).isGreaterThan(first.zxid() + 100_000);
-      assertThat(second.keys().revision()).as("exact in JavaScript").isLessThan(1L << 53);
+      assertThat(second.keys().revision()).as("exact in Lua's cjson").isLessThan(TEN_TO_THE_14);
     }
+  }
+
+  @Test
+  void revisionAfterLossGrowsWithTheClockAndKeeps14Digits() {
+    for (long known : List.of(1L, 5_000_000_000L, 7_000_000_000_000L)) {
+      long previous = known;
+      for (int year = 2028; year < 2300; year++) {
+        long revision = NewClusterDirectory.revisionAfterLoss(known, startOf(year));
+
+        assertThat(revision).isGreaterThan(previous).isLessThan(TEN_TO_THE_14);
+        previous = revision;
+      }
+    }
+  }
+
+  /** The revision is ahead of the clock after a restore by an earlier release, or after a bump. */
+  @Test
+  void largeRevisionsKeepCountingUpwards() {
+    long nowMs = startOf(2027);
+    long restoredByEarlierRelease = (startOf(2026) << 20) / 1000;
+
+    for (long known : List.of(TEN_TO_THE_14 / 2, restoredByEarlierRelease, 1L << 52)) {
+      long first = NewClusterDirectory.revisionAfterLoss(known, nowMs);
+      long second = NewClusterDirectory.revisionAfterLoss(known, nowMs + 3_600_000);
+
+      assertThat(first).isGreaterThan(known + 1_000_000_000);
+      assertThat(second).isGreaterThan(first + 1_000_000).isLessThan(1L << 53);
+    }
+  }
+
+  private static long startOf(int year) {
+    return Instant.parse(year + "-01-01T00:00:00Z").toEpochMilli();
   }
 
   @Test
