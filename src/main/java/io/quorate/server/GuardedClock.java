@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * the monotonic time since. The agreed time is the time that the leader reports every 500 ms or, on
  * the leader, its own last reading. After a larger jump, the cluster time advances at the monotonic
  * rate and an error is logged. A skew that then stays stable for 10 minutes is accepted as a clock
- * correction.
+ * correction. Time as a follower does not count.
  *
  * <p>Thread-safe.
  */
@@ -29,6 +29,9 @@ public final class GuardedClock implements Clock {
 
   /** Whether this member has been the leader, or has heard its time, since startup. */
   private boolean hasClusterTime;
+
+  /** Whether this member has heard a leader's time since it was last elected. */
+  private boolean isFollower;
 
   private long offsetMs;
   private long skewMs;
@@ -63,6 +66,7 @@ public final class GuardedClock implements Clock {
   @Override
   public synchronized void onLeaderTime(long leaderMs) {
     hasClusterTime = true;
+    isFollower = true;
     continueFrom(leaderMs);
   }
 
@@ -73,6 +77,8 @@ public final class GuardedClock implements Clock {
       continueFrom(logMs);
     }
     hasClusterTime = true;
+    isFollower = false;
+    skewSinceMs = systemClock.monotonicMs();
   }
 
   private void continueFrom(long leaderMs) {
@@ -124,6 +130,6 @@ public final class GuardedClock implements Clock {
               + " the system clock.",
           jumpMs / 1_000);
     }
-    return monotonic - skewSinceMs < ACCEPT_SKEW_AFTER_MS;
+    return isFollower || monotonic - skewSinceMs < ACCEPT_SKEW_AFTER_MS;
   }
 }

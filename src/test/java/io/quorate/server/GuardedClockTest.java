@@ -123,4 +123,28 @@ class GuardedClockTest {
 
     assertThat(clock.wallMs()).isEqualTo(NOON);
   }
+
+  @Test
+  void newLeaderAcceptsItsSkewOnlyAfterTenMinutesOfItsTerm() {
+    wallMs += 86_400_000;
+    clock.onLeaderTime(NOON);
+    advance(GuardedClock.ACCEPT_SKEW_AFTER_MS - 2_000);
+    clock.onElected(NOON);
+
+    advance(GuardedClock.ACCEPT_SKEW_AFTER_MS - 1);
+    assertThat(clock.wallMs()).isEqualTo(wallMs - 86_400_000);
+    advance(1);
+    assertThat(clock.wallMs()).isEqualTo(wallMs);
+  }
+
+  @Test
+  void followerNeverAcceptsItsSkew() {
+    wallMs += 86_400_000;
+    clock.onLeaderTime(NOON);
+
+    advance(2 * GuardedClock.ACCEPT_SKEW_AFTER_MS);
+
+    assertThat(clock.wallMs()).isEqualTo(wallMs - 86_400_000);
+    assertThat(clock.skewMs()).isEqualTo(86_400_000);
+  }
 }
