@@ -1,6 +1,7 @@
 package io.quorate.server.limit;
 
 import io.quorate.state.Command;
+import io.quorate.state.CommandTraversal;
 import io.quorate.state.State;
 import io.quorate.state.kept.VersionStore;
 import io.quorate.state.mvcc.KeyCommand;
@@ -12,7 +13,6 @@ import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Predicts the effect of a command on the size of the state, before it is proposed. */
@@ -22,6 +22,9 @@ final class CommandGrowth {
    * znode's overhead, so total growth stays bounded.
    */
   private static final int SMALL_DATA_BYTES = 64;
+
+  /** The limit on the values that an update in place keeps with etcd's {@code ignore_value}. */
+  private static final int MAX_IN_PLACE_KEPT_BYTES = 16 << 10;
 
   /** An ACL with up to this many short entries is always admitted. */
   private static final int SHORT_ACL_ENTRIES = 2;
@@ -42,30 +45,23 @@ final class CommandGrowth {
    * most commands.
    */
   static long impliedBytes(Command command, State state, HeapSize heap) {
-    return switch (command) {
-      case Command.OfKeys(KeyCommand.Transact(Txn txn)) -> copiedBytes(txn, state, heap);
-      case Command.Joint joint -> copiedBytes(joint.keys(), state, heap);
-      case Command.Guarded guarded -> impliedBytes(guarded.command(), state, heap);
-      case Command.SetRules set -> TIMELINE_BYTES * newTimelines(set, state);
-      default -> 0;
-    };
-  }
-
-  /** A put with etcd's {@code ignore_value} copies the current value. */
-  private static long copiedBytes(Txn txn, State state, HeapSize heap) {
-    return Math.max(
-        copiedBytes(txn.success(), state, heap), copiedBytes(txn.failure(), state, heap));
-  }
-
-  private static long copiedBytes(List<Txn.Op> ops, State state, HeapSize heap) {
     long bytes = 0;
-    for (Txn.Op op : ops) {
-      if (op instanceof Txn.Nested nested) {
-        bytes += copiedBytes(nested.txn(), state, heap);
-      } else if (op instanceof Txn.Put put && put.value().isEmpty()) {
-        KeyValue key = state.keys().keys().get(put.key());
-        bytes += key == null ? 0 : HeapUsage.arrayBytes(key.size(), heap);
+    for (Command leaf : CommandTraversal.leaves(command)) {
+      if (leaf instanceof Command.OfKeys(KeyCommand.Transact(Txn txn))) {
+        bytes += keptBytes(txn, state, heap);
+      } else if (leaf instanceof Command.SetRules set) {
+        bytes += TIMELINE_BYTES * newTimelines(set, state);
       }
+    }
+    return bytes;
+  }
+
+  /** A put with etcd's {@code ignore_value} adds the current value to the history. */
+  private static long keptBytes(Txn txn, State state, HeapSize heap) {
+    long bytes = 0;
+    for (Txn.Put put : CommandTraversal.puts(txn)) {
+      KeyValue key = put.value().isEmpty() ? state.keys().keys().get(put.key()) : null;
+      bytes += key == null ? 0 : HeapUsage.arrayBytes(key.size(), heap);
     }
     return bytes;
   }
@@ -94,13 +90,18 @@ final class CommandGrowth {
     return store.timelines().count(prefix, KeyRange.ofPrefix(prefix).end().orElse(null));
   }
 
+  /** Whether no part of the command adds a value or grows one. */
   static boolean isInPlaceUpdate(Command command, State state) {
-    return switch (command) {
+    return CommandTraversal.leaves(command).stream().allMatch(leaf -> doesNotGrow(leaf, state));
+  }
+
+  private static boolean doesNotGrow(Command leaf, State state) {
+    return switch (leaf) {
       case Command.SetData set -> doesNotGrow(set.path(), set.data(), state);
       case Command.Put put -> doesNotGrow(put.path(), put.data(), state);
       case Command.SetAcl set -> isShort(set.acl());
       case Command.OfKeys(KeyCommand.Transact(Txn txn)) -> doesNotGrow(txn, state);
-      default -> false;
+      default -> !leaf.mayGrow();
     };
   }
 
@@ -113,17 +114,19 @@ final class CommandGrowth {
         && acl.entries().stream().allMatch(entry -> entry.id().length() <= 2 * SMALL_DATA_BYTES);
   }
 
-  /** Returns whether the transaction is a single put that does not grow an existing value. */
   private static boolean doesNotGrow(Txn txn, State state) {
-    if (txn.success().size() != 1 || !(txn.success().getFirst() instanceof Txn.Put put)) {
-      return false;
+    long keptBytes = 0;
+    for (Txn.Put put : CommandTraversal.puts(txn)) {
+      KeyValue key = state.keys().keys().get(put.key());
+      if (key == null
+          || state.rules().keepVersions(put.key()) != 0
+          || put.value().map(Bytes::size).orElse(0)
+              > Math.max(SMALL_DATA_BYTES, key.valueBytes())) {
+        return false;
+      }
+      keptBytes += put.value().isEmpty() ? key.valueBytes() : 0;
     }
-    KeyValue key = state.keys().keys().get(put.key());
-    int size = put.value().map(Bytes::size).orElse(0);
-    return txn.failure().isEmpty()
-        && key != null
-        && state.rules().keepVersions(put.key()) == 0
-        && size <= Math.max(SMALL_DATA_BYTES, key.valueBytes());
+    return keptBytes <= MAX_IN_PLACE_KEPT_BYTES;
   }
 
   private static boolean doesNotGrow(ZPath path, @Nullable Bytes data, State state) {

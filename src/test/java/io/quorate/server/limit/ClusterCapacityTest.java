@@ -7,6 +7,7 @@ import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.LeaderStamp;
+import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.apply.StateMachine;
@@ -17,6 +18,7 @@ import io.quorate.state.mvcc.Txn;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.ZPath;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -97,6 +99,42 @@ class ClusterCapacityTest {
     assertThat(budget.hasCapacityFor(touchAll, 1_000, state)).isFalse();
     assertThat(budget.hasCapacityFor(keepVersions("tiny"), 100, state)).isFalse();
     assertThat(budget.hasCapacityFor(keepVersions("k"), 100, state)).isTrue();
+  }
+
+  @Test
+  void fullHeapAdmitsUpdatesInPlaceInsideCompoundCommands() {
+    join(new MemberHeap(2, heap(1_024), true, true));
+    var update = new Command.SetData(ZPath.ROOT, Bytes.utf8("x"), null, Precondition.NONE);
+    var growth = new Command.SetData(ZPath.ROOT, Bytes.wrap(new byte[99]), null, Precondition.NONE);
+    var check = new Command.Check(ZPath.ROOT, -1);
+
+    for (Command.Op op : List.of(update, growth)) {
+      var transaction = new Command.Transaction(List.of(), List.of(check), List.of(op));
+      for (Command command :
+          List.of(
+              new Command.Guarded(List.of(), op),
+              new Command.Multi(List.of(check, op)),
+              transaction,
+              new Command.Joint(transaction, Txn.of(put("k1"), put("k2"))))) {
+        assertThat(budget.hasCapacityFor(command, VALUE_BYTES, state))
+            .as("%s of %s", command.getClass().getSimpleName(), op)
+            .isEqualTo(op == update);
+      }
+    }
+  }
+
+  @Test
+  void putThatKeepsALargeValueIsNoUpdateInPlace() {
+    apply(transact(List.of(Txn.Put.of(Bytes.utf8("small"), Bytes.wrap(new byte[16 << 10])))));
+    join(new MemberHeap(2, heap(1_024), true, true));
+
+    for (String key : List.of("small", "k1")) {
+      var keep =
+          new Txn.Put(Bytes.utf8(key), Optional.empty(), OptionalLong.of(0), Txn.Previous.OMIT);
+      assertThat(budget.hasCapacityFor(transact(List.of(keep)), 100, state))
+          .as(key)
+          .isEqualTo(key.equals("small"));
+    }
   }
 
   @Test
