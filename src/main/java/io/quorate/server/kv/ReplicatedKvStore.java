@@ -185,7 +185,16 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
     return txn.isReadOnly()
         ? read(txn, Consistency.LINEARIZABLE)
         : authorizeAndSubmit(new KeyCommand.Transact(txn))
-            .thenApply(ReplicatedKvStore::toTxnResult);
+            .thenApply(ReplicatedKvStore::toTxnResult)
+            .thenCompose(this::readRanges);
+  }
+
+  /** Reads the ranges of an applied transaction, off the applier thread. */
+  private CompletableFuture<Revisioned<TxnResult>> readRanges(Revisioned<TxnResult> applied) {
+    return applied.result().isDeferred()
+        ? CompletableFuture.supplyAsync(
+            () -> new Revisioned<>(applied.revision(), applied.result().evaluated()), readers)
+        : CompletableFuture.completedFuture(applied);
   }
 
   @Override

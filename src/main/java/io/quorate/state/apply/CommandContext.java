@@ -147,10 +147,7 @@ final class CommandContext {
             ErrorCode.TOOLARGE,
             null,
             "command exceeds the work budget (about 1 s): split it into smaller commands")
-        : Rejected.of(
-            ErrorCode.THROTTLEDOP,
-            null,
-            "concurrent commands exhausted the work budget; nothing was applied, try again");
+        : WorkBudget.EXHAUSTED;
   }
 
   // Tree changes, which also update the indexes and quota usage

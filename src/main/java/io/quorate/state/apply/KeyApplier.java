@@ -6,9 +6,11 @@ import io.quorate.state.KeyPermissions;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.mvcc.KeyCommand;
+import io.quorate.state.mvcc.KeyError;
 import io.quorate.state.mvcc.KeyOutcome;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.mvcc.Txn;
+import io.quorate.state.mvcc.TxnAllowance;
 import io.quorate.state.tree.Identity;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +22,17 @@ final class KeyApplier {
    * The {@link WorkBudget} rate for account changes, each of which encodes and hashes all accounts.
    */
   private static final int ACCOUNT_BYTES_PER_UNIT = 256;
+
+  /**
+   * The limit of a transaction once its entry has exhausted the shared pool. Until then it has
+   * none, so that one operation can always cover the whole key space.
+   */
+  private static final TxnAllowance OWN_ALLOWANCE =
+      new TxnAllowance(
+          WorkBudget.UNITS_PER_COMMAND * WorkBudget.VISITS_PER_UNIT,
+          WorkBudget.UNITS_PER_COMMAND * WorkBudget.KEPT_BYTES_PER_UNIT);
+
+  private static final KeyOutcome TOO_LARGE = new KeyOutcome.Rejected(KeyError.TOO_LARGE);
 
   private final CommandContext context;
   private final StateDraft draft;
@@ -58,8 +71,16 @@ final class KeyApplier {
       // A new leader resets lease TTLs, so an expiry from an earlier term is ignored.
       return new Outcome.OfKeys(draft.keys.revision(), KeyOutcome.DONE);
     }
-    KeySpace.Applied applied = draft.keys.apply(change, context.keyContext());
+    boolean isBudgeted = context.level() >= FormatLevel.APPLY_MEMORY_LIMIT;
+    boolean isLimited = isBudgeted && draft.budget.isSharedPoolExhausted();
+    KeySpace.Applied applied =
+        draft.keys.apply(
+            change, context.keyContext(), isLimited ? OWN_ALLOWANCE : TxnAllowance.UNLIMITED);
+    if (isLimited && applied.outcome().equals(TOO_LARGE)) {
+      return WorkBudget.EXHAUSTED;
+    }
     context.spend(applied.keysScanned() / WorkBudget.VISITS_PER_UNIT);
+    context.spend(isBudgeted ? applied.keptBytes() / WorkBudget.KEPT_BYTES_PER_UNIT : 0);
     if (applied.after() != draft.keys) {
       Rejected rejection = invalid.check(applied.after(), draft.keys.revision());
       if (rejection != null) {

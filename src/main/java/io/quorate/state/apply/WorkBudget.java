@@ -1,5 +1,8 @@
 package io.quorate.state.apply;
 
+import io.quorate.state.ErrorCode;
+import io.quorate.state.Outcome.Rejected;
+
 /**
  * Limits the work that the commands of one log entry may cause. Every member applies every entry,
  * so a 100-byte command that takes seconds would stall the whole cluster. Not thread-safe.
@@ -25,6 +28,14 @@ public final class WorkBudget {
   static final int DATA_BYTES_PER_UNIT = 2_048; // data is hashed and copied into the history
   static final int VISITS_PER_UNIT = 32; // znodes visited or ACL entries compared
   static final int MATCH_STEPS_PER_UNIT = 256; // automaton steps for the patterns of rules
+  static final int KEPT_BYTES_PER_UNIT = 16; // limits the growth of the key history to 16 MB
+
+  /** The rejection of a command that would fit in an entry of its own. */
+  static final Rejected EXHAUSTED =
+      Rejected.of(
+          ErrorCode.THROTTLEDOP,
+          null,
+          "concurrent commands exhausted the work budget; nothing was applied, try again");
 
   private long spent;
   private long sharedRemaining = SHARED_UNITS;
@@ -62,6 +73,11 @@ public final class WorkBudget {
    */
   boolean exceedsEntryLimit() {
     return spent > UNITS_PER_COMMAND + SHARED_UNITS;
+  }
+
+  /** Whether earlier commands have left nothing of the shared pool. */
+  boolean isSharedPoolExhausted() {
+    return sharedRemaining < 0;
   }
 
   /** The units still available to the current command. */

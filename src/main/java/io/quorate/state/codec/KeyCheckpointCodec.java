@@ -189,7 +189,9 @@ final class KeyCheckpointCodec {
         var previousValues = new PreviousValues();
         for (int i = 0; i < count; i++) {
           Bytes changed = ValueCodec.readRequiredBytes(in);
-          previousValues.add(changed, in.readBoolean() ? KeyCodec.readKeyValue(changed, in) : null);
+          previousValues.add(
+              changed,
+              in.readBoolean() ? builder.deduplicate(KeyCodec.readKeyValue(changed, in)) : null);
         }
         boolean hasZxid = !in.isAtEnd();
         builder.add(

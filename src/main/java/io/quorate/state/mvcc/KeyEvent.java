@@ -1,7 +1,6 @@
 package io.quorate.state.mvcc;
 
 import io.quorate.state.tree.Bytes;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -36,15 +35,15 @@ public sealed interface KeyEvent {
   /** A single object, because one delete can create an event for every key. */
   final class Deleted implements KeyEvent {
     private final long revision;
-    private final byte[] record;
+    private final Object packed;
 
     public Deleted(long revision, KeyValue before) {
       this.revision = revision;
-      record = before.record();
+      packed = before.pack();
     }
 
     public KeyValue before() {
-      return new KeyValue(record);
+      return KeyValue.unpack(packed);
     }
 
     @Override
@@ -66,7 +65,7 @@ public sealed interface KeyEvent {
     public boolean equals(Object other) {
       return other instanceof Deleted that
           && revision == that.revision
-          && Arrays.equals(record, that.record);
+          && before().equals(that.before());
     }
 
     @Override

@@ -7,17 +7,18 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable map of keys to values, sorted by unsigned bytes. Each entry is a single heap object:
- * its {@link KeyRecord} array serves as both key and value in a {@link ZooVector}.
+ * An immutable map of keys to values, sorted by unsigned bytes. Each entry is usually a single heap
+ * object: its {@link KeyRecord} array serves as both key and value in a {@link ZooVector}. See
+ * {@link KeyValue#pack}.
  */
 public final class KeyMap {
   private static final Comparator<byte[]> BY_KEY = KeyRecord::compareKeys;
 
   static final KeyMap EMPTY = new KeyMap(ZooVector.empty(BY_KEY));
 
-  private final ZooVector<byte[], byte[]> records;
+  private final ZooVector<byte[], Object> records;
 
-  private KeyMap(ZooVector<byte[], byte[]> records) {
+  private KeyMap(ZooVector<byte[], Object> records) {
     this.records = records;
   }
 
@@ -26,12 +27,12 @@ public final class KeyMap {
   }
 
   public @Nullable KeyValue get(Bytes key) {
-    byte[] record = records.get(KeyRecord.searchKey(key));
-    return record == null ? null : new KeyValue(record);
+    Object packed = records.get(KeyRecord.searchKey(key));
+    return packed == null ? null : KeyValue.unpack(packed);
   }
 
   KeyMap put(KeyValue key) {
-    return new KeyMap(records.replace(key.record(), key.record()));
+    return new KeyMap(records.replace(key.record(), key.pack()));
   }
 
   KeyMap remove(KeyValue key) {
@@ -39,9 +40,9 @@ public final class KeyMap {
   }
 
   public KeyCursor cursor(KeyRange range) {
-    ZooVector.Cursor<byte[], byte[]> cursor = records.from(KeyRecord.searchKey(range.from()));
+    ZooVector.Cursor<byte[], Object> cursor = records.from(KeyRecord.searchKey(range.from()));
     return () -> {
-      KeyValue key = cursor.next() ? new KeyValue(cursor.value()) : null;
+      KeyValue key = cursor.next() ? KeyValue.unpack(cursor.value()) : null;
       return key != null && range.isBeforeEnd(key) ? key : null;
     };
   }
@@ -59,7 +60,8 @@ public final class KeyMap {
     records.diff(
         older.records,
         (key, before, after) ->
-            visitor.accept(new KeyValue(key).key(), after == null ? null : new KeyValue(after)));
+            visitor.accept(
+                KeyValue.unpack(key).key(), after == null ? null : KeyValue.unpack(after)));
   }
 
   /**
@@ -67,10 +69,10 @@ public final class KeyMap {
    * once.
    */
   static final class Builder {
-    private final ZooVector.Builder<byte[], byte[]> records = ZooVector.builder(BY_KEY);
+    private final ZooVector.Builder<byte[], Object> records = ZooVector.builder(BY_KEY);
 
     void append(KeyValue key) {
-      records.append(key.record(), key.record());
+      records.append(key.record(), key.pack());
     }
 
     KeyMap build() {

@@ -107,8 +107,13 @@ public record KeySpace(
    * The result of applying a command.
    *
    * @param keysScanned number of keys that the command had to visit, as a measure of its cost
+   * @param keptBytes see {@link TxnAllowance#keptBytes}
    */
-  public record Applied(KeySpace after, KeyOutcome outcome, long keysScanned) {}
+  public record Applied(KeySpace after, KeyOutcome outcome, long keysScanned, long keptBytes) {
+    Applied(KeySpace after, KeyOutcome outcome, long keysScanned) {
+      this(after, outcome, keysScanned, 0);
+    }
+  }
 
   /** Returns whether the key space has never been used, in which case it need not be stored. */
   public boolean isUnused() {
@@ -131,8 +136,14 @@ public record KeySpace(
 
   /** Applies {@code command}. If it is rejected, the result refers to this instance. */
   public Applied apply(KeyCommand command, ApplyContext context) {
+    return apply(command, context, TxnAllowance.UNLIMITED);
+  }
+
+  /** Like {@link #apply(KeyCommand, ApplyContext)}, with a limit on the work of a transaction. */
+  public Applied apply(KeyCommand command, ApplyContext context, TxnAllowance allowance) {
     return switch (command) {
-      case KeyCommand.Transact transact -> new TxnExecutor(this, context).apply(transact.txn());
+      case KeyCommand.Transact transact ->
+          new TxnExecutor(this, context, allowance).apply(transact.txn());
       case KeyCommand.Compact compact -> compact(compact.revision());
       case KeyCommand.Grant grant -> grant(grant.id(), grant.ttlSeconds());
       case KeyCommand.Revoke revoke ->
@@ -167,7 +178,10 @@ public record KeySpace(
     if (!txn.isReadOnly()) {
       throw new IllegalArgumentException("a transaction that writes");
     }
-    return new TxnExecutor(this, ApplyContext.LEVEL_4).apply(txn);
+    Applied read = new TxnExecutor(this, ApplyContext.LEVEL_4).apply(txn);
+    return read.outcome instanceof KeyOutcome.Transacted(TxnResult result) && result.isDeferred()
+        ? new Applied(this, new KeyOutcome.Transacted(result.evaluated()), read.keysScanned)
+        : read;
   }
 
   private static Applied done(KeySpace after) {

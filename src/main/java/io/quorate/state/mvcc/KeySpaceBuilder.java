@@ -8,7 +8,9 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,12 +24,17 @@ public final class KeySpaceBuilder {
       ZooVector.builder(Comparator.<Long>naturalOrder());
   private final List<UndoRecord> undoRecords = new ArrayList<>();
 
+  /** The last large value of each key that {@link #deduplicate} has seen. */
+  private final Map<byte[], KeyValue> largeValues = new TreeMap<>(KeyRecord::compareKeys);
+
+  private @Nullable KeyMap builtKeys;
+
   /**
    * The values of the keys before one revision changed them. Takes no more heap than the events
    * that it turns into, because a revision can delete every key.
    */
   public static final class PreviousValues {
-    private final List<byte[]> records = new ArrayList<>(1);
+    private final List<Object> records = new ArrayList<>(1);
     private final BitSet existed = new BitSet();
 
     /**
@@ -35,7 +42,7 @@ public final class KeySpaceBuilder {
      */
     public void add(Bytes key, @Nullable KeyValue value) {
       existed.set(records.size(), value != null);
-      records.add(value != null ? value.record() : KeyRecord.searchKey(key));
+      records.add(value != null ? value.pack() : KeyRecord.searchKey(key));
     }
   }
 
@@ -43,12 +50,43 @@ public final class KeySpaceBuilder {
 
   /** Adds a key of the latest revision. Keys must be added in ascending order. */
   public void add(KeyValue key) {
+    if (builtKeys != null) {
+      throw new IllegalArgumentException("a key follows the history");
+    }
     keys.append(key);
   }
 
   /** Adds a lease. Leases must be added in ascending ID order. */
   public void add(Lease lease) {
     leases.append(lease.id(), lease);
+  }
+
+  /**
+   * Returns a previous version that shares its value with an equal one of the same key, so that a
+   * loaded history takes no more heap than it did when it was saved. Call it after the last key has
+   * been added.
+   */
+  public KeyValue deduplicate(KeyValue previous) {
+    if (!previous.hasShareableValue()) {
+      return previous;
+    }
+    KeyValue other = largeValues.get(previous.record());
+    if (other == null || other.compareValues(previous) != 0) {
+      other = latestKeys().get(previous.key());
+    }
+    if (other == null || other.compareValues(previous) != 0) {
+      largeValues.put(previous.record(), previous);
+      return previous;
+    }
+    return other.withMetadata(
+        previous.createRevision(), previous.modRevision(), previous.version(), previous.lease());
+  }
+
+  private KeyMap latestKeys() {
+    if (builtKeys == null) {
+      builtKeys = keys.build();
+    }
+    return builtKeys;
   }
 
   /** Adds a revision. All retained revisions must be added, oldest first. */
@@ -74,7 +112,8 @@ public final class KeySpaceBuilder {
    */
   public KeySpace build(
       long revision, long compactRevision, Accounts accounts, RevisionRetention retention) {
-    KeyMap latest = keys.build();
+    largeValues.clear();
+    KeyMap latest = latestKeys();
     var digestSum = new KeyDigestSum();
     ZooVector<KeySpace.LeasedKey, KeyValue> keysByLease =
         ZooVector.empty(Comparator.<KeySpace.LeasedKey>naturalOrder());
@@ -158,7 +197,7 @@ public final class KeySpaceBuilder {
     PreviousValues values = undo.previousValues;
     var events = new ArrayList<KeyEvent>(values.records.size());
     for (int i = 0; i < values.records.size(); i++) {
-      var key = new KeyValue(values.records.get(i));
+      var key = KeyValue.unpack(values.records.get(i));
       Optional<KeyValue> previous = values.existed.get(i) ? Optional.of(key) : Optional.empty();
       KeyValue current = keys.get(key.key());
       events.add(

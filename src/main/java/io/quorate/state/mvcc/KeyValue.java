@@ -7,12 +7,21 @@ import java.util.List;
 /**
  * One immutable version of a key: its value and etcd's metadata. All fields are packed into a
  * single {@link KeyRecord} array, which is all that {@link KeyMap} stores.
+ *
+ * <p>Versions of a key that keep a large value share it. Otherwise a put with etcd's {@code
+ * ignore_value} would allocate megabytes for a few bytes of log.
  */
-public final class KeyValue {
+public sealed class KeyValue {
+  /** A shared value is at least this much longer than {@link #MIN_SHARED_KEY_RATIO} keys. */
+  private static final int MIN_SHARED_BYTES = 512;
+
+  /** Sharing retains the key twice, which the heap estimate does not count. */
+  private static final int MIN_SHARED_KEY_RATIO = 8;
+
   private final byte[] record;
 
   /**
-   * The end offset of the value in {@link #record}; equal to its start offset if the value is
+   * The end offset of the value in {@link #valueRecord}; equal to its start offset if the value is
    * omitted.
    */
   private final int end;
@@ -31,7 +40,7 @@ public final class KeyValue {
     this(KeyRecord.of(key, value, createRevision, modRevision - createRevision, version, lease));
   }
 
-  KeyValue(byte[] record) {
+  private KeyValue(byte[] record) {
     this(record, record.length);
   }
 
@@ -40,8 +49,52 @@ public final class KeyValue {
     this.end = end;
   }
 
+  /** A version whose value is in the record of another version. */
+  private static final class Shared extends KeyValue {
+    private final byte[] valueRecord;
+
+    Shared(byte[] record, byte[] valueRecord, int end) {
+      super(record, end);
+      this.valueRecord = valueRecord;
+    }
+
+    @Override
+    byte[] valueRecord() {
+      return valueRecord;
+    }
+  }
+
+  /** Returns the record with the key and the numeric fields. */
   byte[] record() {
     return record;
+  }
+
+  byte[] valueRecord() {
+    return record;
+  }
+
+  /** Returns the smallest object that represents this version: usually only its record. */
+  Object pack() {
+    return this instanceof Shared ? this : record;
+  }
+
+  /** The inverse of {@link #pack}. */
+  static KeyValue unpack(Object packed) {
+    return packed instanceof byte[] record ? new KeyValue(record) : (KeyValue) packed;
+  }
+
+  /** Returns another version of this key with the same value. */
+  KeyValue withMetadata(long createRevision, long modRevision, long version, long lease) {
+    if (!hasShareableValue()) {
+      return new KeyValue(key(), value(), createRevision, modRevision, version, lease);
+    }
+    var header = new KeyValue(key(), Bytes.EMPTY, createRevision, modRevision, version, lease);
+    return new Shared(header.record, valueRecord(), end);
+  }
+
+  boolean hasShareableValue() {
+    return valueBytes()
+        >= MIN_SHARED_BYTES + (long) MIN_SHARED_KEY_RATIO * KeyRecord.keyLength(record);
   }
 
   /** Returns a copy of the key. */
@@ -59,8 +112,12 @@ public final class KeyValue {
   }
 
   public <T> T readValue(SliceFunction<T> function) {
-    int offset = KeyRecord.valueOffset(record);
-    return function.apply(record, offset, end - offset);
+    int offset = valueOffset();
+    return function.apply(valueRecord(), offset, end - offset);
+  }
+
+  private int valueOffset() {
+    return KeyRecord.valueOffset(valueRecord());
   }
 
   private static Bytes copy(byte[] array, int from, int length) {
@@ -88,7 +145,7 @@ public final class KeyValue {
   }
 
   public int valueBytes() {
-    return end - KeyRecord.valueOffset(record);
+    return end - valueOffset();
   }
 
   /** Returns the size of key plus value, in bytes. */
@@ -107,7 +164,7 @@ public final class KeyValue {
   }
 
   int compareValues(KeyValue other) {
-    return compareValue(other.record, KeyRecord.valueOffset(other.record), other.end);
+    return compareValue(other.valueRecord(), other.valueOffset(), other.end);
   }
 
   int compareValue(Bytes value) {
@@ -115,17 +172,26 @@ public final class KeyValue {
   }
 
   private int compareValue(byte[] other, int from, int to) {
-    return Arrays.compareUnsigned(record, KeyRecord.valueOffset(record), end, other, from, to);
+    return Arrays.compareUnsigned(valueRecord(), valueOffset(), end, other, from, to);
   }
 
   KeyValue withoutValue() {
-    return new KeyValue(record, KeyRecord.valueOffset(record));
+    return this instanceof Shared
+        ? new Shared(record, valueRecord(), valueOffset())
+        : new KeyValue(record, valueOffset());
   }
 
   @Override
   public boolean equals(Object other) {
     return other instanceof KeyValue that
-        && Arrays.equals(record, 0, end, that.record, 0, that.end);
+        && Arrays.equals(
+            record,
+            0,
+            KeyRecord.valueOffset(record),
+            that.record,
+            0,
+            KeyRecord.valueOffset(that.record))
+        && compareValues(that) == 0;
   }
 
   @Override

@@ -4,6 +4,7 @@ import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Function;
 
 /** Executes {@link RangeQuery range queries} against the keys of one revision. */
 record RangeReader(HistoricalKeyView keys) {
@@ -64,7 +65,7 @@ record RangeReader(HistoricalKeyView keys) {
       result = List.copyOf(result.subList(0, (int) query.limit()));
     }
     if (query.content() == RangeQuery.Content.KEYS) {
-      result = result.stream().map(KeyValue::withoutValue).toList();
+      result = view(result, KeyValue::withoutValue);
     }
     return new TxnResult.RangeResult(
         result, isTruncated ? TxnResult.More.YES : TxnResult.More.NO, count);
@@ -100,21 +101,25 @@ record RangeReader(HistoricalKeyView keys) {
    * {@link KeyValue} on access.
    */
   private List<KeyValue> scan(KeyRange range, long limit) {
-    var records = new ArrayList<byte[]>();
+    var records = new ArrayList<Object>();
     KeyCursor cursor = keys.cursor(range);
     KeyValue key;
     while (records.size() <= limit && (key = cursor.next()) != null) {
-      records.add(key.record());
+      records.add(key.pack());
     }
+    return view(records, KeyValue::unpack);
+  }
+
+  private static <T> List<KeyValue> view(List<T> items, Function<T, KeyValue> function) {
     return new AbstractList<>() {
       @Override
       public KeyValue get(int index) {
-        return new KeyValue(records.get(index));
+        return function.apply(items.get(index));
       }
 
       @Override
       public int size() {
-        return records.size();
+        return items.size();
       }
     };
   }

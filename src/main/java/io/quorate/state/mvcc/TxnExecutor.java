@@ -6,6 +6,7 @@ import io.quorate.state.tree.ZooVector;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,10 +31,13 @@ final class TxnExecutor {
   private long currentBytes;
   private RegionPadding currentPadding;
   private long keysScanned = 1;
+  private long keptBytes;
+  private final long maxKeptBytes;
 
   /**
    * Limit on the keys that a transaction may scan, so that it does not stall all other writes.
-   * Always high enough for a single operation over the entire key space.
+   * Without a {@link TxnAllowance}, always high enough for a single operation over the entire key
+   * space.
    */
   private final long maxKeysScanned;
 
@@ -44,6 +48,10 @@ final class TxnExecutor {
   private record SelectedBranch(boolean succeeded, List<Txn.Op> ops, List<SelectedBranch> nested) {}
 
   TxnExecutor(KeySpace before, ApplyContext context) {
+    this(before, context, TxnAllowance.UNLIMITED);
+  }
+
+  TxnExecutor(KeySpace before, ApplyContext context, TxnAllowance allowance) {
     this.context = context;
     this.before = before;
     revision = before.revision() + 1;
@@ -54,7 +62,10 @@ final class TxnExecutor {
     currentPadding = before.currentPadding();
     long rewinds = (long) RevisionIndex.MAX_UNINDEXED_EVENTS * before.history().size();
     maxKeysScanned =
-        Math.max(BASE_SCAN_LIMIT, 2L * (keys.size() + before.index().size()) + rewinds);
+        Math.min(
+            allowance.keysScanned(),
+            Math.max(BASE_SCAN_LIMIT, 2L * (keys.size() + before.index().size()) + rewinds));
+    maxKeptBytes = allowance.keptBytes();
   }
 
   KeySpace.Applied apply(Txn txn) {
@@ -66,7 +77,7 @@ final class TxnExecutor {
     }
     TxnResult result = execute(branch);
     return new KeySpace.Applied(
-        finish(before.leases()), new KeyOutcome.Transacted(result), keysScanned);
+        finish(before.leases()), new KeyOutcome.Transacted(result), keysScanned, keptBytes);
   }
 
   /** Removes a revoked or expired lease and deletes its keys. */
@@ -237,8 +248,15 @@ final class TxnExecutor {
   }
 
   private Optional<KeyError> validate(Txn.Put put) {
-    if ((put.value().isEmpty() || put.lease().isEmpty()) && keys.get(put.key()) == null) {
-      return Optional.of(KeyError.KEY_NOT_FOUND);
+    if (put.value().isEmpty() || put.lease().isEmpty()) {
+      KeyValue old = keys.get(put.key());
+      if (old == null) {
+        return Optional.of(KeyError.KEY_NOT_FOUND);
+      }
+      keptBytes += put.value().isEmpty() ? old.valueBytes() : 0;
+      if (keptBytes > maxKeptBytes) {
+        return Optional.of(KeyError.TOO_LARGE);
+      }
     }
     long lease = put.lease().orElse(0);
     return lease != 0 && before.leases().get(lease) == null
@@ -249,37 +267,48 @@ final class TxnExecutor {
   // Phase 2: execute, which cannot fail
 
   private TxnResult execute(SelectedBranch branch) {
-    var results = new ArrayList<TxnResult.OpResult>(branch.ops.size());
+    var results = new ArrayList<Supplier<TxnResult.OpResult>>(branch.ops.size());
+    boolean isDeferred = false;
     int nestedIndex = 0;
     for (Txn.Op op : branch.ops) {
       results.add(
           switch (op) {
-            case Txn.Range range -> readRange(range.query());
-            case Txn.Put put -> put(put);
-            case Txn.DeleteRange delete -> delete(delete);
-            case Txn.Nested nested ->
-                new TxnResult.Nested(execute(branch.nested.get(nestedIndex++)));
+            case Txn.Range(RangeQuery query) -> {
+              isDeferred |= !query.range().isSingleKey();
+              yield readRange(query);
+            }
+            case Txn.Put put -> constant(put(put));
+            case Txn.DeleteRange delete -> constant(delete(delete));
+            case Txn.Nested nested -> {
+              TxnResult inner = execute(branch.nested.get(nestedIndex++));
+              isDeferred |= inner.isDeferred();
+              yield constant(new TxnResult.Nested(inner));
+            }
           });
     }
-    return new TxnResult(branch.succeeded, results);
+    var deferred = new DeferredResults(results);
+    return new TxnResult(branch.succeeded, isDeferred ? deferred : List.copyOf(deferred));
   }
 
-  private TxnResult.RangeResult readRange(RangeQuery query) {
+  private static Supplier<TxnResult.OpResult> constant(TxnResult.OpResult result) {
+    return () -> result;
+  }
+
+  private Supplier<TxnResult.OpResult> readRange(RangeQuery query) {
     HistoricalKeyView view =
         query.revision() <= 0 ? HistoricalKeyView.latest(keys) : before.keysAt(query.revision());
-    return new RangeReader(view).execute(query);
+    return () -> new RangeReader(view).execute(query);
   }
 
   private TxnResult.PutResult put(Txn.Put put) {
     KeyValue old = keys.get(put.key());
-    var current =
-        new KeyValue(
-            put.key(),
-            put.value().orElseGet(() -> requireExisting(old).value()),
-            old == null ? revision : old.createRevision(),
-            revision,
-            old == null ? 1 : old.version() + 1,
-            put.lease().orElseGet(() -> requireExisting(old).lease()));
+    long created = old == null ? revision : old.createRevision();
+    long version = old == null ? 1 : old.version() + 1;
+    long lease = put.lease().orElseGet(() -> requireExisting(old).lease());
+    KeyValue current =
+        put.value().isPresent()
+            ? new KeyValue(put.key(), put.value().get(), created, revision, version, lease)
+            : requireExisting(old).withMetadata(created, revision, version, lease);
     store(current, old);
     return new TxnResult.PutResult(
         put.previous() == Txn.Previous.INCLUDE ? Optional.ofNullable(old) : Optional.empty());

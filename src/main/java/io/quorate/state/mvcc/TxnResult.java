@@ -7,9 +7,27 @@ import java.util.Optional;
  * The result of a {@link Txn}.
  *
  * @param succeeded whether all conditions were true
- * @param results one per operation of the executed branch, in the same order
+ * @param results one per operation of the executed branch, in the same order; see {@link
+ *     #isDeferred}
  */
 public record TxnResult(boolean succeeded, List<OpResult> results) {
+  /** Whether each access to the result of a range scans its keys. See {@link #evaluated}. */
+  public boolean isDeferred() {
+    return results instanceof DeferredResults;
+  }
+
+  /** Returns an equal result that is not deferred. Must not run on the applier thread. */
+  public TxnResult evaluated() {
+    if (!isDeferred()) {
+      return this;
+    }
+    return new TxnResult(
+        succeeded,
+        results.stream()
+            .map(op -> op instanceof Nested nested ? new Nested(nested.result.evaluated()) : op)
+            .toList());
+  }
+
   /** The result of one operation. */
   public sealed interface OpResult {}
 
