@@ -5,6 +5,7 @@ import io.quorate.state.EtcdMigration;
 import io.quorate.state.EtcdMigration.Change;
 import io.quorate.state.EtcdMigration.Freeze;
 import io.quorate.state.EtcdMigration.Step;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Migration;
 import io.quorate.state.Migration.DigestCheck;
 import io.quorate.state.Migration.Stage;
@@ -167,7 +168,13 @@ final class EtcdMigrationApplier {
   }
 
   private void setKeys(KeySpace keys) {
-    if (keys != draft.keys) {
+    // A checkpoint loads every unused key space as KeySpace.EMPTY, so its identity differs by
+    // member.
+    boolean staysUnused =
+        draft.level >= FormatLevel.UNUSED_KEYS_TAKE_NO_ZXID
+            && keys.isUnused()
+            && draft.keys.isUnused();
+    if (keys != draft.keys && !staysUnused) {
       draft.keys = keys;
       context.consumeZxid();
     }
