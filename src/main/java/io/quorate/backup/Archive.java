@@ -208,8 +208,8 @@ public final class Archive implements AutoCloseable {
       TimeUnit.MILLISECONDS.sleep(20);
       succeeded = tryFlush();
     }
-    closeFile();
     drained = succeeded && (writer == null || writer.isCaughtUp());
+    closeFile();
   }
 
   /** Flushes the pending changes and stops archiving. Call it after the member has stopped. */

@@ -1,6 +1,7 @@
 package io.quorate.backup;
 
 import io.quorate.state.codec.CorruptSnapshotException;
+import io.quorate.storage.encryption.EncryptionKey;
 import io.quorate.storage.encryption.KeyException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -60,7 +61,7 @@ final class ArchiveReencryptor {
     for (ArchiveFileName file : List.copyOf(files.keySet()).reversed()) {
       if (rewritten < MAX_FILES_PER_JOB
           && store.encryption().writeKeyId() == keyId
-          && store.keyIdOf(file) != keyId
+          && (store.keyIdOf(file) != keyId || store.mayHideOldCopy(file))
           && !isInUse.test(file)
           && !unreadable.contains(file)) {
         if (store.availableBytes(reservedBytes) <= files.getOrDefault(file, 0L)) {
@@ -73,13 +74,19 @@ final class ArchiveReencryptor {
         rewritten++;
       }
     }
-    report(files.keySet());
+    report(rewritten > 0 ? store.list().keySet() : files.keySet());
     return rewritten > 0;
   }
 
   private void rewrite(ArchiveFileName file) throws IOException {
-    try (InputStream in = throttle.wrap(store.read(file))) {
-      store.write(file, in::transferTo);
+    try {
+      store.write(
+          file,
+          out -> {
+            try (InputStream in = throttle.wrap(store.read(file))) {
+              in.transferTo(out);
+            }
+          });
     } catch (CorruptSnapshotException | KeyException e) {
       unreadable.add(file);
       LOG.warn(
@@ -95,6 +102,9 @@ final class ArchiveReencryptor {
     Map<String, Long> keyIds = new HashMap<>();
     for (ArchiveFileName file : files) {
       keyIds.put(store + "/" + file.name(), store.keyIdOf(file));
+      if (store.mayHideOldCopy(file)) {
+        keyIds.put(store + "/" + file.name() + "/", EncryptionKey.PLAIN_TEXT);
+      }
     }
     status.updateKeyIds(keyIds);
   }

@@ -15,7 +15,19 @@ interface ArchiveStore extends Closeable {
   /** Returns the files in sort order, with their sizes in bytes. */
   SortedMap<ArchiveFileName, Long> list() throws IOException;
 
-  /** Opens a buffered stream over a file. */
+  /**
+   * Returns whether, as of the last listing, the store may still hold a file's bytes from before it
+   * was re-encrypted. Writing the file again deletes them.
+   */
+  default boolean mayHideOldCopy(ArchiveFileName file) {
+    return false;
+  }
+
+  /**
+   * Opens a buffered stream over a file. The stream throws {@link
+   * io.quorate.state.codec.CorruptSnapshotException} at bytes that the store knows to be damaged,
+   * and {@link java.nio.file.NoSuchFileException} if the file is deleted or replaced meanwhile.
+   */
   InputStream read(ArchiveFileName file) throws IOException;
 
   /** Returns the first {@code length} bytes of a file, or all of a shorter one. */
@@ -25,7 +37,18 @@ interface ArchiveStore extends Closeable {
     }
   }
 
-  /** Writes a file atomically and durably, replacing any file of the same name. */
+  /** Returns what remains of a damaged file, including the bytes after the damage. */
+  default byte[] salvage(ArchiveFileName file) throws IOException {
+    try (InputStream in = read(file)) {
+      return in.readAllBytes();
+    }
+  }
+
+  /**
+   * Writes a file atomically and durably, replacing any file of the same name.
+   *
+   * @param contents may be called twice for a changes file
+   */
   void write(ArchiveFileName file, Contents contents) throws IOException;
 
   /** Creates an append-only file, replacing any file of the same name. */

@@ -15,6 +15,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Collections;
@@ -125,8 +126,12 @@ final class DirectoryArchiveStore implements ArchiveStore {
     var sizes = new TreeMap<ArchiveFileName, Long>();
     for (Path path : files()) {
       ArchiveFileName file = ArchiveFileName.parse(path.getFileName().toString()).orElse(null);
-      if (file != null) {
-        sizes.put(file, Files.size(path));
+      try {
+        if (file != null) {
+          sizes.put(file, Files.size(path));
+        }
+      } catch (NoSuchFileException expired) {
+        // The archiving member has just deleted it.
       }
     }
     return Collections.unmodifiableSortedMap(sizes);

@@ -51,6 +51,11 @@ final class EncryptedArchiveStore implements ArchiveStore {
     return store.list();
   }
 
+  @Override
+  public boolean mayHideOldCopy(ArchiveFileName file) {
+    return store.mayHideOldCopy(file);
+  }
+
   /**
    * A changes file ends at its first unreadable frame, as it does at a torn record. In a backup,
    * such a frame is a {@link CorruptSnapshotException}.

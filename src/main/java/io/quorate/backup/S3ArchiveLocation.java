@@ -1,6 +1,6 @@
 package io.quorate.backup;
 
-import io.quorate.backup.S3Bucket.ObjectInfo;
+import io.quorate.backup.Bucket.ObjectInfo;
 import io.quorate.config.BucketUrl;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,8 +38,12 @@ final class S3ArchiveLocation implements ArchiveLocation {
 
   @Override
   public List<MemberSource> sources() throws IOException {
+    return sources(bucket(), url);
+  }
+
+  static List<MemberSource> sources(Bucket bucket, BucketUrl url) throws IOException {
     var folders = new TreeSet<String>();
-    for (ObjectInfo item : bucket().list(url.prefix())) {
+    for (ObjectInfo item : bucket.list(url.prefix())) {
       String folder = folder(item.key().substring(url.prefix().length()));
       if (folder != null) {
         folders.add(folder);
@@ -53,7 +57,7 @@ final class S3ArchiveLocation implements ArchiveLocation {
         cluster = memberUrl;
         memberUrl = memberUrl.resolve(name);
       }
-      var store = S3ArchiveStore.openReadOnly(bucket(), memberUrl);
+      var store = S3ArchiveStore.openReadOnly(bucket, memberUrl);
       sources.add(new MemberSource(store, cluster.toString()));
     }
     return sources;

@@ -1,74 +1,78 @@
 package io.quorate.backup;
 
-import io.quorate.backup.S3Bucket.ObjectInfo;
+import io.quorate.backup.Bucket.ObjectInfo;
+import io.quorate.backup.FileParts.Part;
 import io.quorate.config.BucketUrl;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Stores one member's archive in an S3 bucket.
  *
  * <p>Objects cannot be appended to, and an object that is written twice may end up with the older
- * content. An appendable file is therefore a folder of write-once objects: {@code
- * FILE/ATTEMPT-BEGIN-END} holds the bytes from BEGIN to END. Each sync replaces the last part with
- * a longer one that starts at the same offset, until the part reaches {@link #PART_BYTES}. When
- * such a file is re-encrypted, one whole object supersedes its folder.
+ * content. A changes file is therefore a folder of write-once objects, its {@link FileParts}. It
+ * stays one when it is re-encrypted, because MinIO does not list {@code a/b} while the object
+ * {@code a} exists, and so the old parts could not be found and deleted.
  */
 final class S3ArchiveStore implements ArchiveStore {
-  /** A trade-off: larger parts re-upload more bytes per sync, smaller ones create more objects. */
-  private static final int PART_BYTES = 4 << 20;
+  /** Above the attempt of any part that a whole object of an earlier release may hide. */
+  private static final int MAX_HIDDEN_ATTEMPT = 1_000_000;
 
-  private static final Pattern PART = Pattern.compile("(\\d{1,9})-(\\d{1,18})-(\\d{1,18})");
+  private static final int MAX_SALVAGE_BYTES = 1 << 30;
 
   /** The name of the object that identifies the process that writes to this archive. */
   private static final String OWNER_OBJECT = "owner";
 
-  private final S3Bucket bucket;
+  private final Bucket bucket;
   private final BucketUrl url;
   private final byte @Nullable [] owner;
+  private final AtomicInteger lastAttempt = new AtomicInteger();
+
+  /** The changes files that were whole objects in the last listing. */
+  private volatile Set<ArchiveFileName> wholeChangesFiles = Set.of();
 
   /** Whether another process has taken over ownership of the archive. */
   private volatile boolean ownershipLost;
 
-  private S3ArchiveStore(S3Bucket bucket, BucketUrl url, byte @Nullable [] owner) {
+  private S3ArchiveStore(Bucket bucket, BucketUrl url, byte @Nullable [] owner) {
     this.bucket = bucket;
     this.url = url;
     this.owner = owner;
   }
 
   /** Opens an existing archive read-only. */
-  static S3ArchiveStore openReadOnly(S3Bucket bucket, BucketUrl url) {
+  static S3ArchiveStore openReadOnly(Bucket bucket, BucketUrl url) {
     return new S3ArchiveStore(bucket, url, null);
   }
 
   /** Opens the archive for writing and takes ownership. A previous owner fails within 1 minute. */
-  static S3ArchiveStore open(S3Bucket bucket, BucketUrl url) throws IOException {
+  static S3ArchiveStore open(Bucket bucket, BucketUrl url) throws IOException {
     byte[] owner = UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII);
     writeOwner(bucket, url, owner);
     bucket.abortUploads(url.prefix());
     return new S3ArchiveStore(bucket, url, owner);
   }
 
-  private static void writeOwner(S3Bucket bucket, BucketUrl url, byte[] owner) throws IOException {
-    var body = new S3Bucket.Buffer();
-    body.writeBytes(owner);
-    bucket.put(url.prefix() + OWNER_OBJECT, body);
+  private static void writeOwner(Bucket bucket, BucketUrl url, byte[] owner) throws IOException {
+    bucket.put(url.prefix() + OWNER_OBJECT, ByteBuffer.wrap(owner));
   }
 
   private void requireOwner() throws IOException {
@@ -91,27 +95,9 @@ final class S3ArchiveStore implements ArchiveStore {
     }
   }
 
-  /** One object: a part of an appendable file, or a complete file. */
-  private record Part(String key, int attempt, long begin, long end) {
-    /** The attempt of a complete file, which supersedes all others. */
-    static final int WHOLE = Integer.MAX_VALUE;
-
-    static Optional<Part> parse(ObjectInfo item, String name) {
-      Matcher numbers = PART.matcher(name);
-      return numbers.matches()
-          ? Optional.of(
-              new Part(
-                  item.key(),
-                  Integer.parseInt(numbers.group(1)),
-                  Long.parseLong(numbers.group(2)),
-                  Long.parseLong(numbers.group(3))))
-          : Optional.empty();
-    }
-  }
-
-  /** Lists all parts under {@code prefix}, including superseded ones. */
-  private Map<ArchiveFileName, List<Part>> listParts(String prefix) throws IOException {
-    var parts = new HashMap<ArchiveFileName, List<Part>>();
+  /** Lists the parts of all files under {@code prefix}, including superseded ones. */
+  private Map<ArchiveFileName, FileParts> listParts(String prefix) throws IOException {
+    var parts = new TreeMap<ArchiveFileName, List<Part>>();
     for (ObjectInfo item : bucket.list(prefix)) {
       String name = item.key().substring(url.prefix().length());
       int slash = name.indexOf('/');
@@ -119,165 +105,159 @@ final class S3ArchiveStore implements ArchiveStore {
           ArchiveFileName.parse(slash < 0 ? name : name.substring(0, slash)).orElse(null);
       if (file != null) {
         Optional<Part> part =
-            slash < 0
-                ? Optional.of(new Part(item.key(), Part.WHOLE, 0, item.sizeBytes()))
-                : Part.parse(item, name.substring(slash + 1));
+            slash < 0 ? Optional.of(Part.whole(item)) : Part.parse(item, name.substring(slash + 1));
         part.ifPresent(found -> parts.computeIfAbsent(file, key -> new ArrayList<>()).add(found));
       }
+    }
+    var files = new TreeMap<ArchiveFileName, FileParts>();
+    parts.forEach((file, found) -> files.put(file, new FileParts(found)));
+    return files;
+  }
+
+  private FileParts partsOf(ArchiveFileName file) throws IOException {
+    return listParts(keyOf(file)).getOrDefault(file, FileParts.NONE);
+  }
+
+  private FileParts existingPartsOf(ArchiveFileName file) throws IOException {
+    FileParts parts = partsOf(file);
+    if (parts.all().isEmpty()) {
+      throw new NoSuchFileException(url + "/" + file.name());
     }
     return parts;
   }
 
-  /** Returns the contiguous parts of the newest attempt, starting at offset 0. */
-  private static List<Part> contiguousParts(List<Part> parts) {
-    int newest = parts.stream().mapToInt(Part::attempt).max().orElse(0);
-    var longestByOffset = new HashMap<Long, Part>();
-    for (Part part : parts) {
-      if (part.attempt == newest) {
-        longestByOffset.merge(
-            part.begin,
-            part,
-            (a, b) -> Collections.max(List.of(a, b), Comparator.comparingLong(Part::end)));
-      }
-    }
-    var contiguous = new ArrayList<Part>();
-    for (Part next = longestByOffset.get(0L); next != null; next = longestByOffset.get(next.end)) {
-      contiguous.add(next);
-      if (next.end <= next.begin) {
-        break;
-      }
-    }
-    return contiguous;
+  private String keyOf(ArchiveFileName file) {
+    return url.prefix() + file.name();
   }
 
+  /** The owner also deletes superseded parts here, which keeps that work out of the syncs. */
   @Override
   public SortedMap<ArchiveFileName, Long> list() throws IOException {
     requireOwner();
     var sizes = new TreeMap<ArchiveFileName, Long>();
+    var whole = new HashSet<ArchiveFileName>();
     for (var file : listParts(url.prefix()).entrySet()) {
-      List<Part> contiguous = contiguousParts(file.getValue());
-      sizes.put(file.getKey(), contiguous.isEmpty() ? 0 : contiguous.getLast().end);
+      sizes.put(file.getKey(), file.getValue().sizeBytes());
+      if (!file.getKey().isBackup() && file.getValue().hasWholeObject()) {
+        whole.add(file.getKey());
+      }
       if (owner != null) {
-        deleteReplacedParts(file.getValue()); // left by a crash during write()
+        deleteAll(file.getValue().superseded());
       }
     }
+    wholeChangesFiles = whole;
     return Collections.unmodifiableSortedMap(sizes);
   }
 
-  /** Deletes the parts of a file that a whole object has replaced. */
-  private void deleteReplacedParts(List<Part> parts) throws IOException {
-    if (parts.stream().anyMatch(part -> part.attempt == Part.WHOLE)) {
-      for (Part part : parts) {
-        if (part.attempt != Part.WHOLE) {
-          bucket.delete(part.key);
-        }
-      }
-    }
+  @Override
+  public boolean mayHideOldCopy(ArchiveFileName file) {
+    return wholeChangesFiles.contains(file);
   }
 
   @Override
   public InputStream read(ArchiveFileName file) throws IOException {
-    return new PartsStream(bucket, partsOf(file));
+    return new PartsInputStream(bucket, url + "/" + file.name(), () -> existingPartsOf(file));
   }
 
   @Override
   public byte[] readHead(ArchiveFileName file, int length) throws IOException {
-    List<Part> parts = partsOf(file);
-    return parts.isEmpty() || parts.getFirst().end == 0
+    Part first = existingPartsOf(file).at(0).orElse(null);
+    return first == null
         ? new byte[0]
-        : bucket.get(parts.getFirst().key, 0, (int) Math.min(length, parts.getFirst().end));
+        : bucket.get(first.key(), 0, (int) Math.min(length, first.storedEnd()));
   }
 
-  private List<Part> partsOf(ArchiveFileName file) throws IOException {
-    List<Part> parts = listParts(url.prefix() + file.name()).get(file);
-    if (parts == null) {
-      throw new NoSuchFileException(url + "/" + file.name());
+  /** Missing bytes are zeros. */
+  @Override
+  public byte[] salvage(ArchiveFileName file) throws IOException {
+    FileParts parts = existingPartsOf(file);
+    if (parts.sizeBytes() > MAX_SALVAGE_BYTES) {
+      return new byte[0]; // no changes file is that large
     }
-    return contiguousParts(parts);
-  }
-
-  /** Reads parts with ranged requests, so that a slow reader does not hold a connection open. */
-  private static final class PartsStream extends InputStream {
-    private final S3Bucket bucket;
-    private final List<Part> parts;
-    private int partIndex;
-    private long partOffset;
-    private byte[] chunk = {};
-    private int chunkOffset;
-
-    PartsStream(S3Bucket bucket, List<Part> parts) {
-      this.bucket = bucket;
-      this.parts = parts;
-    }
-
-    private boolean isAtEnd() throws IOException {
-      while (chunkOffset == chunk.length) {
-        if (partIndex == parts.size()) {
-          return true;
-        }
-        Part current = parts.get(partIndex);
-        long remaining = current.end - current.begin - partOffset;
-        if (remaining == 0) {
-          partIndex++;
-          partOffset = 0;
-          continue;
-        }
-        chunk = bucket.get(current.key, partOffset, (int) Math.min(remaining, PART_BYTES));
-        chunkOffset = 0;
-        partOffset += chunk.length;
-        if (chunk.length == 0) {
-          throw new IOException(current.key + " is shorter than its listed size");
-        }
+    byte[] content = new byte[(int) parts.sizeBytes()];
+    long coveredEnd = 0;
+    for (Part part : parts.current()) {
+      if (part.storedEnd() > Math.max(coveredEnd, part.begin())) {
+        byte[] bytes = bucket.get(part.key(), 0, (int) (part.storedEnd() - part.begin()));
+        System.arraycopy(bytes, 0, content, (int) part.begin(), bytes.length);
+        coveredEnd = part.storedEnd();
       }
-      return false;
     }
-
-    @Override
-    public int read() throws IOException {
-      return isAtEnd() ? -1 : chunk[chunkOffset++] & 0xff;
-    }
-
-    @Override
-    public int read(byte[] buffer, int offset, int length) throws IOException {
-      if (length == 0) {
-        return 0;
-      }
-      if (isAtEnd()) {
-        return -1;
-      }
-      int copied = Math.min(length, chunk.length - chunkOffset);
-      System.arraycopy(chunk, chunkOffset, buffer, offset, copied);
-      chunkOffset += copied;
-      return copied;
-    }
+    return content;
   }
 
   @Override
   public void write(ArchiveFileName file, Contents contents) throws IOException {
     requireOwner();
-    bucket.upload(url.prefix() + file.name(), contents);
-    if (!file.isBackup()) {
-      deleteReplacedParts(listParts(url.prefix() + file.name()).getOrDefault(file, List.of()));
+    if (file.isBackup()) {
+      bucket.upload(keyOf(file), contents);
+      return;
     }
+    long sizeBytes = countBytes(contents, OutputStream.nullOutputStream()); // for the key
+    FileParts previous = partsOf(file);
+    bucket.upload(
+        Part.key(keyOf(file), nextAttempt(previous), 0, sizeBytes),
+        out -> {
+          if (countBytes(contents, out) != sizeBytes) {
+            throw new IOException(file.name() + " changed while it was re-encrypted");
+          }
+        });
+    if (previous.hasWholeObject()) {
+      bucket.delete(keyOf(file));
+    }
+    deleteAll(partsOf(file).superseded());
+  }
+
+  /** Writes the contents and returns their size. */
+  private static long countBytes(Contents contents, OutputStream destination) throws IOException {
+    var counter =
+        new FilterOutputStream(destination) {
+          long count;
+
+          @Override
+          public void write(int b) throws IOException {
+            out.write(b);
+            count++;
+          }
+
+          @Override
+          public void write(byte[] bytes, int offset, int length) throws IOException {
+            out.write(bytes, offset, length);
+            count += length;
+          }
+        };
+    contents.writeTo(counter);
+    return counter.count;
   }
 
   @Override
   public AppendableFile createAppendable(ArchiveFileName file) throws IOException {
     requireOwner();
-    String folder = url.prefix() + file.name() + "/";
-    List<Part> previousParts = listParts(url.prefix() + file.name()).getOrDefault(file, List.of());
-    if (previousParts.stream().anyMatch(part -> part.attempt == Part.WHOLE)) {
+    FileParts previous = partsOf(file);
+    if (previous.hasWholeObject()) {
       delete(file);
-      previousParts = List.of();
     }
-    int attempt = 1 + previousParts.stream().mapToInt(Part::attempt).max().orElse(0);
-    return new AppendableS3File(folder + attempt, previousParts);
+    return new AppendableS3File(bucket, keyOf(file), nextAttempt(previous));
+  }
+
+  /** Never repeats an attempt: an upload that timed out may still arrive after the listing. */
+  private int nextAttempt(FileParts previous) {
+    int listed = previous.hasWholeObject() ? MAX_HIDDEN_ATTEMPT : previous.attempt();
+    return lastAttempt.updateAndGet(last -> Math.max(last, listed) + 1);
   }
 
   @Override
   public void delete(ArchiveFileName file) throws IOException {
-    for (Part part : listParts(url.prefix() + file.name()).getOrDefault(file, List.of())) {
-      bucket.delete(part.key);
+    FileParts parts = partsOf(file);
+    deleteAll(parts.all());
+    if (!file.isBackup() && parts.hasWholeObject()) {
+      deleteAll(partsOf(file).all()); // those that it has hidden
+    }
+  }
+
+  private void deleteAll(List<Part> parts) throws IOException {
+    for (Part part : parts) {
+      bucket.delete(part.key());
     }
   }
 
@@ -294,60 +274,4 @@ final class S3ArchiveStore implements ArchiveStore {
 
   @Override
   public void close() {}
-
-  private final class AppendableS3File implements AppendableFile {
-    private final String name;
-
-    /** Appended bytes that do not belong to a full-sized, final part yet. */
-    private final S3Bucket.Buffer tail = new S3Bucket.Buffer();
-
-    private long tailOffset;
-    private int durableTailBytes;
-
-    /** The keys of the objects that the next part supersedes. */
-    private List<String> supersededKeys;
-
-    AppendableS3File(String name, List<Part> previousParts) {
-      this.name = name;
-      this.supersededKeys = previousParts.stream().map(Part::key).toList();
-    }
-
-    @Override
-    public void append(byte[] bytes) throws IOException {
-      tail.writeBytes(bytes);
-      if (tail.size() >= PART_BYTES) {
-        force();
-      }
-    }
-
-    @Override
-    public void force() throws IOException {
-      if (tail.size() == durableTailBytes) {
-        return;
-      }
-      String key = name + "-" + tailOffset + "-" + sizeBytes();
-      bucket.put(key, tail);
-      durableTailBytes = tail.size();
-      for (String supersededKey : supersededKeys) {
-        bucket.delete(supersededKey);
-      }
-      if (tail.size() >= PART_BYTES) {
-        tailOffset = sizeBytes();
-        tail.reset();
-        durableTailBytes = 0;
-        supersededKeys = List.of();
-      } else {
-        supersededKeys = List.of(key);
-      }
-    }
-
-    @Override
-    public long sizeBytes() {
-      return tailOffset + tail.size();
-    }
-
-    /** Discards the bytes that were not forced. */
-    @Override
-    public void close() {}
-  }
 }

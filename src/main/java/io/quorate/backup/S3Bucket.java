@@ -4,6 +4,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -43,12 +44,14 @@ import software.amazon.awssdk.services.s3.model.UploadPartResponse;
  * <p>Every failure is an {@link IOException} with a message for the operator, and every request is
  * limited by {@link Timeouts}. Thread-safe.
  */
-final class S3Bucket implements AutoCloseable {
+final class S3Bucket implements Bucket, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(S3Bucket.class);
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
   /** A multipart upload has at most 10,000 parts, which allows 160 GB: more than any heap holds. */
   private static final int PART_BYTES = 16 << 20;
+
+  private static final int RANGE_NOT_SATISFIABLE = 416;
 
   private final S3Client client;
   private final String name;
@@ -78,9 +81,6 @@ final class S3Bucket implements AutoCloseable {
     static final Timeouts MULTIPART_COMPLETION =
         new Timeouts(Duration.ofMinutes(5), Duration.ofMinutes(10), Duration.ofMinutes(15));
   }
-
-  /** An entry of an object listing. */
-  record ObjectInfo(String key, long sizeBytes) {}
 
   /** Creates the client without sending a request to the bucket. */
   static S3Bucket open(String name) throws IOException {
@@ -170,8 +170,8 @@ final class S3Bucket implements AutoCloseable {
     return new IOException("bucket " + bucket + ": " + reason, e);
   }
 
-  /** Lists all objects whose keys start with {@code prefix}. */
-  List<ObjectInfo> list(String prefix) throws IOException {
+  @Override
+  public List<ObjectInfo> list(String prefix) throws IOException {
     return execute(
         () ->
             client
@@ -182,12 +182,8 @@ final class S3Bucket implements AutoCloseable {
                 .toList());
   }
 
-  /**
-   * Reads a byte range of an object.
-   *
-   * @return fewer than {@code length} bytes if the object ends earlier
-   */
-  byte[] get(String key, long offset, int length) throws IOException {
+  @Override
+  public byte[] get(String key, long offset, int length) throws IOException {
     try {
       String range = "bytes=" + offset + "-" + (offset + length - 1);
       ResponseBytes<GetObjectResponse> response =
@@ -196,44 +192,56 @@ final class S3Bucket implements AutoCloseable {
     } catch (NoSuchKeyException e) {
       throw new NoSuchFileException("s3://" + name + "/" + key);
     } catch (SdkException e) {
+      if (e instanceof AwsServiceException error && error.statusCode() == RANGE_NOT_SATISFIABLE) {
+        return new byte[0];
+      }
       throw failure(name, e);
     }
   }
 
   /** An upload buffer that is sent without being copied. */
   static final class Buffer extends ByteArrayOutputStream {
-    private RequestBody body() {
-      return RequestBody.fromContentProvider(
-          () -> new ByteArrayInputStream(buf, 0, count), count, "application/octet-stream");
-    }
-
-    /** Content-MD5 is required by buckets with Object Lock, and supported by all stores. */
-    private String md5() {
-      try {
-        MessageDigest md5 = MessageDigest.getInstance("MD5");
-        md5.update(buf, 0, count);
-        return Base64.getEncoder().encodeToString(md5.digest());
-      } catch (NoSuchAlgorithmException e) {
-        throw new IllegalStateException(
-            "MD5 is not available, although the Java platform requires it", e);
-      }
+    /** Returns the bytes from {@code offset} on. They are valid until the next write. */
+    ByteBuffer from(int offset) {
+      return ByteBuffer.wrap(buf, offset, count - offset);
     }
   }
 
-  /** Writes an object, which is durable when the call returns. */
-  void put(String key, Buffer bytes) throws IOException {
+  private static RequestBody body(ByteBuffer bytes) {
+    int offset = bytes.arrayOffset() + bytes.position();
+    return RequestBody.fromContentProvider(
+        () -> new ByteArrayInputStream(bytes.array(), offset, bytes.remaining()),
+        bytes.remaining(),
+        "application/octet-stream");
+  }
+
+  /** Content-MD5 is required by buckets with Object Lock, and supported by all stores. */
+  private static String md5(ByteBuffer bytes) {
+    try {
+      MessageDigest md5 = MessageDigest.getInstance("MD5");
+      md5.update(bytes.duplicate());
+      return Base64.getEncoder().encodeToString(md5.digest());
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(
+          "MD5 is not available, although the Java platform requires it", e);
+    }
+  }
+
+  @Override
+  public void put(String key, ByteBuffer bytes) throws IOException {
     execute(
         () ->
             client.putObject(
-                request -> request.bucket(name).key(key).contentMD5(bytes.md5()), bytes.body()));
+                request -> request.bucket(name).key(key).contentMD5(md5(bytes)), body(bytes)));
   }
 
-  void delete(String key) throws IOException {
+  @Override
+  public void delete(String key) throws IOException {
     execute(() -> client.deleteObject(request -> request.bucket(name).key(key)));
   }
 
-  /** Writes an object of any size atomically, as a multipart upload. */
-  void upload(String key, ArchiveStore.Contents contents) throws IOException {
+  @Override
+  public void upload(String key, ArchiveStore.Contents contents) throws IOException {
     String uploadId =
         execute(
             () ->
@@ -310,8 +318,8 @@ final class S3Bucket implements AutoCloseable {
                                 .key(key)
                                 .uploadId(uploadId)
                                 .partNumber(partNumber)
-                                .contentMD5(buffer.md5()),
-                        buffer.body()));
+                                .contentMD5(md5(buffer.from(0))),
+                        body(buffer.from(0))));
         uploadedParts.add(
             CompletedPart.builder().partNumber(partNumber).eTag(response.eTag()).build());
         buffer.reset();
@@ -319,8 +327,8 @@ final class S3Bucket implements AutoCloseable {
     }
   }
 
-  /** Aborts the incomplete multipart uploads that a process has left under {@code prefix}. */
-  void abortUploads(String prefix) {
+  @Override
+  public void abortUploads(String prefix) {
     try {
       for (MultipartUpload incomplete :
           client.listMultipartUploads(request -> request.bucket(name).prefix(prefix)).uploads()) {

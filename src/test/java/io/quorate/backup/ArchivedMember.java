@@ -42,6 +42,7 @@ final class ArchivedMember implements AutoCloseable {
   final NavigableMap<Long, Digest> digests = new TreeMap<>();
   final NavigableMap<Long, Long> zxidsByTime = new TreeMap<>();
   final String archive;
+  private final int id;
   private final Path dataDir;
   private final ArchiveLocation location;
   private final long pendingBytes;
@@ -87,9 +88,15 @@ final class ArchivedMember implements AutoCloseable {
    * @param dataDir an existing directory
    */
   ArchivedMember(String archive, Path dataDir, long pendingBytes) throws IOException {
-    this.archive = archive;
+    this(ArchiveLocation.of(archive), dataDir, pendingBytes, 1);
+  }
+
+  ArchivedMember(ArchiveLocation location, Path dataDir, long pendingBytes, int id)
+      throws IOException {
+    this.archive = location.toString();
+    this.id = id;
     this.dataDir = dataDir;
-    this.location = ArchiveLocation.of(archive);
+    this.location = location;
     this.pendingBytes = pendingBytes;
     states.add(perWriteState);
     startArchiving(0);
@@ -132,7 +139,7 @@ final class ArchivedMember implements AutoCloseable {
   private void startArchiving(int entries) throws IOException {
     pending = new PendingChanges(pendingBytes);
     pending.onStateReplaced(states.get(entries), entries);
-    store = new EncryptedArchiveStore(location.open("a-cluster", 1, dataDir), encryption);
+    store = new EncryptedArchiveStore(location.open("a-cluster", id, dataDir), encryption);
     var maintenance =
         new ArchiveMaintenance(store, "a-cluster", RETENTION, status, new ArchiveThrottle());
     writer =
@@ -219,7 +226,7 @@ final class ArchivedMember implements AutoCloseable {
   }
 
   Path directory() {
-    return Path.of(archive, "a-cluster", "member-1");
+    return Path.of(archive, "a-cluster", "member-" + id);
   }
 
   State restore(ArchiveReader.RecoveryTarget target) throws IOException {

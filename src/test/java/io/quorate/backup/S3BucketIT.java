@@ -114,9 +114,7 @@ class S3BucketIT {
         System.setProperty(
             "aws.endpointUrlS3", "http://127.0.0.1:" + server.getAddress().getPort());
     try (S3Bucket bucket = S3Bucket.open("any")) {
-      var bytes = new S3Bucket.Buffer();
-      bytes.writeBytes("a change".getBytes(StandardCharsets.US_ASCII));
-      bucket.put("key", bytes);
+      bucket.put("key", StandardCharsets.US_ASCII.encode("a change"));
 
       assertThat(bodies.poll(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS)).isEqualTo("a change");
     } finally {

@@ -10,6 +10,7 @@ import io.quorate.backup.S3Bucket.Timeouts;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
@@ -119,9 +120,7 @@ class S3BucketTest {
   @Test
   void putSendsContentMd5AndNoExpectHeader() throws Exception {
     try (S3Bucket bucket = S3Bucket.open("backups", LONG, LONG)) {
-      var bytes = new S3Bucket.Buffer();
-      bytes.writeBytes(new byte[3 << 20]);
-      bucket.put("small", bytes);
+      bucket.put("small", ByteBuffer.allocate(3 << 20));
     }
 
     assertThat(putHeaders).hasSize(1);
