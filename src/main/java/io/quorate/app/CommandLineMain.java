@@ -152,18 +152,13 @@ final class CommandLineMain implements OfflineCommands {
     }
     ArchiveReader.RecoveryTarget target =
         targetText == null ? ArchiveReader.RecoveryTarget.NEWEST : parseRecoveryTarget(targetText);
+    NewClusterDirectory.requireEmpty(dataDir);
     ArchiveReader.RecoveredState recovered =
         ArchiveReader.recover(archive, target, encryption, System.err::println);
-    State state = recovered.state();
-    if (target.zxid() != Long.MAX_VALUE && state.zxid() < target.zxid()) {
-      throw new IOException(
-          "the archive ends at zxid 0x%x (%s); nothing was written"
-              .formatted(state.zxid(), Instant.ofEpochMilli(state.timeMs())));
-    }
-    return (recovered.isTruncated() ? "Later changes are missing or corrupt in " : "From ")
+    return "From "
         + recovered.source()
         + ": "
-        + createDataDirectory(dataDir, id, state);
+        + createDataDirectory(dataDir, id, recovered.state());
   }
 
   private static ArchiveReader.RecoveryTarget parseRecoveryTarget(String targetText)

@@ -18,6 +18,15 @@ interface ArchiveLocation extends Closeable {
         : new DirectoryArchiveLocation(Path.of(location));
   }
 
+  /** Like {@link #of}, for a location that the configuration has not validated. */
+  static ArchiveLocation parse(String location) throws IOException {
+    try {
+      return of(location);
+    } catch (IllegalArgumentException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+  }
+
   /**
    * Opens one member's archive for writing. Only one process may have it open at a time.
    *

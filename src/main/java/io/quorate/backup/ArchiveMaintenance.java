@@ -163,27 +163,32 @@ final class ArchiveMaintenance {
     }
   }
 
-  /** Verifies that a changes file reaches the index at which the next one in its span starts. */
+  /**
+   * Verifies that a changes file reaches the index at which the next one in its span starts. The
+   * last one may end at any index, but not with damage.
+   */
   private void verifyChanges(ArchiveFileName file) throws IOException {
     ArchiveFileName next = knownFiles.higher(file);
     while (next != null && next.isBackup()) {
       next = knownFiles.higher(next);
     }
-    if (next == null || next.span() != file.span()) {
-      return; // the last changes file of a span may end at any index
-    }
+    boolean isLast = next == null || next.span() != file.span();
+    long requiredIndex = next == null || isLast ? Long.MAX_VALUE : next.index();
     long reached = file.index();
     try (var reader = new ChangesFile.Reader(throttle.wrap(store.read(file)))) {
       for (ChangeRecord item = reader.next(); item != null; item = reader.next()) {
         if (item instanceof ChangeRecord.SyncPoint point) {
           reached = point.point().index();
         }
+        if (reached >= requiredIndex) {
+          return;
+        }
       }
     }
-    if (reached < next.index()) {
+    if (!isLast) {
       throw new CorruptSnapshotException(
           "it ends at log index %d, but the next file starts at %d"
-              .formatted(reached, next.index()));
+              .formatted(reached, requiredIndex));
     }
   }
 
@@ -222,7 +227,7 @@ final class ArchiveMaintenance {
       return Optional.empty();
     }
     try (var reader = new ChangesFile.Reader(store.read(changes))) {
-      RecoveryPoint point = reader.startPoint();
+      RecoveryPoint point = null;
       ChangeRecord.Change last = null;
       ChangeRecord.Change newest = null;
       for (ChangeRecord item = reader.next(); item != null; item = reader.next()) {
@@ -233,6 +238,9 @@ final class ArchiveMaintenance {
             last = newest;
           }
         }
+      }
+      if (point == null) {
+        throw new CorruptSnapshotException("it has no header");
       }
       return Optional.of(new Tail(span, point, last, backup.time()));
     } catch (KeyException e) {

@@ -1,40 +1,55 @@
 package io.quorate.backup;
 
-import io.quorate.backup.ArchiveLocation.MemberSource;
-import io.quorate.backup.ChangesFile.ChangeRecord;
-import io.quorate.server.LogReplay;
 import io.quorate.state.State;
-import io.quorate.state.codec.CorruptEntryException;
 import io.quorate.state.codec.CorruptSnapshotException;
 import io.quorate.storage.encryption.Encryption;
+import io.quorate.storage.encryption.KeyException;
 import java.io.IOException;
-import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Point-in-time recovery: rebuilds the state at a recovery target by loading the newest backup at
- * or before the target and replaying the changes that follow it.
+ * Point-in-time recovery: rebuilds the state at a recovery target by loading the newest intact
+ * backup at or before the target and replaying the changes that follow it.
  *
- * <p>If several members have archives, the one that gets closest to the target is used. If it turns
- * out to be corrupt, the reader falls back to the next best.
+ * <p>All members archive the same log, so the replay continues in any member's file that covers its
+ * position. It fails if it cannot show that it has reached the target. For the newest state, it
+ * fails if any file shows writes beyond its end. The members may go on archiving meanwhile.
  */
 public final class ArchiveReader {
-  private final RecoveryTarget target;
-  private final Consumer<String> warnings;
-  private final PriorityQueue<Candidate> candidates = new PriorityQueue<>(Candidate.BEST_FIRST);
+  /** How often the files are listed, if retention deletes listed ones. */
+  private static final int MAX_LISTINGS = 3;
 
-  private ArchiveReader(RecoveryTarget target, Consumer<String> warnings) {
+  private final RecoveryTarget target;
+
+  /** Store by store, each in sort order. */
+  private final List<ArchiveFile> files;
+
+  private final Set<String> problems = new LinkedHashSet<>();
+
+  /** The changes files that have been read to their end without an error. */
+  private final Set<ArchiveFile> exhausted = new HashSet<>();
+
+  /** The origin of each backup that was not used, if its header is readable. */
+  private final Map<ArchiveFile, BackupFile.Origin> origins = new HashMap<>();
+
+  private boolean isListingStale;
+
+  private ArchiveReader(RecoveryTarget target, List<ArchiveFile> files) {
     this.target = target;
-    this.warnings = warnings;
+    this.files = files;
   }
 
   /**
@@ -45,45 +60,24 @@ public final class ArchiveReader {
   public record RecoveryTarget(long zxid, long timeMs) {
     public static final RecoveryTarget NEWEST = new RecoveryTarget(Long.MAX_VALUE, Long.MAX_VALUE);
 
-    private boolean isBefore(long otherZxid, long otherMs) {
-      return otherZxid > zxid || otherMs > timeMs;
+    private boolean isBefore(BackupFile.Origin origin) {
+      return origin.zxid() > zxid || origin.timeMs() > timeMs;
     }
   }
 
   /**
    * A recovered state.
    *
-   * @param source the member archive that it was recovered from
-   * @param isTruncated whether later changes are missing or corrupt in that archive
+   * @param source the member archive that holds its base backup
    */
-  public record RecoveredState(State state, String source, boolean isTruncated) {}
-
-  /**
-   * A base backup from which recovery can start, and how far its changes reach.
-   *
-   * @param reachesTarget whether the changes reach the recovery target
-   * @param reachedIndex the log index that the changes reach
-   * @param reachedMs the log time that the changes reach
-   */
-  private record Candidate(
-      ArchiveStore source,
-      ArchiveFileName backup,
-      boolean reachesTarget,
-      long reachedIndex,
-      long reachedMs) {
-    static final Comparator<Candidate> BEST_FIRST =
-        Comparator.comparing(Candidate::reachesTarget)
-            .thenComparingLong(Candidate::reachedIndex)
-            .thenComparingLong(candidate -> candidate.backup.index())
-            .reversed();
-  }
+  public record RecoveredState(State state, String source) {}
 
   /**
    * Recovers the state at {@code target}.
    *
    * @param archive the value of {@code quorate.archive.directory}, or a directory below it
    * @param warnings receives a message for each corrupt file that is encountered
-   * @throws IOException with a message for the operator, if no archive there covers the target
+   * @throws IOException with a message for the operator, if the target cannot be reached
    */
   public static RecoveredState recover(
       String archive, RecoveryTarget target, Consumer<String> warnings) throws IOException {
@@ -97,56 +91,38 @@ public final class ArchiveReader {
   public static RecoveredState recover(
       String archive, RecoveryTarget target, Encryption encryption, Consumer<String> warnings)
       throws IOException {
-    try (ArchiveLocation location = parseLocation(archive)) {
-      List<ArchiveStore> stores = storesOfSingleCluster(location, encryption, warnings);
-      var reader = new ArchiveReader(target, warnings);
-      for (ArchiveStore store : stores) {
-        reader.addCandidate(store, null);
-      }
-      if (reader.candidates.isEmpty()) {
-        throw new IOException(
-            target.equals(RecoveryTarget.NEWEST)
-                ? location + " has no intact backup; nothing was written"
-                : location
-                    + " has no intact backup at or before the recovery target; oldest backup: "
-                    + oldestBackupTime(stores));
-      }
-      return reader.recoverFromBestCandidate();
+    try (ArchiveLocation location = ArchiveLocation.parse(archive)) {
+      return recover(location, target, encryption, warnings);
     }
   }
 
-  private static ArchiveLocation parseLocation(String archive) throws IOException {
-    try {
-      return ArchiveLocation.of(archive);
-    } catch (IllegalArgumentException e) {
-      throw new IOException(e.getMessage(), e);
+  static RecoveredState recover(
+      ArchiveLocation location,
+      RecoveryTarget target,
+      Encryption encryption,
+      Consumer<String> warnings)
+      throws IOException {
+    List<ArchiveStore> stores = storesOfSingleCluster(location, encryption, warnings);
+    for (int listing = 1; ; listing++) {
+      var reader = new ArchiveReader(target, ArchiveFile.listAll(stores));
+      try {
+        RecoveredState recovered = reader.recover(location);
+        reader.problems.forEach(warnings);
+        return recovered;
+      } catch (IOException e) {
+        if (!reader.isListingStale || listing == MAX_LISTINGS) {
+          reader.problems.forEach(warnings);
+          throw e;
+        }
+      }
     }
-  }
-
-  private static String oldestBackupTime(List<ArchiveStore> stores) throws IOException {
-    var times = new ArrayList<Instant>();
-    for (ArchiveStore store : stores) {
-      store.list().keySet().stream()
-          .filter(ArchiveFileName::isBackup)
-          .findFirst()
-          .ifPresent(file -> times.add(file.time()));
-    }
-    return times.stream().sorted().findFirst().map(time -> time.toString()).orElse("none");
   }
 
   private static List<ArchiveStore> storesOfSingleCluster(
       ArchiveLocation location, Encryption encryption, Consumer<String> warnings)
       throws IOException {
-    List<MemberSource> sources = location.sources();
-    if (sources.isEmpty()) {
-      throw new IOException(location + " contains no archive");
-    }
-    var clusters = new TreeMap<String, List<ArchiveStore>>();
-    for (MemberSource source : sources) {
-      clusters
-          .computeIfAbsent(source.cluster(), cluster -> new ArrayList<>())
-          .add(new EncryptedArchiveStore(source.store(), encryption));
-    }
+    SortedMap<String, List<ArchiveStore>> clusters =
+        ArchiveFile.storesByCluster(location, encryption);
     if (clusters.size() > 1) {
       String newestFirst =
           clusters.entrySet().stream()
@@ -174,198 +150,230 @@ public final class ArchiveReader {
 
   /** Returns the log time that a cluster's archives reach, or -1 if none of them is readable. */
   private static long lastChangeMs(List<ArchiveStore> stores, Consumer<String> warnings) {
-    var reader = new ArchiveReader(RecoveryTarget.NEWEST, warnings);
+    long lastMs = -1;
     for (ArchiveStore store : stores) {
       try {
-        reader.addCandidate(store, null);
+        for (ArchiveFile file : ArchiveFile.listAll(List.of(store)).reversed()) {
+          if (file.name().isBackup()) {
+            lastMs = Math.max(lastMs, file.read(BackupFile::readOrigin).timeMs());
+            break;
+          }
+          RecoveryPoint last = ChangesExtent.scan(file).last();
+          if (last != null) {
+            lastMs = Math.max(lastMs, last.timeMs());
+            break;
+          }
+        }
       } catch (IOException e) {
         // The key of an earlier cluster may have been retired.
         warnings.accept(store + " cannot be read: " + e.getMessage());
       }
     }
-    return reader.candidates.stream().mapToLong(Candidate::reachedMs).max().orElse(-1);
+    return lastMs;
   }
 
-  /** Adds the newest backup in {@code source} that is at or before the target as a candidate. */
-  private void addCandidate(ArchiveStore source, @Nullable ArchiveFileName olderThan)
-      throws IOException {
-    List<ArchiveFileName> backups =
-        source.list().keySet().stream()
-            .filter(ArchiveFileName::isBackup)
-            .filter(file -> olderThan == null || file.compareTo(olderThan) < 0)
-            .toList();
-    for (ArchiveFileName backup : backups.reversed()) {
-      try (InputStream in = source.read(backup)) {
-        BackupFile.Origin origin = BackupFile.readOrigin(in);
-        if (!target.isBefore(origin.zxid(), origin.timeMs())) {
-          candidates.add(evaluate(source, backup, origin.timeMs()));
-          return;
-        }
-      } catch (CorruptSnapshotException e) {
-        warnings.accept(nameOf(source, backup) + " is corrupt: " + e.getMessage());
+  private RecoveredState recover(ArchiveLocation location) throws IOException {
+    ArchiveReplay replay = replayFurthest();
+    if (replay == null) {
+      throw new IOException(
+          target.equals(RecoveryTarget.NEWEST)
+              ? location + " has no intact backup; nothing was written"
+              : location
+                  + " has no intact backup at or before the recovery target; oldest backup: "
+                  + oldestBackupTime());
+    }
+    if (!hasReachedTarget(replay)) {
+      if (replay.isFinished()) {
+        throw new UnreachableTargetException(
+            "no write has that zxid: the zxids jump after", replay.state());
+      }
+      if (hasLaterWrites(replay)) {
+        throw new UnreachableTargetException(
+            "later changes are missing or corrupt: the last point that can be reached is",
+            replay.state());
+      }
+      if (!target.equals(RecoveryTarget.NEWEST)) {
+        throw new UnreachableTargetException("the archive ends at", replay.state());
       }
     }
+    return new RecoveredState(replay.state(), replay.backup().store().toString());
   }
 
-  private static String nameOf(ArchiveStore source, ArchiveFileName file) {
-    return source + "/" + file.name();
+  private String oldestBackupTime() {
+    return files.stream()
+        .map(ArchiveFile::name)
+        .filter(ArchiveFileName::isBackup)
+        .map(ArchiveFileName::time)
+        .min(Comparator.naturalOrder())
+        .map(Instant::toString)
+        .orElse("none");
   }
 
-  private Candidate evaluate(ArchiveStore source, ArchiveFileName backup, long backupMs)
-      throws IOException {
-    var scan =
-        new Object() {
-          long reached = backup.index();
-          long reachedMs = backupMs;
-          boolean reachesTarget;
-        };
-    scanChanges(
-        source,
-        backup,
-        item -> {
-          switch (item) {
-            case ChangeRecord.Change change -> {
-              scan.reachesTarget = change.entry().timestampMs() > target.timeMs;
-              if (!scan.reachesTarget) {
-                scan.reached = change.entry().index();
-                scan.reachedMs = Math.max(scan.reachedMs, change.entry().timestampMs());
-              }
-            }
-            case ChangeRecord.SyncPoint reached ->
-                scan.reachesTarget = reached.point().zxid() >= target.zxid;
-          }
-          return !scan.reachesTarget;
-        });
-    return new Candidate(
-        source,
-        backup,
-        scan.reachesTarget,
-        scan.reachesTarget ? Long.MAX_VALUE : scan.reached,
-        scan.reachedMs);
-  }
-
-  private RecoveredState recoverFromBestCandidate() throws IOException {
-    while (true) {
-      Candidate best = candidates.poll();
-      if (best == null) {
-        throw new IOException(
-            "no intact backup exists at or before the recovery target; nothing was written");
+  /** Returns null if no intact backup precedes the target. */
+  private @Nullable ArchiveReplay replayFurthest() throws IOException {
+    ArchiveReplay best = null;
+    for (ArchiveFile backup : backupsByPreference()) {
+      if (best != null && !best.hasDiverged() && backup.name().index() <= best.index()) {
+        continue;
       }
-      try {
-        return recoverFrom(best);
-      } catch (CorruptSnapshotException e) {
-        warnings.accept(
-            "%s cannot be used: %s. Trying an older backup or another member's archive"
-                .formatted(nameOf(best.source, best.backup), e.getMessage()));
-        addCandidate(best.source, best.backup);
+      State state = load(backup, best);
+      if (state != null) {
+        var replay = new ArchiveReplay(backup, state, target);
+        follow(replay);
+        if (replay.isFinished()) {
+          return replay;
+        }
+        best = best == null || replay.index() >= best.index() ? replay : best;
       }
     }
+    return best;
   }
 
-  private RecoveredState recoverFrom(Candidate candidate) throws IOException {
-    State baseState;
-    try (InputStream in = candidate.source.read(candidate.backup)) {
-      baseState = BackupFile.read(in).state();
-    }
-    var replay = new LogReplay(baseState);
-    boolean isTruncated =
-        scanChanges(candidate.source, candidate.backup, item -> apply(item, replay));
-    return new RecoveredState(replay.state(), candidate.source.toString(), isTruncated);
-  }
-
-  /** Replays one record. Returns false once the target has been reached. */
-  private boolean apply(ChangeRecord item, LogReplay replay) throws CorruptSnapshotException {
-    switch (item) {
-      case ChangeRecord.Change change -> {
-        if (change.entry().timestampMs() > target.timeMs || replay.state().zxid() >= target.zxid) {
-          return false;
-        }
-        try {
-          replay.apply(change.entry(), target.zxid);
-        } catch (CorruptEntryException e) {
-          throw new CorruptSnapshotException(String.valueOf(e.getMessage()));
-        }
+  /** Newest first, but those last that a later span of the same member goes back behind. */
+  private List<ArchiveFile> backupsByPreference() {
+    var preferred = new ArrayList<ArchiveFile>();
+    var overlapped = new ArrayList<ArchiveFile>();
+    long minLaterIndex = Long.MAX_VALUE;
+    ArchiveStore store = null;
+    for (ArchiveFile file : files.reversed()) {
+      minLaterIndex = file.store().equals(store) ? minLaterIndex : Long.MAX_VALUE;
+      store = file.store();
+      if (file.name().isBackup()) {
+        (file.name().index() > minLaterIndex ? overlapped : preferred).add(file);
       }
-      case ChangeRecord.SyncPoint reached -> {
-        RecoveryPoint point = reached.point();
-        if (point.zxid() <= target.zxid
-            && !point.equals(RecoveryPoint.of(replay.state(), point.index()))) {
-          throw new CorruptSnapshotException(
-              "the replayed state at zxid 0x%x differs from the state that the member recorded"
-                  .formatted(point.zxid()));
-        }
-      }
+      minLaterIndex = Math.min(minLaterIndex, file.name().index());
     }
-    return true;
+    Comparator<ArchiveFile> newestFirst = Comparator.comparingLong(file -> -file.name().index());
+    preferred.sort(newestFirst);
+    overlapped.sort(newestFirst);
+    preferred.addAll(overlapped);
+    return preferred;
   }
 
-  /** Receives the records that follow a backup, and returns whether to continue. */
-  private interface Visitor {
-    boolean visit(ChangeRecord item) throws IOException;
-  }
-
-  /**
-   * Passes the records that follow {@code backup} to {@code visitor}, in log order.
-   *
-   * @return whether the scan stopped at a gap
-   */
-  private static boolean scanChanges(ArchiveStore store, ArchiveFileName backup, Visitor visitor)
-      throws IOException {
-    long index = backup.index();
-    boolean isTruncated = false;
-    for (ArchiveFileName file : changesAfter(backup, store)) {
-      try (ChangesFile.Reader reader = tryOpen(store, file)) {
-        isTruncated = reader == null;
-        if (reader == null) {
-          continue; // the next file's start index reveals whether changes were lost
-        }
-        if (reader.startPoint().index() > index) {
-          return true;
-        }
-        for (ChangeRecord item = reader.next(); item != null; item = reader.next()) {
-          long itemIndex =
-              switch (item) {
-                case ChangeRecord.Change change -> change.entry().index();
-                case ChangeRecord.SyncPoint reached -> reached.point().index();
-              };
-          // After a failed write, the next file repeats the records not known to be durable.
-          boolean isDuplicate =
-              item instanceof ChangeRecord.Change ? itemIndex <= index : itemIndex < index;
-          if (!isDuplicate) {
-            if (!visitor.visit(item)) {
-              return false;
-            }
-            index = itemIndex;
-          }
-        }
-      }
-    }
-    return isTruncated;
-  }
-
-  /**
-   * Returns null if the file's header is incomplete, as after a power failure or on a full disk.
-   */
-  private static ChangesFile.@Nullable Reader tryOpen(ArchiveStore store, ArchiveFileName file)
+  /** Returns null if the backup is damaged, after the target, or of an abandoned history. */
+  private @Nullable State load(ArchiveFile backup, @Nullable ArchiveReplay best)
       throws IOException {
     try {
-      return new ChangesFile.Reader(store.read(file));
-    } catch (CorruptSnapshotException e) {
+      BackupFile.Origin origin = backup.read(BackupFile::readOrigin);
+      origins.put(backup, origin);
+      return target.isBefore(origin) || (best != null && isAbandoned(backup, origin.timeMs(), best))
+          ? null
+          : backup.read(BackupFile::read).state();
+    } catch (CorruptSnapshotException | NoSuchFileException e) {
+      onUnreadable(backup, e);
       return null;
     }
   }
 
-  private static List<ArchiveFileName> changesAfter(ArchiveFileName backup, ArchiveStore store)
-      throws IOException {
-    List<ArchiveFileName> changesFiles =
-        store.list().keySet().stream()
-            .filter(file -> !file.isBackup() && file.span() == backup.span())
-            .toList();
-    int first = 0;
-    while (first + 1 < changesFiles.size()
-        && changesFiles.get(first + 1).index() <= backup.index()) {
-      first++;
+  /**
+   * A single member that starts on an older copy of its data directory reuses log indexes, in a new
+   * span. The span before it then ends at an earlier time, possibly with higher indexes.
+   */
+  private static boolean isAbandoned(ArchiveFile file, long endMs, ArchiveReplay replay) {
+    return isInEarlierSpan(file, replay.backup()) && endMs < replay.state().timeMs();
+  }
+
+  private static boolean isAbandoned(ChangesExtent extent, ArchiveReplay replay) {
+    RecoveryPoint last = extent.last();
+    return isAbandoned(
+        extent.file(),
+        last == null ? extent.file().name().time().plusSeconds(1).toEpochMilli() : last.timeMs(),
+        replay);
+  }
+
+  private static boolean isInEarlierSpan(ArchiveFile file, ArchiveFile other) {
+    return file.store().equals(other.store()) && file.name().span() < other.name().span();
+  }
+
+  /** Replays changes until the target is reached or no file continues the replay. */
+  private void follow(ArchiveReplay replay) throws IOException {
+    var tried = new HashSet<ArchiveFile>();
+    while (!replay.isFinished()) {
+      ArchiveFile file =
+          changesFrom(replay.index()).stream()
+              .filter(next -> next.name().index() <= replay.index() && !tried.contains(next))
+              .max(Comparator.comparing(next -> next.isInSpanOf(replay.backup())))
+              .orElse(null);
+      if (file == null) {
+        return;
+      }
+      tried.add(file);
+      try {
+        if (!isInEarlierSpan(file, replay.backup())
+            || continues(ChangesExtent.scan(file), replay)) {
+          file.visit(replay);
+          exhausted.add(file);
+        }
+      } catch (CorruptSnapshotException | NoSuchFileException | KeyException e) {
+        onUnreadable(file, e);
+      }
     }
-    return changesFiles.subList(Math.min(first, changesFiles.size()), changesFiles.size());
+  }
+
+  private static boolean continues(ChangesExtent extent, ArchiveReplay replay) {
+    return extent.readableIndex() > replay.index() && !isAbandoned(extent, replay);
+  }
+
+  /** Returns the changes files that may hold entries after {@code index}. */
+  private List<ArchiveFile> changesFrom(long index) {
+    var found = new ArrayList<ArchiveFile>();
+    for (ArchiveFile file : files) {
+      if (!file.name().isBackup()) {
+        if (file.name().index() <= index && !found.isEmpty() && found.getLast().isInSpanOf(file)) {
+          found.removeLast();
+        }
+        found.add(file);
+      }
+    }
+    return found;
+  }
+
+  /** Only the key of a member's earlier spans may be missing: a lost key starts a new span. */
+  private void onUnreadable(ArchiveFile file, IOException failure) throws IOException {
+    if (failure instanceof KeyException
+        && files.stream().noneMatch(other -> isInEarlierSpan(file, other))) {
+      throw failure;
+    }
+    isListingStale |= failure instanceof NoSuchFileException;
+    problems.add(file.describe(failure));
+  }
+
+  private boolean hasReachedTarget(ArchiveReplay replay) {
+    State state = replay.state();
+    if (target.timeMs() == Long.MAX_VALUE) {
+      return state.zxid() == target.zxid();
+    }
+    // A later backup with the same zxid shows that no write fell into a gap before it.
+    return replay.isFinished()
+        || state.timeMs() == target.timeMs()
+        || origins.values().stream()
+            .anyMatch(later -> later.timeMs() > target.timeMs() && later.zxid() == state.zxid());
+  }
+
+  /** Returns whether any file shows writes that the replay has not reached. */
+  private boolean hasLaterWrites(ArchiveReplay replay) throws IOException {
+    long zxid = replay.state().zxid();
+    for (ArchiveFile file : files) {
+      if (file.name().isBackup() && file.name().index() > replay.index()) {
+        BackupFile.Origin origin = origins.get(file);
+        if (origin == null
+            || (origin.zxid() > zxid && !isAbandoned(file, origin.timeMs(), replay))) {
+          return true;
+        }
+      }
+    }
+    for (ArchiveFile file : changesFrom(replay.index()).reversed()) {
+      // A running member has appended to an exhausted file since the replay read it.
+      if (!exhausted.contains(file) || replay.hasDiverged()) {
+        ChangesExtent extent = ChangesExtent.scan(file);
+        if (extent.exceeds(replay.index(), zxid) && !isAbandoned(extent, replay)) {
+          if (extent.failure() != null) {
+            onUnreadable(file, extent.failure());
+          }
+          return true;
+        }
+      }
+    }
+    return false;
   }
 }

@@ -6,11 +6,12 @@ import io.quorate.state.bytes.ByteWriter;
 import io.quorate.state.bytes.MalformedException;
 import io.quorate.state.codec.CorruptSnapshotException;
 import io.quorate.state.tree.Digest;
+import io.quorate.storage.files.ZeroFill;
 import java.io.Closeable;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,9 +33,14 @@ final class ChangesFile {
   /** Upper bound on the size of an entry's fields, excluding its payload. */
   private static final int ENTRY_OVERHEAD_BYTES = 32;
 
+  /** A sync writes at least an entry and a sync point, which together take more than this. */
+  private static final int MAX_BYTES_WITHOUT_SYNC = 48;
+
+  private static final int MAX_SYNC_POINT_BYTES = 64;
+
   private ChangesFile() {}
 
-  /** A record that follows the header. */
+  /** A record of the file. The header is its first sync point. */
   sealed interface ChangeRecord {
     /**
      * @param checksum the record's checksum, used to recognize the same entry after a restart
@@ -100,98 +106,129 @@ final class ChangesFile {
   }
 
   /**
-   * Reads a file up to its end or its first truncated or corrupt record. The next file's header
-   * reveals whether changes were lost. Not thread-safe.
+   * The last intact sync point in a damaged file.
+   *
+   * @param endsFile whether no bytes follow it
+   */
+  record LastSyncPoint(RecoveryPoint point, boolean endsFile) {}
+
+  /** Searches damaged bytes, in which the records cannot be followed from the start. */
+  static Optional<LastSyncPoint> findLastSyncPoint(byte[] bytes) {
+    var fields = ByteBuffer.wrap(bytes);
+    for (int body = bytes.length - 1; body >= Integer.BYTES; body--) {
+      int size = bytes[body] == SYNC_POINT ? fields.getInt(body - Integer.BYTES) : 0;
+      if (size > 0 && size <= Math.min(MAX_SYNC_POINT_BYTES, bytes.length - body)) {
+        try {
+          ByteReader record = ByteReader.verifyChecksum(CHECKSUM_CONTEXT, bytes, body, body + size);
+          record.readByte();
+          return Optional.of(new LastSyncPoint(readPoint(record), body + size == bytes.length));
+        } catch (MalformedException e) {
+          // Other bytes that resemble the start of a sync point.
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static RecoveryPoint readPoint(ByteReader body) throws MalformedException {
+    return new RecoveryPoint(
+        body.readSigned(),
+        body.readSigned(),
+        body.readSigned(),
+        new Digest(body.readFixed64(), body.readFixed64()));
+  }
+
+  /**
+   * Reads a file's records. It distinguishes a torn tail, which a crash or a running writer leaves,
+   * from damage that hides synced changes. Not thread-safe.
    */
   static final class Reader implements Closeable {
-    private final DataInputStream in;
-    private final RecoveryPoint startPoint;
+    private final InputStream in;
+    private long offset;
 
     /**
-     * @param stream should be buffered; is closed with this reader, or if this constructor throws
-     * @throws CorruptSnapshotException if the stream does not start with a valid header
+     * @param in should be buffered; is closed with this reader
      */
-    Reader(InputStream stream) throws IOException {
-      in = new DataInputStream(stream);
-      try {
-        startPoint = readHeader();
-      } catch (IOException | RuntimeException e) {
-        in.close();
-        throw e;
-      }
+    Reader(InputStream in) {
+      this.in = in;
     }
 
-    private RecoveryPoint readHeader() throws IOException {
-      try {
-        byte[] record = record();
-        ByteReader body =
-            record == null ? null : ByteReader.verifyChecksum(CHECKSUM_CONTEXT, record);
-        if (body == null || body.readByte() != HEADER || body.readByte() != VERSION) {
-          throw new CorruptSnapshotException(
-              "not a changes file, or an unsupported format version");
-        }
-        return readPoint(body);
-      } catch (MalformedException e) {
-        throw new CorruptSnapshotException(
-            "the header of the changes file is corrupt: " + e.getMessage());
-      }
-    }
-
-    /** Returns the recovery point that the changes follow. */
-    RecoveryPoint startPoint() {
-      return startPoint;
-    }
-
-    /** Returns the next record, or null after the last intact one. */
+    /**
+     * Returns the next record, or null at the end of the file or at a torn tail.
+     *
+     * @throws CorruptSnapshotException if the record is damaged
+     */
     @Nullable ChangeRecord next() throws IOException {
-      byte[] record = record();
-      if (record == null) {
-        return null;
-      }
-      try {
-        ByteReader body = ByteReader.verifyChecksum(CHECKSUM_CONTEXT, record);
-        return switch (body.readByte()) {
-          case ENTRY ->
-              new ChangeRecord.Change(
-                  new CommittedEntry.Entry(
-                      body.readSigned(), body.readSigned(), ByteBuffer.wrap(body.readRemaining())),
-                  checksum(record));
-          case NEW_TERM ->
-              new ChangeRecord.Change(
-                  new CommittedEntry.NewTerm(
-                      body.readSigned(),
-                      body.readSigned(),
-                      body.readSigned(),
-                      body.readSignedInt()),
-                  checksum(record));
-          case SYNC_POINT -> new ChangeRecord.SyncPoint(readPoint(body));
-          default -> null;
-        };
-      } catch (MalformedException e) {
-        return null;
-      }
-    }
-
-    private byte @Nullable [] record() throws IOException {
       byte[] length = in.readNBytes(Integer.BYTES);
-      int size = 0;
-      for (byte next : length) {
-        size = size << 8 | next & 0xff;
-      }
-      if (length.length < Integer.BYTES || size < 0) {
+      if (length.length < Integer.BYTES) {
         return null;
       }
+      int size = Math.max(0, ByteBuffer.wrap(length).getInt());
       // readNBytes allocates incrementally, so a corrupt length cannot exhaust the heap.
       byte[] record = in.readNBytes(size);
-      return record.length < size ? null : record;
+      ByteReader body;
+      try {
+        body = ByteReader.verifyChecksum(CHECKSUM_CONTEXT, record);
+      } catch (MalformedException e) {
+        if (isTornTail(record, size)) {
+          return null;
+        }
+        throw new CorruptSnapshotException("the record at byte " + offset + " is corrupt");
+      }
+      try {
+        ChangeRecord decoded = offset == 0 ? decodeHeader(body) : decode(body, record);
+        offset += Integer.BYTES + record.length;
+        return decoded;
+      } catch (MalformedException e) {
+        throw new CorruptSnapshotException(
+            "the record at byte " + offset + " has an unsupported format: " + e.getMessage());
+      }
     }
 
-    private static RecoveryPoint readPoint(ByteReader body) throws MalformedException {
-      return new RecoveryPoint(
-          body.readSigned(),
-          body.readSigned(),
-          body.readSigned(),
-          new Digest(body.readFixed64(), body.readFixed64()));
+    /**
+     * A torn record is truncated or ends in zeros, and nothing was written after it.
+     *
+     * @param record the bytes that were read for a record of the declared {@code size}
+     */
+    private boolean isTornTail(byte[] record, int size) throws IOException {
+      boolean isTruncated = record.length < size;
+      int writtenBytes = ZeroFill.lengthWithout(record);
+      if (!isTruncated) {
+        int followingBytes = ZeroFill.lengthWithout(in.readNBytes(MAX_BYTES_WITHOUT_SYNC));
+        if (!ZeroFill.isRestOf(in)) {
+          return false;
+        }
+        writtenBytes = followingBytes > 0 ? size + followingBytes : writtenBytes;
+      }
+      return Integer.BYTES + writtenBytes <= MAX_BYTES_WITHOUT_SYNC
+          || ((isTruncated || writtenBytes <= size - Integer.BYTES)
+              && Byte.toUnsignedInt(record[0]) <= SYNC_POINT
+              && findLastSyncPoint(record).isEmpty());
+    }
+
+    private static ChangeRecord decodeHeader(ByteReader body) throws MalformedException {
+      if (body.readByte() != HEADER || body.readByte() != VERSION) {
+        throw new MalformedException("not the header of a changes file of version " + VERSION);
+      }
+      return new ChangeRecord.SyncPoint(readPoint(body));
+    }
+
+    private static ChangeRecord decode(ByteReader body, byte[] record) throws MalformedException {
+      int type = body.readByte();
+      return switch (type) {
+        case ENTRY ->
+            new ChangeRecord.Change(
+                new CommittedEntry.Entry(
+                    body.readSigned(), body.readSigned(), ByteBuffer.wrap(body.readRemaining())),
+                checksum(record));
+        case NEW_TERM ->
+            new ChangeRecord.Change(
+                new CommittedEntry.NewTerm(
+                    body.readSigned(), body.readSigned(), body.readSigned(), body.readSignedInt()),
+                checksum(record));
+        case SYNC_POINT -> new ChangeRecord.SyncPoint(readPoint(body));
+        default -> throw new MalformedException("unknown record type " + type);
+      };
     }
 
     @Override

@@ -1,11 +1,13 @@
 package io.quorate.backup;
 
 import io.quorate.state.codec.CorruptSnapshotException;
+import io.quorate.storage.encryption.DamagedFrames;
 import io.quorate.storage.encryption.DecryptionException;
 import io.quorate.storage.encryption.EncryptingOutputStream;
 import io.quorate.storage.encryption.Encryption;
 import io.quorate.storage.encryption.EncryptionKey;
 import io.quorate.storage.encryption.FileCipher;
+import io.quorate.storage.files.ZeroFill;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -57,8 +59,8 @@ final class EncryptedArchiveStore implements ArchiveStore {
   }
 
   /**
-   * A changes file ends at its first unreadable frame, as it does at a torn record. In a backup,
-   * such a frame is a {@link CorruptSnapshotException}.
+   * A changes file ends at a torn frame, as it does at a torn record. Any other unreadable frame is
+   * a {@link CorruptSnapshotException}.
    *
    * @throws io.quorate.storage.encryption.KeyException if the file's key is missing
    */
@@ -68,7 +70,9 @@ final class EncryptedArchiveStore implements ArchiveStore {
     try {
       plaintext = encryption.read(store.read(file), store + "/" + file.name());
     } catch (DecryptionException e) {
-      onUnreadable(file, e);
+      if (file.isBackup() || hasDataAfterHeader(file)) {
+        throw corrupt(e);
+      }
       return InputStream.nullInputStream();
     }
     return new FilterInputStream(plaintext) {
@@ -93,17 +97,35 @@ final class EncryptedArchiveStore implements ArchiveStore {
       }
 
       private int end(DecryptionException cause) throws CorruptSnapshotException {
-        onUnreadable(file, cause);
+        if (file.isBackup() || !cause.isTornTail()) {
+          throw corrupt(cause);
+        }
         ended = true;
         return -1;
       }
     };
   }
 
-  private static void onUnreadable(ArchiveFileName file, DecryptionException cause)
-      throws CorruptSnapshotException {
-    if (file.isBackup()) {
-      throw new CorruptSnapshotException(String.valueOf(cause.getMessage()));
+  private boolean hasDataAfterHeader(ArchiveFileName file) throws IOException {
+    try (InputStream in = store.read(file)) {
+      in.readNBytes(FileCipher.HEADER_BYTES);
+      return !ZeroFill.isRestOf(in);
+    }
+  }
+
+  private static CorruptSnapshotException corrupt(DecryptionException cause) {
+    return new CorruptSnapshotException(String.valueOf(cause.getMessage()));
+  }
+
+  @Override
+  public byte[] salvage(ArchiveFileName file) throws IOException {
+    byte[] content = store.salvage(file);
+    try {
+      return FileCipher.isEncrypted(content)
+          ? DamagedFrames.salvage(content, encryption, store + "/" + file.name())
+          : content;
+    } catch (DecryptionException corruptHeader) {
+      return new byte[0];
     }
   }
 

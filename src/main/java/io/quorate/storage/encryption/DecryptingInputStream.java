@@ -4,9 +4,11 @@ import static io.quorate.storage.encryption.EncryptingOutputStream.BLOCK_BYTES;
 import static io.quorate.storage.encryption.EncryptingOutputStream.FRAME_OVERHEAD_BYTES;
 import static io.quorate.storage.encryption.EncryptionKey.OVERHEAD_BYTES;
 
+import io.quorate.storage.files.ZeroFill;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /**
  * Reads what an {@link EncryptingOutputStream} wrote. It returns only authenticated bytes, and
@@ -56,21 +58,31 @@ public final class DecryptingInputStream extends InputStream {
 
   private static byte[] readFrame(InputStream in) throws IOException {
     int length = ByteBuffer.wrap(readFully(in, Integer.BYTES)).getInt();
-    if (length < OVERHEAD_BYTES || length > BLOCK_BYTES + OVERHEAD_BYTES) {
-      throw new DecryptionException("an encrypted frame has an invalid length");
+    if (!DamagedFrames.isValidLength(length)) {
+      in.readNBytes(OVERHEAD_BYTES); // too few for a frame with content
+      throw new DecryptionException(
+          "an encrypted frame has an invalid length", ZeroFill.isRestOf(in));
     }
-    byte[] ciphertext = readFully(in, length);
-    int crc = ByteBuffer.wrap(readFully(in, Integer.BYTES)).getInt();
-    if (crc != FileCipher.crc(ciphertext, length)) {
-      throw new DecryptionException("checksum mismatch in an encrypted frame");
+    byte[] frame = new byte[length + Integer.BYTES];
+    int count = in.readNBytes(frame, 0, frame.length);
+    if (count < frame.length) {
+      throw new DecryptionException(
+          "the encrypted data is truncated",
+          !DamagedFrames.holdsCompleteFrame(Arrays.copyOf(frame, count)));
     }
-    return ciphertext;
+    int crc = ByteBuffer.wrap(frame).getInt(length);
+    if (crc != FileCipher.crc(frame, length)) {
+      throw new DecryptionException(
+          "checksum mismatch in an encrypted frame",
+          crc == 0 && !DamagedFrames.holdsCompleteFrame(frame) && ZeroFill.isRestOf(in));
+    }
+    return Arrays.copyOf(frame, length);
   }
 
   private static byte[] readFully(InputStream in, int length) throws IOException {
     byte[] bytes = new byte[length];
     if (in.readNBytes(bytes, 0, length) < length) {
-      throw new DecryptionException("the encrypted data is truncated");
+      throw new DecryptionException("the encrypted data is truncated", true);
     }
     return bytes;
   }

@@ -6,7 +6,19 @@ import java.io.IOException;
 public final class DecryptionException extends IOException {
   private static final long serialVersionUID = 1L;
 
+  private final boolean isTornTail;
+
   public DecryptionException(String message) {
+    this(message, false);
+  }
+
+  DecryptionException(String message, boolean isTornTail) {
     super(message);
+    this.isTornTail = isTornTail;
+  }
+
+  /** Returns whether the data merely ends early, as after a crash, with no complete frame lost. */
+  public boolean isTornTail() {
+    return isTornTail;
   }
 }
