@@ -189,9 +189,11 @@ paths:
           type: string
       - name: mode
         in: query
-        description: Create mode of a new znode. An ephemeral znode is deleted when
-          its session expires or is closed. A container is deleted some time after
-          its last child is deleted.
+        description: "An ephemeral znode is deleted when its session expires or is\
+          \ closed, and a container some time after its last child. PUT also gives\
+          \ an existing znode this mode, by deleting and creating it in one step.\
+          \ Without mode and ttl, a new znode is persistent and an existing one keeps\
+          \ its lifetime."
         schema:
           type: string
           enum:
@@ -200,8 +202,9 @@ paths:
           - container
       - name: ttl
         in: query
-        description: "TTL of a new persistent znode, such as 30s. The znode is deleted\
-          \ once it has no children and its data has not been set for this long."
+        description: "TTL of a persistent znode, such as 30s. The znode is deleted\
+          \ once it has no children and its data has not been set for this long. PUT\
+          \ also sets it on an existing znode."
         schema:
           type: string
       - name: parents
@@ -382,9 +385,11 @@ paths:
           type: boolean
       - name: mode
         in: query
-        description: Create mode of a new znode. An ephemeral znode is deleted when
-          its session expires or is closed. A container is deleted some time after
-          its last child is deleted.
+        description: "An ephemeral znode is deleted when its session expires or is\
+          \ closed, and a container some time after its last child. PUT also gives\
+          \ an existing znode this mode, by deleting and creating it in one step.\
+          \ Without mode and ttl, a new znode is persistent and an existing one keeps\
+          \ its lifetime."
         schema:
           type: string
           enum:
@@ -393,8 +398,9 @@ paths:
           - container
       - name: ttl
         in: query
-        description: "TTL of a new persistent znode, such as 30s. The znode is deleted\
-          \ once it has no children and its data has not been set for this long."
+        description: "TTL of a persistent znode, such as 30s. The znode is deleted\
+          \ once it has no children and its data has not been set for this long. PUT\
+          \ also sets it on an existing znode."
         schema:
           type: string
       - name: parents
@@ -938,9 +944,11 @@ paths:
           type: string
       - name: mode
         in: query
-        description: Create mode of a new znode. An ephemeral znode is deleted when
-          its session expires or is closed. A container is deleted some time after
-          its last child is deleted.
+        description: "An ephemeral znode is deleted when its session expires or is\
+          \ closed, and a container some time after its last child. PUT also gives\
+          \ an existing znode this mode, by deleting and creating it in one step.\
+          \ Without mode and ttl, a new znode is persistent and an existing one keeps\
+          \ its lifetime."
         schema:
           type: string
           enum:
@@ -949,8 +957,9 @@ paths:
           - container
       - name: ttl
         in: query
-        description: "TTL of a new persistent znode, such as 30s. The znode is deleted\
-          \ once it has no children and its data has not been set for this long."
+        description: "TTL of a persistent znode, such as 30s. The znode is deleted\
+          \ once it has no children and its data has not been set for this long. PUT\
+          \ also sets it on an existing znode."
         schema:
           type: string
       - name: parents
@@ -8828,6 +8837,16 @@ components:
           description: true if the value is a secret and was left out; otherwise absent.
         contentType:
           type: string
+        mode:
+          type: string
+          enum:
+          - persistent
+          - ephemeral
+          - container
+        ttlMs:
+          type: integer
+          format: int64
+          description: "The TTL in milliseconds, if the znode has one."
         stat:
           $ref: "#/components/schemas/Stat"
       required:
@@ -8930,14 +8949,15 @@ components:
           description: "set, delete: the expected ETag, instead of version."
         mode:
           type: string
-          description: "create: the create mode. Default: persistent."
+          description: "create, set: the mode, as in a PUT. A new znode is persistent\
+            \ by default."
           enum:
           - persistent
           - ephemeral
           - container
         ttl:
           type: string
-          description: "create: a TTL, e.g. 30s."
+          description: "create, set: a TTL, e.g. 30s."
         sequential:
           type: boolean
           description: "create: appends a 10-digit sequence number to the name."
@@ -9564,6 +9584,17 @@ components:
         pzxid:
           type: integer
           format: int64
+        mode:
+          type: string
+          description: "Present only in view=stat, as is ttlMs."
+          enum:
+          - persistent
+          - ephemeral
+          - container
+        ttlMs:
+          type: integer
+          format: int64
+          description: "The TTL in milliseconds, if the znode has one."
       required:
       - aversion
       - ctime

@@ -15,6 +15,7 @@ import io.quorate.state.tree.DigestFunction;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
 import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -95,9 +96,20 @@ public sealed interface Command {
     }
   }
 
-  /**
-   * Creates or replaces a znode, like HTTP PUT. Lifetime, ACL and parents apply only on creation.
-   */
+  /** Which znodes get the lifetime of a {@link Put}. */
+  enum LifetimeScope {
+    NEW_ZNODE(FormatLevel.FIRST),
+    /** An existing znode of another kind or owner is deleted and created again, in one zxid. */
+    ANY_ZNODE(FormatLevel.PUT_LIFETIME);
+
+    private final int level;
+
+    LifetimeScope(int level) {
+      this.level = level;
+    }
+  }
+
+  /** Creates or replaces a znode, like HTTP PUT. ACL and parents apply only if it is absent. */
   record Put(
       ZPath path,
       Bytes data,
@@ -105,8 +117,26 @@ public sealed interface Command {
       Precondition precondition,
       Acl acl,
       Lifetime lifetime,
-      Parents parents)
+      Parents parents,
+      LifetimeScope lifetimeScope)
       implements OfZnode {
+    /** Creates a put that leaves the lifetime of an existing znode unchanged. */
+    public Put(
+        ZPath path,
+        Bytes data,
+        @Nullable String contentType,
+        Precondition precondition,
+        Acl acl,
+        Lifetime lifetime,
+        Parents parents) {
+      this(path, data, contentType, precondition, acl, lifetime, parents, LifetimeScope.NEW_ZNODE);
+    }
+
+    /** Whether this put gives the existing znode {@code node} another lifetime. */
+    public boolean changesLifetimeOf(Znode node) {
+      return lifetimeScope == LifetimeScope.ANY_ZNODE && !lifetime.equals(node.lifetime());
+    }
+
     /** The equivalent command for an absent znode. {@code path} must not be the root. */
     public Create creation() {
       return new Create(
@@ -563,7 +593,7 @@ public sealed interface Command {
     private static Requirements of(Command command) {
       return switch (command) {
         case Create create -> growing(create.parents().level());
-        case Put put -> growing(put.parents().level());
+        case Put put -> growing(Math.max(put.parents().level(), put.lifetimeScope().level));
         case SetData set -> growing(FormatLevel.FIRST);
         case Delete delete -> nonGrowing(FormatLevel.FIRST);
         case DeleteTree delete -> nonGrowing(FormatLevel.FIRST);

@@ -231,6 +231,11 @@ public final class ItemQueue {
     return true;
   }
 
+  /** Whether {@code path} is where a queue stores an item. */
+  public static boolean isItem(ZPath path) {
+    return isItemName(path.name()) && ITEM_PARENTS.contains(path.parent().name());
+  }
+
   private static boolean isDigit(char c) {
     return c >= '0' && c <= '9';
   }

@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.server.session.SessionService;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
+import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
+import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -81,7 +84,16 @@ final class SessionWorkload implements Workload {
           requests.write(
               node,
               new Author(id, Author.ANY_GENERATION, List.of()),
-              ZnodeWorkload.put(ZPath.of("/e" + id), Bytes.EMPTY, new Lifetime.Ephemeral(id)));
+              // Sessions share 2 names, so they take over each other's znodes.
+              new Command.Put(
+                  ZPath.of("/e" + (id & 1)),
+                  Bytes.EMPTY,
+                  null,
+                  Precondition.NONE,
+                  Acl.OPEN,
+                  new Lifetime.Ephemeral(id),
+                  Command.Parents.CREATED,
+                  Command.LifetimeScope.ANY_ZNODE));
       default -> heartbeat(node, session);
     }
   }
@@ -136,8 +148,12 @@ final class SessionWorkload implements Workload {
     term = after.term();
     assertThat(after.sessions().size()).as("sessions").isEqualTo(generations.size());
     ephemerals.forEach(
-        (path, id) ->
-            assertThat(after.find(path) != null).as("%s exists", path).isEqualTo(exists(id)));
+        (path, id) -> {
+          Znode node = after.find(path);
+          assertThat(node == null ? 0 : node.ephemeralOwner())
+              .as("owner of %s", path)
+              .isEqualTo(exists(id) ? id : 0);
+        });
     ephemerals.values().removeIf(id -> !exists(id));
   }
 

@@ -194,7 +194,8 @@ record ForwardedRequest(
   }
 
   private static @Nullable Part put(Command.Put put, State state) {
-    if (state.find(put.path()) == null) {
+    Znode node = state.find(put.path());
+    if (node == null) {
       return put.path().isRoot()
               || !(put.precondition() instanceof Precondition.None
                   || put.precondition() instanceof Precondition.Absent)
@@ -202,7 +203,10 @@ record ForwardedRequest(
           : create(put.creation(), state);
     }
     Integer version = expectedVersion(put.path(), put.precondition(), state);
-    return version == null ? null : setData(put.path(), put.data(), version);
+    // ZooKeeper has no operation that changes a lifetime.
+    return version == null || put.changesLifetimeOf(node)
+        ? null
+        : setData(put.path(), put.data(), version);
   }
 
   private static @Nullable Part create(Command.Create create, State state) {

@@ -174,15 +174,7 @@ final class CommandContext {
 
   /** Like {@link #replace}, but also makes a container persistent, so that it is not reaped. */
   void replaceAsPersistent(ZPath path, Znode node, Znode after) {
-    Znode persistent =
-        Znode.restore(
-            after.data().orElse(null),
-            after.contentType().orElse(null),
-            after.acl(),
-            Lifetime.PERSISTENT,
-            after.stat(),
-            after.childCreations());
-    replace(path, node, persistent);
+    replace(path, node, after.withLifetime(Lifetime.PERSISTENT));
   }
 
   void remove(ZPath path, Znode node) {

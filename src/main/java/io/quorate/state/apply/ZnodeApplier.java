@@ -3,6 +3,8 @@ package io.quorate.state.apply;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.FormatLevel;
+import io.quorate.state.ItemQueue;
+import io.quorate.state.LockNode;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
@@ -232,11 +234,66 @@ final class ZnodeApplier {
       Rejected missing = preconditions.check(put.path(), null, put.precondition());
       return missing == null ? Rejections.noNode(put.path()) : missing;
     }
-    return setData(
-        new Command.SetData(put.path(), put.data(), put.contentType(), put.precondition()));
+    var set = new Command.SetData(put.path(), put.data(), put.contentType(), put.precondition());
+    if (!put.changesLifetimeOf(node) || put.precondition() instanceof Precondition.Absent) {
+      return setData(set);
+    }
+    if (node.lifetime() instanceof Lifetime.Ttl old
+        && put.lifetime() instanceof Lifetime.Ttl ttl
+        && !ItemQueue.isItem(put.path())) {
+      // A short TTL deletes the znode, which the permission to write does not allow.
+      Rejected rejection =
+          ttl.ttlMs() < old.ttlMs() ? validateDelete(put.path(), Precondition.NONE) : null;
+      return rejection != null ? rejection : setData(set, ttl);
+    }
+    return recreate(put, node);
+  }
+
+  /** Replaces {@code node} with a znode that has the same ACL and the put's lifetime. */
+  private Outcome recreate(Command.Put put, Znode node) {
+    ZPath path = put.path();
+    if (UNDELETABLE.contains(path) || path.equals(MirroredTree.MIRROR)) {
+      return Rejected.of(ErrorCode.BADARGUMENTS, path, path + " is always persistent");
+    }
+    Rejected rejection = validateDelete(path, put.precondition());
+    if (rejection != null) {
+      return rejection;
+    }
+    if (node.numChildren() > 0) {
+      return Rejected.of(
+          ErrorCode.NOTEMPTY,
+          path,
+          path + " has children, so its mode cannot change; omit mode and ttl, or delete them");
+    }
+    if (ItemQueue.isItem(path) || node.isEphemeral() && LockNode.of(path, node.czxid()) != null) {
+      return Rejected.of(
+          ErrorCode.CONFLICT,
+          path,
+          path + " is a lock node or a queue item, whose lifetime is fixed; omit mode and ttl");
+    }
+    context.setSavepoint();
+    context.remove(path, node);
+    Outcome outcome =
+        create(
+            new Command.Create(
+                path.parent(),
+                path.name(),
+                Command.Naming.EXACT,
+                put.data(),
+                put.contentType(),
+                node.acl(),
+                put.lifetime(),
+                Command.Parents.REQUIRED));
+    return outcome instanceof Outcome.Created created
+        ? new Outcome.Updated(path, created.stat())
+        : outcome;
   }
 
   Outcome setData(Command.SetData set) {
+    return setData(set, null);
+  }
+
+  private Outcome setData(Command.SetData set, Lifetime.@Nullable Ttl newTtl) {
     Bytes data = set.data();
     if (data != null && data.size() > context.settings().maxDataBytes()) {
       return Rejections.tooLarge(set.path(), data.size(), context.settings());
@@ -259,7 +316,7 @@ final class ZnodeApplier {
     String internedType =
         node.contentType().filter(old -> old.equals(contentType)).orElse(contentType);
     Znode after = node.withData(data, internedType, context.zxid(), context.timeMs());
-    context.replace(set.path(), node, after);
+    context.replace(set.path(), node, newTtl == null ? after : after.withLifetime(newTtl));
     return new Outcome.Updated(set.path(), after.stat());
   }
 

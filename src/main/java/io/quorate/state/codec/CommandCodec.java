@@ -280,7 +280,8 @@ final class CommandCodec {
         write(out, create.parents());
       }
       case Command.Put put -> {
-        ValueCodec.write(out.writeByte(2), put.path());
+        out.writeByte(put.lifetimeScope() == Command.LifetimeScope.NEW_ZNODE ? 2 : 16);
+        ValueCodec.write(out, put.path());
         out.writeBytes(put.data()).writeNullableString(put.contentType());
         PreconditionCodec.write(out, put.precondition());
         ValueCodec.write(out, put.acl());
@@ -466,7 +467,7 @@ final class CommandCodec {
               ValueCodec.readAcl(in),
               ValueCodec.readLifetime(in),
               readParents(in));
-      case 2 ->
+      case 2, 16 ->
           new Command.Put(
               ValueCodec.readPath(in),
               ValueCodec.readRequiredBytes(in),
@@ -474,7 +475,8 @@ final class CommandCodec {
               PreconditionCodec.readPrecondition(in),
               ValueCodec.readAcl(in),
               ValueCodec.readLifetime(in),
-              readParents(in));
+              readParents(in),
+              kind == 2 ? Command.LifetimeScope.NEW_ZNODE : Command.LifetimeScope.ANY_ZNODE);
       case 3 ->
           new Command.SetData(
               ValueCodec.readPath(in),

@@ -287,6 +287,10 @@ public final class Znode {
         kind);
   }
 
+  public Znode withLifetime(Lifetime lifetime) {
+    return restore(data().orElse(null), contentType, acl, lifetime, stat(), childCreations);
+  }
+
   /** Returns a copy with new child counters and pzxid. */
   Znode withChildren(int newChildCreations, int newNumChildren, long newPzxid) {
     return new Znode(

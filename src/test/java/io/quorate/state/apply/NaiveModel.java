@@ -402,7 +402,11 @@ final class NaiveModel {
               put.parents());
         }
         requireExists(path, put.precondition());
-        return setData(path, put.data(), put.contentType(), put.precondition());
+        return put.lifetimeScope() == Command.LifetimeScope.ANY_ZNODE
+                && !put.lifetime().equals(node(path).lifetime)
+                && !(put.precondition() instanceof Precondition.Absent)
+            ? changeLifetime(path, put)
+            : setData(path, put.data(), put.contentType(), put.precondition());
       }
       case Command.SetData s -> {
         return setData(s.path().toString(), s.data(), s.contentType(), s.precondition());
@@ -574,6 +578,33 @@ final class NaiveModel {
     events.add("CREATED " + path + " v0");
     events.add("CHILDREN " + parent + " v" + cversion(parent));
     return "created " + path + " " + stat(path);
+  }
+
+  private String changeLifetime(String path, Command.Put put) {
+    Node old = node(path);
+    if (old.lifetime instanceof Lifetime.Ttl before && put.lifetime() instanceof Lifetime.Ttl ttl) {
+      if (ttl.ttlMs() < before.ttlMs()) {
+        validateDelete(path, Precondition.NONE);
+      }
+      String result = setData(path, put.data(), put.contentType(), put.precondition());
+      old.lifetime = ttl;
+      return result;
+    }
+    validateDelete(path, put.precondition());
+    if (!children(path).isEmpty()) {
+      throw new Rejection(ErrorCode.NOTEMPTY);
+    }
+    remove(path);
+    create(
+        parent(path),
+        path.substring(path.lastIndexOf('/') + 1),
+        Command.Naming.EXACT,
+        put.data(),
+        put.contentType(),
+        new Acl(old.acl),
+        put.lifetime(),
+        Command.Parents.REQUIRED);
+    return "updated " + path + " " + stat(path);
   }
 
   private String setData(

@@ -248,7 +248,8 @@ public final class RandomCommands {
               precondition(),
               pick(ACLS),
               lifetime(session),
-              parents());
+              parents(),
+              pick(List.of(Command.LifetimeScope.values())));
       case 9, 10, 11 -> new Command.SetData(path(), data(), contentType(), precondition());
       case 12, 13, 14 -> new Command.Delete(path(), precondition());
       case 15 -> new Command.DeleteTree(path(), precondition());

@@ -174,14 +174,16 @@ public final class Api {
   @Param(
       name = "mode",
       description =
-          "Create mode of a new znode. An ephemeral znode is deleted when its session expires or is"
-              + " closed. A container is deleted some time after its last child is deleted.",
+          "An ephemeral znode is deleted when its session expires or is closed, and a container"
+              + " some time after its last child. PUT also gives an existing znode this mode, by"
+              + " deleting and creating it in one step. Without mode and ttl, a new znode is"
+              + " persistent and an existing one keeps its lifetime.",
       oneOf = {"persistent", "ephemeral", "container"})
   @Param(
       name = "ttl",
       description =
-          "TTL of a new persistent znode, such as 30s. The znode is deleted once it has no children"
-              + " and its data has not been set for this long.")
+          "TTL of a persistent znode, such as 30s. The znode is deleted once it has no children and"
+              + " its data has not been set for this long. PUT also sets it on an existing znode.")
   @Param(name = "parents", description = "Also creates missing parent znodes.", type = "boolean")
   @Param(
       name = "acl",

@@ -11,6 +11,7 @@ import io.quorate.state.Command;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Precondition;
 import io.quorate.state.mvcc.Txn;
+import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.Lifetime;
@@ -45,7 +46,7 @@ final class TransactionReader {
           "acl",
           "parents");
   private static final Set<String> SET_FIELDS =
-      Set.of("set", "data", "dataBase64", "contentType", "version", "etag");
+      Set.of("set", "data", "dataBase64", "contentType", "version", "etag", "mode", "ttl");
   private static final Set<String> SET_ACL_FIELDS = Set.of("setAcl", "acl");
   private static final Set<String> DELETE_FIELDS = Set.of("delete", "version", "etag", "recursive");
   private static final Set<String> CHECK_FIELDS = Set.of("check", "version");
@@ -171,8 +172,7 @@ final class TransactionReader {
     }
     if (json.has("set")) {
       JsonFields.requireObject(json, "an operation", SET_FIELDS);
-      Bytes data = data(json);
-      return new Command.SetData(path(json, "set"), data, contentType(json), precondition(json));
+      return parseSet(json);
     }
     if (json.has("setAcl")) {
       JsonFields.requireObject(json, "an operation", SET_ACL_FIELDS);
@@ -248,6 +248,37 @@ final class TransactionReader {
         throw Problem.badArguments("the root znode already exists").with("path", "/");
       }
     }
+    Lifetime lifetime = parseLifetime(json);
+    return new Command.Create(
+        parent,
+        name,
+        sequential ? Command.Naming.SEQUENTIAL : Command.Naming.EXACT,
+        data(json),
+        contentType(json),
+        json.has("acl") ? Json.readAcl(json.get("acl")) : defaultAcls.defaultFor(caller),
+        lifetime,
+        defaultAcls.parents(JsonFields.flag(json, "parents", false), caller));
+  }
+
+  private Command.Op parseSet(JsonNode json) {
+    Bytes data = data(json);
+    ZPath path = path(json, "set");
+    Precondition precondition = precondition(json);
+    if (!json.has("mode") && !json.has("ttl")) {
+      return new Command.SetData(path, data, contentType(json), precondition);
+    }
+    return new Command.Put(
+        path,
+        data,
+        contentType(json),
+        precondition.equals(Precondition.NONE) ? new Precondition.Version(-1) : precondition,
+        Acl.OPEN, // unused, because the precondition requires an existing znode
+        parseLifetime(json),
+        Command.Parents.REQUIRED,
+        Command.LifetimeScope.ANY_ZNODE);
+  }
+
+  private Lifetime parseLifetime(JsonNode json) {
     String mode = JsonFields.text(json, "mode", "persistent");
     if (!ZnodeWrites.MODES.contains(mode)) {
       throw Problem.badArguments(
@@ -258,17 +289,7 @@ final class TransactionReader {
               + "\"");
     }
     String ttl = JsonFields.text(json, "ttl", "");
-    Lifetime lifetime =
-        ZnodeWrites.lifetime(mode, ttl.isEmpty() ? null : ZnodeWrites.parseTtl(ttl), session);
-    return new Command.Create(
-        parent,
-        name,
-        sequential ? Command.Naming.SEQUENTIAL : Command.Naming.EXACT,
-        data(json),
-        contentType(json),
-        json.has("acl") ? Json.readAcl(json.get("acl")) : defaultAcls.defaultFor(caller),
-        lifetime,
-        defaultAcls.parents(JsonFields.flag(json, "parents", false), caller));
+    return ZnodeWrites.lifetime(mode, ttl.isEmpty() ? null : ZnodeWrites.parseTtl(ttl), session);
   }
 
   private static ZPath path(JsonNode json, String name) {

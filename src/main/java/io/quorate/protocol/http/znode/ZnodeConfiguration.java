@@ -25,7 +25,8 @@ class ZnodeConfiguration {
    * Builds Jackson's serializers during startup, so that the first write does not wait for them.
    */
   ZnodeConfiguration() {
-    var sample = new Written("/", "0x0", new StatDocument(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0));
+    var sample =
+        new Written("/", "0x0", new StatDocument(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, null, null));
     Thread.ofPlatform().name("quorate-json-warm-up").daemon().start(() -> Json.bytes(sample));
   }
 

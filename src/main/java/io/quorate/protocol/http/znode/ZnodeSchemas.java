@@ -50,6 +50,8 @@ final class ZnodeSchemas {
   private static final String MASKED =
       "true if the value is a secret and was left out; otherwise absent.";
 
+  private static final String TTL_MS = "The TTL in milliseconds, if the znode has one.";
+
   private ZnodeSchemas() {}
 
   @Api.Sample(name = "stat", value = STAT_EXAMPLE)
@@ -80,8 +82,17 @@ final class ZnodeSchemas {
       long ephemeralOwner,
       int dataLength,
       int numChildren,
-      long pzxid) {
+      long pzxid,
+      @Schema(
+              description = "Present only in view=stat, as is ttlMs.",
+              allowableValues = {"persistent", "ephemeral", "container"})
+          @Nullable String mode,
+      @Schema(description = TTL_MS) @Nullable Long ttlMs) {
     static StatDocument of(Stat stat) {
+      return of(stat, null, null);
+    }
+
+    static StatDocument of(Stat stat, @Nullable String mode, @Nullable Long ttlMs) {
       return new StatDocument(
           stat.czxid(),
           stat.mzxid(),
@@ -93,7 +104,9 @@ final class ZnodeSchemas {
           stat.ephemeralOwner(),
           stat.dataLength(),
           stat.numChildren(),
-          stat.pzxid());
+          stat.pzxid(),
+          mode,
+          ttlMs);
     }
   }
 
@@ -108,6 +121,8 @@ final class ZnodeSchemas {
           @Nullable String dataBase64,
       @Schema(description = MASKED) @Nullable Boolean secret,
       @Nullable String contentType,
+      @Schema(allowableValues = {"persistent", "ephemeral", "container"}) String mode,
+      @Schema(description = TTL_MS) @Nullable Long ttlMs,
       StatDocument stat) {}
 
   @Api.Sample(
@@ -303,10 +318,11 @@ final class ZnodeSchemas {
           int version,
       @Schema(description = "set, delete: the expected ETag, instead of version.") String etag,
       @Schema(
-              description = "create: the create mode. Default: persistent.",
+              description =
+                  "create, set: the mode, as in a PUT. A new znode is persistent by default.",
               allowableValues = {"persistent", "ephemeral", "container"})
           String mode,
-      @Schema(description = "create: a TTL, e.g. 30s.") String ttl,
+      @Schema(description = "create, set: a TTL, e.g. 30s.") String ttl,
       @Schema(description = "create: appends a 10-digit sequence number to the name.")
           boolean sequential,
       @Schema(description = "create: creates missing parents.") boolean parents,

@@ -89,12 +89,29 @@ final class ZnodeViews {
                   data.base64(),
                   isMasked ? true : null,
                   node.contentType().orElse(null),
+                  mode(node),
+                  ttlMs(node),
                   StatDocument.of(node.stat()));
             });
   }
 
   static Response stat(ReadView view, Znode node) {
-    return Response.of(200).zxid(view.zxid()).json(StatDocument.of(node.stat()));
+    return Response.of(200)
+        .zxid(view.zxid())
+        .json(StatDocument.of(node.stat(), mode(node), ttlMs(node)));
+  }
+
+  private static String mode(Znode node) {
+    return switch (node.lifetime()) {
+      case Lifetime.Persistent persistent -> "persistent";
+      case Lifetime.Ttl ttl -> "persistent";
+      case Lifetime.Ephemeral ephemeral -> "ephemeral";
+      case Lifetime.Container container -> "container";
+    };
+  }
+
+  private static @Nullable Long ttlMs(Znode node) {
+    return node.lifetime() instanceof Lifetime.Ttl ttl ? ttl.ttlMs() : null;
   }
 
   static Response acl(ReadView view, Znode node, boolean isAdmin) {

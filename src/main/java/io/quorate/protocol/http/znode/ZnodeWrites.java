@@ -16,9 +16,11 @@ import io.quorate.protocol.http.handler.LockoutGuard;
 import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Written;
+import io.quorate.server.Coordinator;
 import io.quorate.server.WriteResult;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
@@ -45,6 +47,7 @@ final class ZnodeWrites {
   private final CommandSubmitter submitter;
   private final DefaultAcls defaultAcls;
   private final LockoutGuard lockoutGuard;
+  private final Coordinator coordinator;
 
   ZnodeWrites(
       HttpAuthenticator httpAuthenticator,
@@ -52,7 +55,9 @@ final class ZnodeWrites {
       StateReader stateReader,
       CommandSubmitter submitter,
       DefaultAcls defaultAcls,
-      LockoutGuard lockoutGuard) {
+      LockoutGuard lockoutGuard,
+      Coordinator coordinator) {
+    this.coordinator = coordinator;
     this.httpAuthenticator = httpAuthenticator;
     this.bodyReader = bodyReader;
     this.stateReader = stateReader;
@@ -75,6 +80,7 @@ final class ZnodeWrites {
     byte[] body = bodyReader.readData(request);
     Precondition expected = withUnmodifiedSince(request, target, body, precondition);
     CommandSubmitter.WriteOptions writeContext = submitter.writeOptions(request, target, body);
+    Lifetime lifetime = createOptions.lifetime(writeContext.session());
     var put =
         new Command.Put(
             path,
@@ -82,9 +88,29 @@ final class ZnodeWrites {
             type,
             expected,
             createOptions.acl,
-            createOptions.lifetime(writeContext.session()),
-            createOptions.parents);
+            lifetime,
+            createOptions.parents,
+            target.parameter("mode") == null && createOptions.ttl == null
+                    || expected instanceof Precondition.Absent
+                ? Command.LifetimeScope.NEW_ZNODE
+                : scopeOfNamedLifetime(path, lifetime));
     return writeResponse(submitter.submit(writeContext, put));
+  }
+
+  /**
+   * Until an upgrade is finalized, a put that leaves no existing znode with another lifetime is
+   * submitted as a command that older members know. Any other is rejected as unsupported.
+   */
+  private Command.LifetimeScope scopeOfNamedLifetime(ZPath path, Lifetime lifetime) {
+    if (coordinator.state().level() >= FormatLevel.PUT_LIFETIME) {
+      return Command.LifetimeScope.ANY_ZNODE;
+    }
+    State state = stateReader.linearizableState();
+    Znode node = state.find(path);
+    return state.level() < FormatLevel.PUT_LIFETIME
+            && (node == null || node.lifetime().equals(lifetime))
+        ? Command.LifetimeScope.NEW_ZNODE
+        : Command.LifetimeScope.ANY_ZNODE;
   }
 
   /**
@@ -212,7 +238,7 @@ final class ZnodeWrites {
   static final List<String> MODES = List.of("persistent", "ephemeral", "container");
 
   /**
-   * Returns the lifetime of a new znode.
+   * Returns the lifetime that {@code mode} and {@code ttl} name.
    *
    * @param mode one of {@link #MODES}
    * @param session the session that would own an ephemeral znode, or 0

@@ -1,0 +1,152 @@
+package io.quorate.protocol.http.znode;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.quorate.protocol.http.RawHttpClient;
+import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/** Tests a write that names a lifetime for an existing znode. */
+class PutLifetimeHttpTest extends ZnodeTestBase {
+  private final String target = uniqueTarget();
+
+  @Test
+  void restartedServiceKeepsItsZnodeWhenTheOldSessionCloses() {
+    JsonNode crashed = openSession();
+    JsonNode restarted = openSession();
+    with(crashed).put(target + "?mode=ephemeral", "old");
+
+    RawResponse takeover = with(restarted).put(target + "?mode=ephemeral", "new");
+    close(crashed);
+
+    assertThat(takeover.status()).isEqualTo(200);
+    assertThat(takeover.header("Quorate-Ephemeral-Owner"))
+        .isEqualTo(restarted.path("id").asString());
+    assertThat(http().get(target).text()).isEqualTo("new");
+    close(restarted);
+    assertThat(http().get(target).status()).isEqualTo(404);
+  }
+
+  @Test
+  void sameLifetimeOrNoneIsAnUpdate() {
+    RawHttpClient owner = with(openSession());
+    owner.put(target + "?mode=ephemeral", "1");
+
+    owner.put(target + "?mode=ephemeral", "2");
+    http().put(target, "3");
+
+    assertThat(stat().path("version").asInt()).isEqualTo(2);
+    assertThat(stat().path("mode").asString()).isEqualTo("ephemeral");
+  }
+
+  @Test
+  void anotherTtlReplacesTheOldOneInPlace() {
+    http().put(target + "?ttl=1h", "");
+
+    http().put(target + "?ttl=2h", "");
+
+    assertThat(stat().path("ttlMs").asLong()).isEqualTo(7_200_000);
+    assertThat(http().get(target + "?view=node").json().path("ttlMs").asLong())
+        .isEqualTo(7_200_000);
+    assertThat(stat().path("version").asInt()).isEqualTo(1);
+    http().put(target + "?ttl=10ms", "");
+    await().until(() -> http().get(target).status() == 404);
+  }
+
+  @Test
+  void ttlMakesAPersistentZnodeExpire() {
+    http().put(target, "");
+
+    assertThat(http().put(target + "?ttl=10ms", "").status()).isEqualTo(200);
+
+    await().until(() -> http().get(target).status() == 404);
+  }
+
+  @Test
+  void transactionSetsTheLifetimeOfAnExistingZnodeOnly() {
+    String body = "{\"then\":[{\"set\":\"%s\",\"ttl\":\"1h\"}]}".formatted(path(target));
+    assertThat(json().post("/txn", body).code()).isEqualTo("NONODE");
+    http().put(target, "");
+
+    assertThat(json().post("/txn", body).status()).isEqualTo(200);
+
+    assertThat(stat().path("ttlMs").asLong()).isEqualTo(3_600_000);
+  }
+
+  @Test
+  void takeoverKeepsTheAcl() {
+    http().as("web:pw").put(target + "?acl=creator", "");
+
+    http().as("web:pw").put(target + "?mode=container", "");
+
+    assertThat(http().get(target).status()).isEqualTo(401);
+  }
+
+  @Test
+  void takeoverAndShorterTtlRequirePermissionsOnTheParent() {
+    http().put(target + "/child?parents=true&ttl=1h", "kept");
+
+    setAcl("\"read\",\"admin\",\"create\"");
+    assertThat(http().put(target + "/child?mode=persistent", "").code()).isEqualTo("NOAUTH");
+    assertThat(http().put(target + "/child?ttl=1s", "").code()).isEqualTo("NOAUTH");
+    setAcl("\"read\",\"admin\",\"delete\"");
+    assertThat(http().put(target + "/child?mode=persistent", "").code()).isEqualTo("NOAUTH");
+
+    assertThat(http().get(target + "/child").text()).isEqualTo("kept");
+  }
+
+  @Test
+  void preconditionsApplyToTheOldZnode() {
+    http().put(target, "kept");
+
+    assertThat(http().with("If-None-Match", "*").put(target + "?ttl=1h", "").status())
+        .isEqualTo(412);
+    assertThat(http().put(target + "?ttl=1h&version=7", "").status()).isEqualTo(412);
+
+    assertThat(stat().has("ttlMs")).isFalse();
+  }
+
+  @Test
+  void parentLockNodeAndQueueItemKeepTheirLifetime() {
+    json().post("/locks" + path(target) + "/lock", "{\"ttl\":\"15s\"}");
+    http().post("/queues" + path(target) + "/queue", "item");
+
+    for (String fixed :
+        new String[] {target, firstChild(target + "/lock"), firstChild(target + "/queue/ready")}) {
+      assertThat(http().put(fixed + "?ttl=1h", "").status()).as(fixed).isEqualTo(409);
+    }
+  }
+
+  private void setAcl(String permissions) {
+    String acl = "{\"acl\":[{\"scheme\":\"world\",\"id\":\"anyone\",\"perms\":[%s]}]}";
+    assertThat(json().put(target + "?view=acl", acl.formatted(permissions)).status())
+        .isEqualTo(200);
+  }
+
+  private JsonNode stat() {
+    return http().get(target + "?view=stat").json();
+  }
+
+  private static String firstChild(String parent) {
+    return parent + "/" + childNames(http().get(parent + "?view=children")).getFirst();
+  }
+
+  private static RawHttpClient json() {
+    return http().with("Content-Type", "application/json");
+  }
+
+  private static JsonNode openSession() {
+    return json().post("/sessions", "{\"timeout\":\"10m\"}").json();
+  }
+
+  private static RawHttpClient with(JsonNode session) {
+    return http().with("Quorate-Session", session.path("token").asString());
+  }
+
+  private static void close(JsonNode session) {
+    assertThat(with(session).delete("/sessions/" + session.path("id").asString()).status())
+        .isEqualTo(204);
+  }
+}
