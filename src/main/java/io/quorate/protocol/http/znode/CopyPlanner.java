@@ -27,7 +27,7 @@ final class CopyPlanner {
   private final ZPath to;
   private final List<Command.Op> creations = new ArrayList<>();
   private final SequenceCounters sequences = new SequenceCounters();
-  private final List<Command.Op> sequenceOperations;
+  private final List<Command.Op> copyOperations;
   private final List<Command.Op> deletions = new ArrayList<>();
   private long bytes;
 
@@ -73,7 +73,9 @@ final class CopyPlanner {
               add(state, caller, path, node, Command.Parents.REQUIRED);
               return true;
             });
-    sequenceOperations = sequences.operations(state);
+    var operations = new ArrayList<>(creations);
+    operations.addAll(sequences.operations(state));
+    copyOperations = DeferredAcls.rewrite(operations, caller.identities());
   }
 
   private void add(
@@ -122,9 +124,7 @@ final class CopyPlanner {
   }
 
   List<Command.Op> copyOperations() {
-    var operations = new ArrayList<>(creations);
-    operations.addAll(sequenceOperations);
-    return operations;
+    return new ArrayList<>(copyOperations);
   }
 
   /**

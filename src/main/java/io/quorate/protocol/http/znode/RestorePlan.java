@@ -14,8 +14,8 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * their ancestors are not deleted.
  *
  * @param operations deletes first, then creates and updates with parents before children, then
- *     sequence counter updates
+ *     sequence counter updates, then {@link DeferredAcls}
  * @param changes the deletes, creates and updates by path, as listed in the response
  */
 record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
@@ -102,7 +102,8 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
     }
     checkChangeCount(plan.operations.size());
     plan.operations.addAll(sequences.operations(current));
-    return plan;
+    return new RestorePlan(
+        DeferredAcls.rewrite(plan.operations, caller.identities()), plan.changes);
   }
 
   private static void checkChangeCount(int changes) {
@@ -190,23 +191,22 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
    * @param zxid the zxid of the restore
    */
   static List<RestoreChange> changes(Outcome.MultiResult multi, long zxid) {
-    var changes = new ArrayList<RestoreChange>();
-    Optional<ZPath> lastDataUpdate = Optional.empty();
+    var changes = new LinkedHashSet<RestoreChange>(); // a deferred ACL is set twice
+    var updatedData = new HashSet<ZPath>();
     for (Outcome outcome : multi.results()) {
       switch (outcome) {
         case Outcome.Created created -> changes.add(document("create", created.path()));
         case Outcome.Deleted deleted -> changes.add(document("delete", deleted.path()));
+        case Outcome.Updated updated when updated.stat().czxid() == zxid -> {} // a deferred ACL
         case Outcome.Updated updated -> {
           // A znode's data is restored before its ACL; see restoreZnode.
-          boolean isData =
-              updated.stat().mzxid() == zxid && !lastDataUpdate.equals(Optional.of(updated.path()));
+          boolean isData = updated.stat().mzxid() == zxid && updatedData.add(updated.path());
           changes.add(document(isData ? "set" : "acl", updated.path()));
-          lastDataUpdate = isData ? Optional.of(updated.path()) : lastDataUpdate;
         }
         case Outcome.Counted counted -> {} // see SequenceCounters
         default -> throw new IllegalStateException("unexpected outcome of a restore: " + outcome);
       }
     }
-    return changes;
+    return List.copyOf(changes);
   }
 }

@@ -48,6 +48,28 @@ class CopyHttpTest extends ZnodeTestBase {
     assertThat(http().get(target + "/a/other").status()).isEqualTo(404);
   }
 
+  @Test
+  void restoreRefillsReadOnlyFolders() {
+    String target = uniqueTarget();
+    RawHttpClient admin = http().as("admin:secret");
+    String acl = "[{\"scheme\":\"world\",\"id\":\"anyone\",\"perms\":[\"%s\"]}]";
+    admin.put(target + "/a/b?parents=true", "frozen");
+    admin.put(target + "/a?view=acl", acl.formatted("read"));
+    String before = admin.put(target + "?view=acl", acl.formatted("read")).header("Quorate-Zxid");
+    admin.put(target + "?view=acl", acl.formatted("all"));
+    admin.delete(target + "/a?recursive=true");
+    String restore = "{\"path\":\"%s\",\"at\":\"%s\"}".formatted(path(target), before);
+
+    RawResponse restored = withIdempotencyKey(target).post("/restore", restore);
+    RawResponse replayed = withIdempotencyKey(target).post("/restore", restore);
+
+    assertThat(restored.json().path("changes")).as(restored.toString()).hasSize(3);
+    assertThat(replayed.json().path("changes")).isEqualTo(restored.json().path("changes"));
+    assertThat(http().get(target + "/a/b").text()).isEqualTo("frozen");
+    assertThat(http().put(target + "/c", "").code()).isEqualTo("NOAUTH");
+    assertThat(http().put(target + "/a/c", "").code()).isEqualTo("NOAUTH");
+  }
+
   /** A retry after a lost response finds the source already moved, or nothing left to restore. */
   @Test
   void moveAndRestoreAreReplayedForSameIdempotencyKey() {
