@@ -113,7 +113,7 @@ final class ConsulExport {
       throw importError(fileName + " is truncated: its JSON array is not closed; export it again");
     } catch (JacksonException e) {
       String line = e.getLocation() == null ? "" : "line " + e.getLocation().getLineNr() + " of ";
-      throw importError(line + fileName + " is not valid JSON: " + e.getOriginalMessage());
+      throw importError(line + fileName + " is not valid JSON: " + CliJson.reason(e));
     }
     if (entryNumber == 0) {
       throw importError(

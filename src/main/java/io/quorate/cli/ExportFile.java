@@ -2,9 +2,12 @@ package io.quorate.cli;
 
 import io.quorate.cli.SubtreePlan.DesiredState;
 import io.quorate.cli.client.CliException;
+import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.ProcessArguments;
 import io.quorate.cli.client.RemoteZnode;
 import io.quorate.migration.etcd.snapshot.EtcdSnapshot;
+import io.quorate.state.tree.IllegalPathException;
+import io.quorate.state.tree.ZPath;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import io.quorate.storage.files.TextFile;
 import java.io.Closeable;
@@ -58,6 +61,7 @@ final class ExportFile implements Closeable {
   private final String name;
   private Path source;
   private boolean isTempFile;
+  private boolean isConverted;
   private int flaggedKeyCount;
   private final String rootPath;
 
@@ -75,6 +79,7 @@ final class ExportFile implements Closeable {
     int line;
 
     int childCount;
+    boolean hasDescendants;
     int sequence;
     int maxSequenceSuffix = -1;
   }
@@ -130,6 +135,7 @@ final class ExportFile implements Closeable {
     boolean wasTempFile = isTempFile;
     source = Files.createTempFile("quorate", ".jsonl"); // readable only by its owner
     isTempFile = true;
+    isConverted = true;
     try {
       var consul = new ConsulExport(name);
       consul.convert(original, source);
@@ -186,6 +192,7 @@ final class ExportFile implements Closeable {
           if (!znode.equals(rootPath)) {
             Entry parent = entryFor(RemoteZnode.parentPath(znode));
             parent.childCount++;
+            markAncestors(znode);
             Matcher matcher = SEQUENTIAL_NAME.matcher(znode);
             if (matcher.matches()) {
               parent.maxSequenceSuffix =
@@ -210,6 +217,14 @@ final class ExportFile implements Closeable {
       entries.put(ancestor, new Entry());
     }
     return Objects.requireNonNull(entries.get(znode));
+  }
+
+  private void markAncestors(String znode) {
+    for (String ancestor = RemoteZnode.parentPath(znode);
+        !entryFor(ancestor).hasDescendants;
+        ancestor = RemoteZnode.parentPath(ancestor)) {
+      entryFor(ancestor).hasDescendants = true;
+    }
   }
 
   /** Calls {@code visitor} for each znode. */
@@ -238,11 +253,10 @@ final class ExportFile implements Closeable {
                 lineNumber,
                 "has an incomplete JSON object: use \"jq -c .\" to write one object per line");
           } catch (JacksonException e) {
-            // The parser's message can quote a value.
-            String reason = String.valueOf(e.getOriginalMessage()).replaceFirst("(?s) *['(].*", "");
             String column =
                 e.getLocation() == null ? "" : " at column " + e.getLocation().getColumnNr();
-            throw invalidLine(lineNumber, "is not a single JSON object: " + reason + column);
+            throw invalidLine(
+                lineNumber, "is not a single JSON object: " + CliJson.reason(e) + column);
           }
           handler.handle(lineNumber, document);
         }
@@ -259,7 +273,11 @@ final class ExportFile implements Closeable {
       throw invalidLine(lineNumber, "is not an export record: it has no \"path\" field");
     }
     String path = line.path("path").asString("").replaceFirst("^/", "").replaceFirst("/$", "");
-    return path.isEmpty() ? rootPath : RemoteZnode.childPath(rootPath, path);
+    try {
+      return path.isEmpty() ? rootPath : ZPath.of(RemoteZnode.childPath(rootPath, path)).toString();
+    } catch (IllegalPathException e) {
+      throw invalidLine(lineNumber, "has an invalid path: " + e.getMessage());
+    }
   }
 
   /** Validates a line and returns the znode state that it describes. */
@@ -335,6 +353,18 @@ final class ExportFile implements Closeable {
   boolean contains(String znode) {
     Entry entry = entries.get(znode);
     return entry != null && entry.line > 0;
+  }
+
+  boolean hasDescendants(String znode) {
+    Entry entry = entries.get(znode);
+    return entry != null && entry.hasDescendants;
+  }
+
+  /** Names the line of {@code znode} for an error message. A Consul export has no such lines. */
+  String origin(String znode) {
+    return isConverted || !contains(znode)
+        ? znode
+        : "line %d of %s (%s)".formatted(entryFor(znode).line, name, znode);
   }
 
   /** The znodes that were secret in the exporting cluster. */

@@ -8,6 +8,7 @@ import io.quorate.cli.subtree.FileTree;
 import io.quorate.cli.subtree.SubtreeReader;
 import io.quorate.cli.subtree.TransactionBuilder;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -35,12 +36,14 @@ final class PlanApplyCommands {
     @Parameters(index = "1", paramLabel = "PATH", description = "Root of the subtree.")
     String path;
 
-    @Option(names = "--delete", description = "Delete znodes that have no corresponding file.")
+    @Option(
+        names = "--delete",
+        description = "Delete znodes that have no corresponding file, and the values of folders.")
     boolean delete;
 
     /** Prints the differences and returns the transaction that reconciles them. */
     TransactionBuilder compare() {
-      var changes = new TransactionBuilder(null);
+      var changes = new TransactionBuilder(null, znode -> znode);
       CurrentSubtree current =
           CurrentSubtree.read(
               client(), path, SubtreeReader.Detail.VALUES, reveal.secrets(), anyPath -> true);
@@ -63,23 +66,36 @@ final class PlanApplyCommands {
             ignored.stream().limit(MAX_LISTED_FILES).collect(Collectors.joining(", ")),
             ignored.size() > MAX_LISTED_FILES ? " …" : "");
       }
-      PlanValidation.requireValid(this, changes);
       return changes;
     }
 
     private void deleteUnmatched(
         TransactionBuilder changes, CurrentSubtree current, FileTree files) {
+      // An ephemeral znode belongs to a running client, so it keeps its ancestors too.
+      var inUse = new HashSet<String>();
+      for (CurrentZnode znode : current.all()) {
+        String ancestor = znode.path();
+        while (znode.isEphemeral() && inUse.add(ancestor)) {
+          ancestor = RemoteZnode.parentPath(ancestor);
+        }
+      }
+      List<CurrentZnode> formerFiles =
+          current.all().stream()
+              .filter(znode -> znode.size() > 0 && !znode.isEphemeral())
+              .filter(znode -> files.isSubdirectory(znode.path()))
+              .toList();
       List<CurrentZnode> unmatched =
           current.all().stream()
-              .filter(znode -> !znode.isEphemeral() && !files.covers(znode.path()))
+              .filter(znode -> !inUse.contains(znode.path()) && !files.covers(znode.path()))
               .filter(znode -> !znode.path().matches("/zookeeper(/.*)?")) // every client needs it
               .toList();
-      if (!unmatched.isEmpty() && files.fileCount() == 0) {
+      if (files.fileCount() == 0 && !(unmatched.isEmpty() && formerFiles.isEmpty())) {
         // Probably an unmounted volume or a failed checkout.
         throw CliException.failed(
             "%s has no files, so everything under %s would be deleted; use quorate delete --recursive if that is intended"
                 .formatted(directory, path));
       }
+      formerFiles.forEach(znode -> set(changes, znode, new byte[0], null));
       unmatched.reversed().forEach(znode -> delete(changes, znode));
     }
   }
@@ -88,7 +104,9 @@ final class PlanApplyCommands {
   static final class Plan extends DirectoryCommand {
     @Override
     public Integer call() {
-      compare();
+      // A pipeline may plan with read-only credentials, and apply with others.
+      PlanValidation.dryRun(this, compare())
+          .ifPresent(denial -> warn("apply needs other credentials: " + denial.getMessage()));
       return Cli.EXIT_OK;
     }
   }
@@ -106,6 +124,7 @@ final class PlanApplyCommands {
       if (changes.isEmpty()) {
         return Cli.EXIT_OK;
       }
+      PlanValidation.requireApplicable(this, changes);
       confirm("Apply?", yes);
       printApplied(this, "applied", path, changes.commit(client()));
       return Cli.EXIT_OK;

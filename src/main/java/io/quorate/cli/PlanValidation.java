@@ -4,20 +4,50 @@ import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.subtree.TransactionBuilder;
+import io.quorate.cli.subtree.TransactionBuilder.Rejection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
-/** Validates the values of a plan against the cluster's rules, before anything is written. */
+/** Lets the cluster validate a plan, before anything is written. */
 final class PlanValidation {
   private PlanValidation() {}
+
+  /**
+   * Checks that the cluster would apply {@code changes}.
+   *
+   * @return the error, if the only known obstacle is a missing permission
+   * @throws CliException for any other rejection
+   */
+  static Optional<CliException> dryRun(CliCommand command, TransactionBuilder changes) {
+    Rejection rejection = changes.isEmpty() ? null : changes.dryRun(command.client()).orElse(null);
+    if (rejection == null) {
+      return Optional.empty();
+    }
+    requireValid(command, changes); // the dry run stops at the first violation
+    var error = CliException.failed(rejection.error().getMessage() + "; nothing was written");
+    return switch (rejection.kind()) {
+      case INVALID -> throw error;
+      case DENIED -> Optional.of(error);
+      case NOT_PREDICTABLE -> Optional.empty();
+    };
+  }
+
+  /** Like {@link #dryRun}, but also throws for a missing permission. */
+  static void requireApplicable(CliCommand command, TransactionBuilder changes) {
+    Optional<CliException> denial = dryRun(command, changes);
+    if (denial.isPresent()) {
+      throw denial.get();
+    }
+  }
 
   /**
    * Prints the violations of the values that {@code changes} would write.
    *
    * @throws CliException if there are any
    */
-  static void requireValid(CliCommand command, TransactionBuilder changes) {
+  private static void requireValid(CliCommand command, TransactionBuilder changes) {
     int invalidCount = 0;
     for (List<Map<String, Object>> values : changes.valuesInChunks()) {
       CliClient.Response response =

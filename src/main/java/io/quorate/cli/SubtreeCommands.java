@@ -7,6 +7,7 @@ import io.quorate.cli.client.ProcessArguments;
 import io.quorate.cli.client.RemoteZnode;
 import io.quorate.cli.client.Secrets;
 import io.quorate.cli.subtree.CurrentSubtree;
+import io.quorate.cli.subtree.FolderAcls;
 import io.quorate.cli.subtree.SubtreeReader;
 import io.quorate.cli.subtree.TransactionBuilder;
 import io.quorate.storage.files.OwnerOnlyFiles;
@@ -17,7 +18,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -289,8 +292,9 @@ final class SubtreeCommands {
     }
 
     private int readCount;
+    private boolean hasProvisionalAcls;
     private String zxid = "";
-    private int writtenCount;
+    private long writtenCount;
     private int transactionCount;
 
     @Override
@@ -312,23 +316,15 @@ final class SubtreeCommands {
                 exportFile::contains);
         markedSecrets = exportFile.secrets();
         warnOfUnmaskedSecrets();
-        var changes = new TransactionBuilder(this::commit);
-        exportFile.forEach(
-            (znode, desired) -> {
-              CurrentSubtree.CurrentZnode existing = current.find(znode);
-              reconcile(changes, znode, desired, existing);
-              // Each child that the import creates also increments the sequence counter.
-              int next =
-                  exportFile.nextSequence(znode)
-                      - (existing == null ? exportFile.childCount(znode) : 0);
-              if (next > (existing == null ? 0 : existing.sequence())) {
-                changes.advanceSequence(znode, next);
-              }
-              printer().progress(++readCount, exportFile.lineCount(), "znodes");
-            });
+        var folderAcls = new FolderAcls(client());
+        TransactionBuilder changes = plan(exportFile, current, folderAcls, this::validate);
         printSummary();
-        if (!changes.isEmpty()) {
-          commit(changes);
+        if (isDryRun || changes.isSplit()) {
+          validate(changes);
+        }
+        if (!isDryRun) {
+          // Several transactions are not atomic, so all of them have had a dry run by now.
+          write(changes.isSplit() ? plan(exportFile, current, folderAcls, this::commit) : changes);
         }
       } catch (IOException e) {
         throw CliException.failed(file + " cannot be read: " + CliException.reason(e));
@@ -341,6 +337,51 @@ final class SubtreeCommands {
       return Cli.EXIT_OK;
     }
 
+    /** Passes each full transaction to {@code onFull}, and returns the last one. */
+    private TransactionBuilder plan(
+        ExportFile exportFile,
+        CurrentSubtree current,
+        FolderAcls folderAcls,
+        Consumer<TransactionBuilder> onFull)
+        throws IOException {
+      var changes = new TransactionBuilder(onFull, exportFile::origin);
+      readCount = 0;
+      exportFile.forEach(
+          (znode, desired) -> {
+            CurrentSubtree.CurrentZnode existing = current.find(znode);
+            JsonNode acl = desired.attributes().get("acl");
+            Optional<JsonNode> provisional =
+                existing == null && acl != null && exportFile.hasDescendants(znode)
+                    ? folderAcls.provisional(acl)
+                    : Optional.empty();
+            reconcile(changes, znode, provisional.map(desired::withAcl).orElse(desired), existing);
+            if (acl != null && provisional.isPresent()) {
+              changes.deferAcl(znode, acl);
+              hasProvisionalAcls = true;
+            }
+            // Each child that the import creates also increments the sequence counter.
+            int next =
+                exportFile.nextSequence(znode)
+                    - (existing == null ? exportFile.childCount(znode) : 0);
+            if (next > (existing == null ? 0 : existing.sequence())) {
+              changes.advanceSequence(znode, next);
+            }
+            printer().progress(++readCount, exportFile.lineCount(), "znodes");
+          });
+      return changes;
+    }
+
+    private void validate(TransactionBuilder transaction) {
+      PlanValidation.requireApplicable(this, transaction);
+    }
+
+    private void write(TransactionBuilder changes) {
+      changes.addFinalAcls();
+      if (!changes.isEmpty()) {
+        commit(changes);
+      }
+    }
+
     private void warnOfUnmaskedSecrets() {
       int unmasked =
           markedSecrets.size() - Secrets.match(client(), List.copyOf(markedSecrets)).size();
@@ -350,13 +391,14 @@ final class SubtreeCommands {
     }
 
     private void commit(TransactionBuilder transaction) {
-      if (isDryRun) {
-        PlanValidation.requireValid(this, transaction);
-        return;
-      }
       try {
         zxid = transaction.commit(client());
       } catch (CliException e) {
+        if (transactionCount > 0 && hasProvisionalAcls) {
+          warn(
+              "new read-only folders may still grant you create and admin; delete them before you"
+                  + " import again");
+        }
         throw transactionCount == 0
             ? e
             : new CliException(
@@ -364,7 +406,7 @@ final class SubtreeCommands {
                 writtenCount + " znodes were written before the import failed: " + e.getMessage());
       }
       transactionCount++;
-      writtenCount += transaction.size();
+      writtenCount += transaction.writeCount();
     }
   }
 }

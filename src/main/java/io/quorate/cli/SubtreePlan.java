@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -36,6 +37,9 @@ abstract class SubtreePlan extends CliCommand {
   private int changed;
   private int deleted;
 
+  /** Whether the plan is complete, so that a further pass over the input prints nothing. */
+  private boolean isPrinted;
+
   /**
    * The changes to print. They are buffered, so that one request determines which are secret: a
    * listing cannot mark a znode that is new or empty.
@@ -56,7 +60,13 @@ abstract class SubtreePlan extends CliCommand {
    * @param attributes {@code contentType}, and for a new znode {@code acl}, {@code mode} and {@code
    *     ttl}
    */
-  record DesiredState(byte @Nullable [] data, Map<String, JsonNode> attributes) {}
+  record DesiredState(byte @Nullable [] data, Map<String, JsonNode> attributes) {
+    DesiredState withAcl(JsonNode acl) {
+      var changed = new LinkedHashMap<>(attributes);
+      changed.put("acl", acl);
+      return new DesiredState(data, changed);
+    }
+  }
 
   /**
    * Adds the operation, if any, that brings a znode to its desired state.
@@ -73,14 +83,20 @@ abstract class SubtreePlan extends CliCommand {
       created++;
       show("create", znode, ValueDiff.formatValue(bytes));
       changes.create(znode, bytes, desired.attributes);
-    } else if (!keepsExisting
-        && desired.data != null
-        && !requireReadable(current).hasData(client(), bytes)) {
-      changed++;
-      show("set", znode, valueDiff(current, bytes));
-      changes.set(
-          current, bytes, desired.attributes.getOrDefault("contentType", current.contentType()));
+    } else if (!keepsExisting && desired.data != null) {
+      JsonNode contentType = desired.attributes.getOrDefault("contentType", current.contentType());
+      if (!requireReadable(current).hasData(client(), bytes)
+          || !Objects.equals(contentType, current.contentType())) {
+        set(changes, current, bytes, contentType);
+      }
     }
+  }
+
+  void set(
+      TransactionBuilder changes, CurrentZnode znode, byte[] data, @Nullable JsonNode contentType) {
+    changed++;
+    show("set", znode.path(), valueDiff(znode, data));
+    changes.set(znode, data, contentType);
   }
 
   private String valueDiff(CurrentZnode current, byte[] bytes) {
@@ -112,6 +128,7 @@ abstract class SubtreePlan extends CliCommand {
 
   /** Prints the changes, and the number of creates, updates and deletes. */
   void printSummary() {
+    isPrinted = true;
     if (!cli.isJson()) {
       printListed();
       int hidden = count() - MAX_LISTED_CHANGES;
@@ -146,6 +163,9 @@ abstract class SubtreePlan extends CliCommand {
   }
 
   private void show(String change, String znode, String text) {
+    if (isPrinted) {
+      return;
+    }
     if (cli.isJson()) {
       var document = new LinkedHashMap<String, Object>();
       document.put("change", change);

@@ -40,7 +40,11 @@ public final class FileTree {
   private final Map<String, String> pathsByNfc = new HashMap<>();
 
   private final Set<String> seen = new HashSet<>();
+  private final Set<String> subdirectories = new HashSet<>();
   private final List<String> ignored = new ArrayList<>();
+
+  /** The znode paths of the hidden and the ignored files. */
+  private final Set<String> skipped = new HashSet<>();
 
   /**
    * Real paths of the directories being traversed, outermost first, to detect symbolic link cycles.
@@ -85,12 +89,19 @@ public final class FileTree {
     return tree;
   }
 
-  /** Whether {@code znode} has a file, or is at or under an ignored file. */
+  /** Whether {@code znode} has a file, or is at or under a hidden or ignored file. */
   public boolean covers(String znode) {
-    return seen.contains(znode)
-        || ignored.stream()
-            .anyMatch(
-                ignoredPath -> znode.equals(ignoredPath) || znode.startsWith(ignoredPath + "/"));
+    for (String path = znode; !path.equals("/"); path = RemoteZnode.parentPath(path)) {
+      if (skipped.contains(path)) {
+        return true;
+      }
+    }
+    return seen.contains(znode);
+  }
+
+  /** Whether {@code znode} stands for a directory other than the top one. */
+  public boolean isSubdirectory(String znode) {
+    return subdirectories.contains(znode);
   }
 
   public int fileCount() {
@@ -131,6 +142,9 @@ public final class FileTree {
     if (ancestors.contains(real)) {
       throw CliException.failed(directory + " is a symbolic link to one of its parent directories");
     }
+    if (!ancestors.isEmpty()) {
+      subdirectories.add(znode);
+    }
     ancestors.add(real);
     visitor.visit(znode, null);
     List<Path> files;
@@ -139,13 +153,14 @@ public final class FileTree {
     }
     for (Path file : files) {
       String name = ProcessArguments.fileName(file);
+      String child = resolveChild(znode, name);
       if (name.startsWith(".")) {
-        continue;
-      }
-      if (IGNORED_NAMES.matcher(name).matches()) {
-        ignored.add(RemoteZnode.childPath(znode, name));
+        skipped.add(child);
+      } else if (IGNORED_NAMES.matcher(name).matches()) {
+        skipped.add(child);
+        ignored.add(child);
       } else {
-        add(file, resolveChild(znode, name));
+        add(file, child);
       }
     }
     ancestors.removeLast();

@@ -2,6 +2,7 @@ package io.quorate.cli.subtree;
 
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
+import io.quorate.cli.client.CliClient.Response;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.RemoteZnode;
@@ -10,8 +11,12 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -34,29 +39,49 @@ public final class TransactionBuilder {
   private final @Nullable Consumer<TransactionBuilder> onFull;
   private final List<Map<String, Object>> conditions = new ArrayList<>();
   private final List<Map<String, Object>> operations = new ArrayList<>();
+  private final UnaryOperator<String> origin;
+
+  /** The operation that replaces the provisional ACL of each folder, by path. */
+  private final Map<Object, Map<String, Object>> finalAcls = new LinkedHashMap<>();
+
+  /** Size of the operations, including the final ACLs that a dry run adds to them. */
   private int bytes;
+
+  private int finalAclCount;
+  private boolean isSplit;
 
   /**
    * @param onFull commits the transaction before it exceeds the chunk limits, after which the
    *     builder starts a new one; null if all operations must be atomic
+   * @param origin names the input for a path, such as a line of a file, in an error message
    */
-  public TransactionBuilder(@Nullable Consumer<TransactionBuilder> onFull) {
+  public TransactionBuilder(
+      @Nullable Consumer<TransactionBuilder> onFull, UnaryOperator<String> origin) {
     this.onFull = onFull;
+    this.origin = origin;
   }
 
   public boolean isEmpty() {
     return operations.isEmpty();
   }
 
-  public int size() {
-    return operations.size();
+  /** Returns the number of znodes that the transaction creates or sets. */
+  public long writeCount() {
+    return operations.stream()
+        .filter(operation -> operation.containsKey("create") || operation.containsKey("set"))
+        .count();
   }
 
   private void add(Map<String, Object> operation) {
     if (onFull != null) {
       int size = CliJson.MAPPER.writeValueAsBytes(operation).length;
-      if (size() == MAX_CHUNK_OPERATIONS || !isEmpty() && bytes + size > MAX_CHUNK_BYTES) {
+      boolean isFull =
+          operations.size() + finalAclCount >= MAX_CHUNK_OPERATIONS
+              || bytes + size > MAX_CHUNK_BYTES;
+      if (isFull && !isEmpty() && !isCounterOfNewZnode(operation)) {
         List<Map<String, Object>> folders = removeTrailingFoldersOf(operation);
+        isSplit = true;
+        finalAclCount = 0;
         onFull.accept(this);
         conditions.clear();
         operations.clear();
@@ -68,10 +93,16 @@ public final class TransactionBuilder {
     operations.add(operation);
   }
 
+  /** Only the transaction that creates a znode may set its counter regardless of its ACL. */
+  private boolean isCounterOfNewZnode(Map<String, Object> operation) {
+    return operation.get("sequence") instanceof String path
+        && path.equals(operations.getLast().get("create"));
+  }
+
   /** A rule accepts an empty znode as a folder only in the transaction that gives it a child. */
   private List<Map<String, Object>> removeTrailingFoldersOf(Map<String, Object> next) {
     var folders = new ArrayList<Map<String, Object>>();
-    while (size() > 1 && createsFolderOf(operations.getLast(), descendantIn(next))) {
+    while (operations.size() > 1 && createsFolderOf(operations.getLast(), descendantIn(next))) {
       folders.addFirst(operations.removeLast());
     }
     return folders;
@@ -107,6 +138,14 @@ public final class TransactionBuilder {
     add(RemoteZnode.withData(operation, data));
   }
 
+  /** Records the ACL that {@link #addFinalAcls} gives to the znode that was just created. */
+  public void deferAcl(String path, JsonNode acl) {
+    Map<String, Object> update = Map.of("setAcl", path, "acl", acl);
+    finalAcls.put(path, update);
+    finalAclCount++;
+    bytes += CliJson.MAPPER.writeValueAsBytes(update).length;
+  }
+
   public void set(CurrentZnode before, byte[] data, @Nullable JsonNode contentType) {
     var operation = new LinkedHashMap<String, Object>();
     operation.put("set", before.path());
@@ -133,7 +172,7 @@ public final class TransactionBuilder {
    */
   public List<List<Map<String, Object>>> valuesInChunks() {
     var chunks = new ArrayList<List<Map<String, Object>>>();
-    var chunker = new TransactionBuilder(full -> chunks.add(List.copyOf(full.operations)));
+    var chunker = new TransactionBuilder(full -> chunks.add(List.copyOf(full.operations)), origin);
     var descendants =
         new TreeSet<>(operations.stream().map(TransactionBuilder::descendantIn).toList());
     for (Map<String, Object> operation : operations) {
@@ -151,22 +190,111 @@ public final class TransactionBuilder {
     return chunks;
   }
 
+  /** Whether the operations have needed more than one transaction. */
+  public boolean isSplit() {
+    return isSplit;
+  }
+
+  /** Adds the operations that replace the provisional ACLs. No operation may follow. */
+  public void addFinalAcls() {
+    var updates = List.copyOf(finalAcls.values());
+    finalAcls.clear();
+    if (isSplit) {
+      updates.forEach(this::add);
+    } else {
+      operations.addAll(updates);
+    }
+  }
+
   /**
    * Sends the transaction.
    *
    * @return the zxid of the transaction
-   * @throws CliException if a znode was modified concurrently, in which case nothing was applied
+   * @throws CliException if it was rejected, or a znode was modified concurrently
    */
   public String commit(CliClient client) {
-    JsonNode response =
-        client
-            .send(Request.of("POST", "/txn").json(Map.of("if", conditions, "then", operations)))
-            .json();
-    if (!response.path("succeeded").asBoolean(false)) {
+    return requireSuccess(send(client, operations, Map.of()), operations).path("zxid").asString("");
+  }
+
+  /**
+   * Lets a member predict the result of the transaction, as if it were the only one: earlier ones
+   * are represented by {@code parents}, and the final ACLs of its folders are included.
+   *
+   * @return empty if the transaction would be applied
+   */
+  public Optional<Rejection> dryRun(CliClient client) {
+    var complete = new ArrayList<>(operations);
+    operations.stream()
+        .map(operation -> finalAcls.get(operation.get("create")))
+        .filter(Objects::nonNull)
+        .forEach(complete::add);
+    Response response = send(client, complete, Map.of("dryRun", true));
+    try {
+      requireSuccess(response, complete);
+      return Optional.empty();
+    } catch (CliException e) {
+      String message = String.valueOf(e.getMessage());
+      if (response.status() == 400 && message.contains("\"dryRun\"")
+          || isSplit && message.contains("parents are missing")) {
+        return Optional.of(new Rejection(Rejection.Kind.NOT_PREDICTABLE, e));
+      }
+      boolean isDenied = message.endsWith("(NOAUTH)");
+      return Optional.of(
+          new Rejection(isDenied ? Rejection.Kind.DENIED : Rejection.Kind.INVALID, e));
+    }
+  }
+
+  /** The failure of a dry run. */
+  public record Rejection(Kind kind, CliException error) {
+    public enum Kind {
+      INVALID,
+      DENIED,
+      /** The member's release has no dry runs, or earlier transactions create too many parents. */
+      NOT_PREDICTABLE
+    }
+  }
+
+  private Response send(
+      CliClient client, List<Map<String, Object>> then, Map<String, Object> options) {
+    var body = new LinkedHashMap<>(options);
+    body.put("if", conditions);
+    body.put("then", then);
+    // The client gives up only the permission that it has granted itself.
+    boolean setsAcl = then.stream().anyMatch(operation -> operation.containsKey("setAcl"));
+    return client.sendUnchecked(
+        Request.of("POST", setsAcl ? "/txn?allow-lockout=true" : "/txn").json(body));
+  }
+
+  private JsonNode requireSuccess(Response response, List<Map<String, Object>> sent) {
+    try {
+      response.requireSuccess();
+    } catch (CliException e) {
+      int failed =
+          List.of(400, 409, 422).contains(response.status())
+              ? response.json().path("failed").asInt(-1)
+              : -1;
+      if (failed < 0 || failed >= sent.size()) {
+        throw e;
+      }
+      String reason =
+          String.valueOf(e.getMessage()).replaceFirst("^operation \\d+ of the transaction: ", "");
+      throw new CliException(
+          e.exitStatus(), origin.apply(pathOf(sent.get(failed))) + ": " + reason);
+    }
+    if (!response.json().path("succeeded").asBoolean(false)) {
       throw CliException.failed(
           "another client modified a znode concurrently; nothing was applied. Run the command"
               + " again");
     }
-    return response.path("zxid").asString("");
+    return response.json();
+  }
+
+  private static String pathOf(Map<String, Object> operation) {
+    return Stream.of("create", "set", "setAcl", "delete", "sequence")
+        .map(operation::get)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .map(String::valueOf)
+        .orElseThrow();
   }
 }
