@@ -8,6 +8,7 @@ import io.quorate.state.tree.Bytes;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -80,9 +81,10 @@ public final class EtcdPasswords {
     if (stored.salt().size() > 0) {
       return MessageDigest.isEqual(stored.hash().backingArray(), pbkdf2(password, stored.salt()));
     }
+    // Like etcd, compare only the bytes that bcrypt reads. Its older releases hashed longer ones.
     byte[] bytes = password.getBytes(UTF_8);
-    return bytes.length <= MAX_BCRYPT_BYTES
-        && BCrypt.checkpw(bytes, new String(stored.hash().backingArray(), ISO_8859_1));
+    byte[] prefix = Arrays.copyOf(bytes, Math.min(bytes.length, MAX_BCRYPT_BYTES));
+    return BCrypt.checkpw(prefix, new String(stored.hash().backingArray(), ISO_8859_1));
   }
 
   static Bytes random(int sizeBytes) {
