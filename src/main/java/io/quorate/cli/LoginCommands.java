@@ -58,6 +58,11 @@ final class LoginCommands {
           "signed in as "
               + names(identity, "jwt:")
               + (groups.isEmpty() ? "; no groups" : "; groups: " + groups));
+      if (grant.hasGroupOverage()) {
+        warn(
+            "the provider omitted your groups from the token, because you have too many (group"
+                + " overage); let it send only the groups that are assigned to the application");
+      }
       if (grant.refreshToken() == null) {
         warn(
             "the provider issued no refresh token, so the sign-in expires with the token;"

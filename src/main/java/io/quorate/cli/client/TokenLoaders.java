@@ -7,13 +7,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -107,18 +105,8 @@ final class TokenLoaders {
     return token;
   }
 
-  /** Reads the {@code exp} claim. Only the member verifies the token. */
   private static Optional<Long> expiresAtMs(String token) {
-    String[] parts = token.split("\\.", -1);
-    if (parts.length != 3) {
-      return Optional.empty();
-    }
-    try {
-      JsonNode expiry =
-          CliJson.MAPPER.readTree(Base64.getUrlDecoder().decode(parts[1])).path("exp");
-      return expiry.isNumber() ? Optional.of((long) (expiry.asDouble() * 1_000)) : Optional.empty();
-    } catch (IllegalArgumentException | JacksonException notJwt) {
-      return Optional.empty();
-    }
+    JsonNode expiry = JwtClaims.of(token).path("exp");
+    return expiry.isNumber() ? Optional.of((long) (expiry.asDouble() * 1_000)) : Optional.empty();
   }
 }

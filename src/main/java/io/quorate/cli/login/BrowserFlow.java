@@ -67,7 +67,9 @@ public final class BrowserFlow {
           validate(
               redirect.resolve(callback.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join()));
       return provider.toGrant(
-          provider.requestTokens(new AuthorizationCodeGrant(code, redirect, verifier)), null);
+          provider.requestTokens(new AuthorizationCodeGrant(code, redirect, verifier)),
+          scopes,
+          null);
     } catch (CompletionException timeout) {
       throw CliException.failed(
           "no sign-in within "
@@ -89,8 +91,7 @@ public final class BrowserFlow {
             .state(state)
             .codeChallenge(verifier, CodeChallengeMethod.S256);
     // Entra ID needs no prompt, and with one rejects users who rely on an administrator's consent.
-    boolean isEntraId = provider.metadata.getCustomParameter("cloud_instance_name") != null;
-    if (scopes.contains("offline_access") && !isEntraId) {
+    if (scopes.contains("offline_access") && !provider.isEntraId()) {
       request.prompt(new Prompt(Prompt.Type.CONSENT)); // OpenID Connect Core §11
     }
     return request.build().toURI();

@@ -1,5 +1,6 @@
 package io.quorate.cli.login;
 
+import com.nimbusds.oauth2.sdk.ErrorObject;
 import com.nimbusds.oauth2.sdk.Scope;
 import com.nimbusds.oauth2.sdk.TokenResponse;
 import com.nimbusds.oauth2.sdk.device.DeviceAuthorizationRequest;
@@ -20,6 +21,7 @@ import java.util.function.Consumer;
 /** The device authorization flow (RFC 8628), for a machine without a browser. */
 public final class DeviceFlow {
   private static final long SLOW_DOWN_SECONDS = 5;
+  private static final long MAX_BACKOFF_SECONDS = 30;
 
   private DeviceFlow() {}
 
@@ -31,6 +33,7 @@ public final class DeviceFlow {
     URI endpoint =
         Provider.requireSecure(
             "device authorization endpoint", provider.metadata.getDeviceAuthorizationEndpointURI());
+    provider.tokenEndpoint(); // an unusable one must not pass for an outage below
     // Keycloak enforces a client's PKCE setting here too. Providers ignore unknown parameters.
     var verifier = new CodeVerifier();
     CodeChallenge challenge = CodeChallenge.compute(CodeChallengeMethod.S256, verifier);
@@ -58,18 +61,44 @@ public final class DeviceFlow {
         waitedSeconds < device.getLifetime();
         waitedSeconds += intervalSeconds) {
       TimeUnit.SECONDS.sleep(intervalSeconds);
-      TokenResponse tokens =
-          provider.requestTokens(
-              new DeviceCodeGrant(device.getDeviceCode()),
-              Map.of("code_verifier", verifier.getValue()));
+      TokenResponse tokens;
+      try {
+        tokens = poll(provider, device, verifier);
+      } catch (CliException outage) {
+        // RFC 8628 §3.5: poll less often. The user may already have confirmed the code.
+        prompt.accept(outage.getMessage() + "; trying again");
+        intervalSeconds =
+            Math.max(intervalSeconds, Math.min(2 * intervalSeconds, MAX_BACKOFF_SECONDS));
+        continue;
+      }
       String error =
           tokens.indicatesSuccess() ? "" : tokens.toErrorResponse().getErrorObject().getCode();
       if ("slow_down".equals(error)) {
         intervalSeconds += SLOW_DOWN_SECONDS;
       } else if (!"authorization_pending".equals(error)) {
-        return provider.toGrant(tokens, null);
+        return provider.toGrant(tokens, scopes, null);
       }
     }
     throw CliException.failed("the code has expired; run \"quorate login --device\" again");
+  }
+
+  /**
+   * @throws CliException if the provider is unreachable, overloaded or failing
+   */
+  private static TokenResponse poll(
+      Provider provider, DeviceAuthorizationSuccessResponse device, CodeVerifier verifier) {
+    TokenResponse response =
+        provider.requestTokens(
+            new DeviceCodeGrant(device.getDeviceCode()),
+            List.of(),
+            Map.of("code_verifier", verifier.getValue()));
+    if (!response.indicatesSuccess()) {
+      ErrorObject error = response.toErrorResponse().getErrorObject();
+      int status = error.getHTTPStatusCode();
+      if (status >= 500 || status == 429 && !"slow_down".equals(error.getCode())) {
+        throw CliException.failed("the provider responded with status " + status);
+      }
+    }
+    return response;
   }
 }

@@ -4,6 +4,7 @@ import com.nimbusds.oauth2.sdk.AuthorizationGrant;
 import com.nimbusds.oauth2.sdk.ErrorObject;
 import com.nimbusds.oauth2.sdk.ParseException;
 import com.nimbusds.oauth2.sdk.RefreshTokenGrant;
+import com.nimbusds.oauth2.sdk.Scope;
 import com.nimbusds.oauth2.sdk.TokenRequest;
 import com.nimbusds.oauth2.sdk.TokenResponse;
 import com.nimbusds.oauth2.sdk.TokenRevocationRequest;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -83,10 +85,15 @@ public final class Provider {
   }
 
   Grant refresh(Grant grant) {
+    // Entra ID requires the scopes again. Other providers reject one that they have not granted.
+    List<String> scopes = Objects.requireNonNullElse(grant.scopes(), List.of());
     TokenResponse response =
-        requestTokens(new RefreshTokenGrant(new RefreshToken(grant.refreshToken())));
+        requestTokens(
+            new RefreshTokenGrant(new RefreshToken(grant.refreshToken())),
+            isEntraId() ? scopes : List.of(),
+            Map.of());
     if (response.indicatesSuccess()) {
-      return toGrant(response, grant.refreshToken());
+      return toGrant(response, scopes, grant.refreshToken());
     }
     ErrorObject error = response.toErrorResponse().getErrorObject();
     if (error.getCode() != null && List.of(400, 401, 403).contains(error.getHTTPStatusCode())) {
@@ -99,18 +106,30 @@ public final class Provider {
   }
 
   TokenResponse requestTokens(AuthorizationGrant grant) {
-    return requestTokens(grant, Map.of());
+    return requestTokens(grant, List.of(), Map.of());
   }
 
-  TokenResponse requestTokens(AuthorizationGrant grant, Map<String, String> parameters) {
-    URI endpoint = requireSecure("token endpoint", metadata.getTokenEndpointURI());
-    var request = new TokenRequest.Builder(endpoint, clientId, grant);
+  boolean isEntraId() {
+    return metadata.getCustomParameter("cloud_instance_name") != null;
+  }
+
+  URI tokenEndpoint() {
+    return requireSecure("token endpoint", metadata.getTokenEndpointURI());
+  }
+
+  TokenResponse requestTokens(
+      AuthorizationGrant grant, List<String> scopes, Map<String, String> parameters) {
+    var request = new TokenRequest.Builder(tokenEndpoint(), clientId, grant);
+    if (!scopes.isEmpty()) {
+      request.scope(Scope.parse(scopes));
+    }
     parameters.forEach(request::customParameter);
     return send(request.build().toHTTPRequest(), TokenResponse::parse);
   }
 
   /** The ID token is discarded: the member derives the user from the access token. */
-  Grant toGrant(TokenResponse response, @Nullable String previousRefreshToken) {
+  Grant toGrant(
+      TokenResponse response, List<String> scopes, @Nullable String previousRefreshToken) {
     if (!response.indicatesSuccess()) {
       throw signInFailure(response.toErrorResponse().getErrorObject());
     }
@@ -127,7 +146,8 @@ public final class Provider {
         Token.expiring(tokens.getAccessToken().getValue(), nowMs, expiresAtMs),
         tokens.getRefreshToken() == null
             ? previousRefreshToken
-            : tokens.getRefreshToken().getValue());
+            : tokens.getRefreshToken().getValue(),
+        scopes);
   }
 
   static URI requireSecure(String name, @Nullable URI url) {

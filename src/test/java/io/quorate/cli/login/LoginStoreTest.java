@@ -39,7 +39,8 @@ class LoginStoreTest {
         "https://login.example",
         "quorate",
         Token.expiring(token, nowMs.get(), nowMs.get() + 300_000),
-        "refresh");
+        "refresh",
+        List.of("openid"));
   }
 
   private LoginStore signedIn(UnaryOperator<Grant> refresher) {
@@ -115,6 +116,16 @@ class LoginStoreTest {
     store.remove(List.of(B));
 
     assertThatThrownBy(running::get).isInstanceOf(QuorateException.class);
+  }
+
+  @Test
+  void fileOfAnEarlierReleaseIsRead() throws IOException {
+    LoginStore store = signedIn(UnaryOperator.identity());
+    Path file = dir.resolve("tokens.json");
+    Files.writeString(file, Files.readString(file).replace(",\"scopes\":[\"openid\"]", ""));
+
+    assertThat(file).content().doesNotContain("scopes");
+    assertThat(token(store, A)).isEqualTo("first");
   }
 
   @Test

@@ -9,10 +9,13 @@ import com.nimbusds.oauth2.sdk.pkce.CodeChallengeMethod;
 import com.nimbusds.oauth2.sdk.pkce.CodeVerifier;
 import com.sun.net.httpserver.HttpServer;
 import io.quorate.cli.client.CliJson;
+import io.quorate.cli.client.TokenSource.Token;
 import io.quorate.testing.MemberProcess;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,20 +47,7 @@ class SignInFlowsTest {
 
   @Test
   void deviceFlowUsesPkce() throws Exception {
-    List<String> authorizations =
-        serve(
-            "/device_authorization",
-            Map.of(
-                "device_code",
-                "d",
-                "user_code",
-                "U",
-                "verification_uri",
-                issuer,
-                "expires_in",
-                60,
-                "interval",
-                1));
+    List<String> authorizations = serveDeviceAuthorization();
     List<String> polls = serve("/token", Map.of("access_token", "a", "token_type", "Bearer"));
 
     DeviceFlow.signIn(Provider.discover(issuer, "quorate"), SCOPES, prompt -> {});
@@ -69,6 +59,45 @@ class SignInFlowsTest {
         .contains(
             "code_challenge_method=S256",
             "code_challenge=" + CodeChallenge.compute(CodeChallengeMethod.S256, verifier));
+  }
+
+  @Test
+  void deviceFlowSurvivesAnOutageOfTheProvider() throws Exception {
+    serveDeviceAuthorization();
+    serve("/token", Map.of("access_token", "a", "token_type", "Bearer"), 503);
+    var prompts = new ArrayList<String>();
+
+    Grant grant = DeviceFlow.signIn(Provider.discover(issuer, "quorate"), SCOPES, prompts::add);
+
+    assertThat(grant.access().value()).isEqualTo("a");
+    assertThat(grant.scopes()).isEqualTo(SCOPES);
+    assertThat(prompts.getLast()).contains("status 503; trying again");
+  }
+
+  @Test
+  void everyRefreshRepeatsTheScopesOnlyAtEntraId() {
+    List<String> requests = serve("/token", Map.of("access_token", "a", "token_type", "Bearer"));
+
+    Provider.discover(issuer, "quorate").refresh(grant("{}"));
+    metadata.put("cloud_instance_name", "cloud.example");
+    Provider entraId = Provider.discover(issuer, "quorate");
+    entraId.refresh(entraId.refresh(grant("{}")));
+
+    assertThat(requests)
+        .map(request -> request.contains("scope=openid+offline_access"))
+        .containsExactly(false, true, true);
+  }
+
+  @Test
+  void groupOverageIsDetected() {
+    assertThat(grant("{\"_claim_names\":{\"groups\":\"src1\"}}").hasGroupOverage()).isTrue();
+    assertThat(grant("{\"hasgroups\":true}").hasGroupOverage()).isTrue();
+    assertThat(grant("{\"groups\":[]}").hasGroupOverage()).isFalse();
+  }
+
+  private Grant grant(String claims) {
+    String jwt = "e30." + Base64.getUrlEncoder().encodeToString(claims.getBytes(UTF_8)) + ".";
+    return new Grant(issuer, "quorate", Token.expiring(jwt, 0, 1), "r", SCOPES);
   }
 
   @Test
@@ -93,6 +122,22 @@ class SignInFlowsTest {
     }
   }
 
+  private List<String> serveDeviceAuthorization() {
+    return serve(
+        "/device_authorization",
+        Map.of(
+            "device_code",
+            "d",
+            "user_code",
+            "U",
+            "verification_uri",
+            issuer,
+            "expires_in",
+            60,
+            "interval",
+            1));
+  }
+
   private void beginSignIn(int port) {
     new BrowserFlow(Provider.discover(issuer, "quorate"), port)
         .signIn(SCOPES, SignInFlowsTest::abortWithQuery);
@@ -102,8 +147,12 @@ class SignInFlowsTest {
     throw new IllegalStateException(authorizationUrl.getQuery());
   }
 
-  /** Returns the list that collects the request bodies. */
   private List<String> serve(String path, Map<String, Object> response) {
+    return serve(path, response, 200);
+  }
+
+  /** Returns the list that collects the request bodies. */
+  private List<String> serve(String path, Map<String, Object> response, int firstStatus) {
     var bodies = new CopyOnWriteArrayList<String>();
     server.createContext(
         path,
@@ -111,7 +160,7 @@ class SignInFlowsTest {
           try (exchange) {
             bodies.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
             exchange.getResponseHeaders().set("Content-Type", "application/json");
-            exchange.sendResponseHeaders(200, 0);
+            exchange.sendResponseHeaders(bodies.size() == 1 ? firstStatus : 200, 0);
             exchange.getResponseBody().write(CliJson.MAPPER.writeValueAsBytes(response));
           }
         });
