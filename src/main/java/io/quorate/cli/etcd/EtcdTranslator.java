@@ -4,9 +4,13 @@ import io.quorate.cli.client.CliException;
 import io.quorate.config.EtcdFlags;
 import io.quorate.config.TimeSpan;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.StringJoiner;
 import java.util.TreeMap;
@@ -19,6 +23,10 @@ import java.util.function.Predicate;
  */
 public final class EtcdTranslator {
   private static final int HTTP_PORT = 8080;
+
+  /** More than {@link #MAX_MEMBERS}, so that members on one host keep distinct ports. */
+  private static final int HTTP_PORT_STEP = 1_000;
+
   private static final int MAX_MEMBERS = 254;
   private static final long DEFAULT_REQUEST_BYTES = 1536 << 10;
   private static final long DEFAULT_TICK_MS = 2_000;
@@ -26,6 +34,14 @@ public final class EtcdTranslator {
 
   private final EtcdSettings etcd;
   private final Translation result = new Translation();
+
+  /** The addresses that the member binds, by the flag that names them. */
+  private final Map<String, EtcdUrl> listeners = new LinkedHashMap<>();
+
+  /** The peer ports of all members on this host. */
+  private final Set<Integer> peerPorts = new HashSet<>();
+
+  private int httpPort = HTTP_PORT;
 
   private EtcdTranslator(EtcdSettings etcd) {
     this.etcd = etcd;
@@ -63,6 +79,7 @@ public final class EtcdTranslator {
     security.translateClients();
     translateMembers(security, secret);
     translateMetricsPort();
+    chooseHttpPort(clientUrls);
     translateTimeouts();
     translateLimits();
     translateLogLevel();
@@ -73,6 +90,7 @@ public final class EtcdTranslator {
     result.put("quorate.zookeeper.secure-port", -1);
     etcd.notes().forEach(result::note);
     etcd.unreadNames().forEach(name -> result.note(name, EtcdFlags.advice(name)));
+    TranslationValidator.requireValid(result);
     return result;
   }
 
@@ -117,6 +135,7 @@ public final class EtcdTranslator {
             && candidates.stream()
                 .anyMatch(url -> url.port() == first.port() && !url.equals(first));
     EtcdUrl chosen = needsWildcard ? new EtcdUrl(true, "0.0.0.0", first.port()) : first;
+    bind("listen-client-urls", chosen);
     result.put("quorate.listen", chosen.host());
     result.put("quorate.etcd.port", chosen.port());
     if (needsWildcard) {
@@ -151,7 +170,6 @@ public final class EtcdTranslator {
     etcd.markRead("listen-peer-urls", "initial-advertise-peer-urls", "initial-cluster-state");
     if (members.size() < 2) {
       security.skipPeers();
-      result.put("server.port", HTTP_PORT);
       return;
     }
     EtcdUrl self = members.get(name());
@@ -165,16 +183,45 @@ public final class EtcdTranslator {
     result.put("quorate.id", id);
     result.put("quorate.members", list);
     EtcdUrl listen = peerListenUrl(self);
+    bind("listen-peer-urls", listen);
     if (!listen.address().equals(self.address())) {
       result.put("quorate.members-listen", listen.address());
     }
     boolean hasPeerTls = listen.isTls() || members.values().stream().anyMatch(EtcdUrl::isTls);
     security.translatePeers(hasPeerTls, list.toString(), secret);
-    long onThisHost =
-        members.values().stream()
-            .filter(url -> url.host().equals(self.host()) || url.isLoopback())
-            .count();
-    result.put("server.port", onThisHost > 1 ? HTTP_PORT + id : HTTP_PORT);
+    members.values().stream()
+        .filter(url -> url.host().equals(self.host()) || url.isLoopback())
+        .forEach(url -> peerPorts.add(url.port()));
+    httpPort += peerPorts.size() > 1 ? id : 0;
+  }
+
+  private void bind(String flag, EtcdUrl url) {
+    listeners.forEach(
+        (otherFlag, other) -> {
+          if (url.overlaps(other)) {
+            throw etcd.invalid(
+                flag, "on another port, because %s needs %s".formatted(otherFlag, other.address()));
+          }
+        });
+    listeners.put(flag, url);
+  }
+
+  /** Also avoids the ports that only etcd binds, because it runs during a live migration. */
+  private void chooseHttpPort(List<EtcdUrl> clientUrls) {
+    var taken = new HashSet<>(peerPorts);
+    listeners.values().forEach(url -> taken.add(url.port()));
+    clientUrls.forEach(url -> taken.add(url.port()));
+    int port = httpPort;
+    while (taken.contains(port)) {
+      port += HTTP_PORT_STEP;
+    }
+    result.put("server.port", port);
+    if (port != httpPort) {
+      result.note(
+          "server.port",
+          "etcd uses port %d, so the HTTP API is on port %d; pass it to quorate --server"
+              .formatted(httpPort, port));
+    }
   }
 
   /** A member binds one peer address, which must be the one that its peers dial. */
@@ -236,7 +283,10 @@ public final class EtcdTranslator {
         result.note(
             "listen-metrics-urls",
             url + " is not served: there is one plaintext metrics port, besides the client port");
+      } else if (result.keys().getOrDefault("quorate.etcd.port", "").equals("" + url.port())) {
+        result.note("listen-metrics-urls", url + " is not served: it needs a port of its own");
       } else {
+        bind("listen-metrics-urls", url);
         result.put("quorate.etcd.metrics-port", url.address());
         isServed = true;
       }

@@ -33,6 +33,11 @@ record EtcdUrl(boolean isTls, String host, int port) {
     return host.equals("0.0.0.0") || host.equals("[::]");
   }
 
+  /** Whether one process cannot bind both addresses. */
+  boolean overlaps(EtcdUrl other) {
+    return port == other.port && (host.equals(other.host) || isWildcard() || other.isWildcard());
+  }
+
   String address() {
     return host + ":" + port;
   }

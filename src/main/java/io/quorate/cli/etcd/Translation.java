@@ -30,7 +30,7 @@ public final class Translation {
     return new LinkedHashMap<>(keys);
   }
 
-  /** Each note begins with the name of the etcd flag that was changed or not translated. */
+  /** Each note begins with the name of the setting that was changed or not translated. */
   public List<String> notes() {
     return List.copyOf(notes);
   }

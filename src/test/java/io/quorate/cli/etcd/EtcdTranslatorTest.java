@@ -45,8 +45,8 @@ class EtcdTranslatorTest {
               quorate.tls.clients: need
               quorate.id: 2
               quorate.members: "1@10.0.0.1:2380,2@10.0.0.2:2380,3@10.0.0.3:2380"
-              server.port: 8080
               quorate.etcd.metrics-port: "127.0.0.1:2381"
+              server.port: 8080
               quorate.etcd.progress-interval: 5000ms
               server.address: "127.0.0.1"
               quorate.zookeeper.port: -1
@@ -126,6 +126,9 @@ class EtcdTranslatorTest {
         "ETCD_CA_FILE=/ca etcd " + TLS + "| --set trusted-ca-file=",
         "--proxy=on | not a member",
         TLS_PEERS + "--listen-peer-urls=https://10.0.0.1:2380,https://10.1.0.1:2380 | leads to",
+        "--name=a --initial-cluster=a=http://a:1,b=http://a:1 | unique IDs and addresses",
+        "--name=a --initial-cluster=a=http://a:1,b=http://b:1 --listen-metrics-urls=http://:1"
+            + " | listen-peer-urls needs a:1",
         "colour: blue | found no settings"
       })
   void unsafeOrInvalidInputIsRejectedWithRemedy(String text, String message) {
@@ -148,6 +151,29 @@ class EtcdTranslatorTest {
                 .formatted(host, urls));
 
     assertThat(translation.keys().get("quorate.members-listen")).isEqualTo(bound);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--listen-metrics-urls=http://0.0.0.0:8080",
+        "--listen-client-urls=http://0.0.0.0:8080",
+        "--name=a --initial-cluster=a=http://a:8080,b=http://b:8080"
+      })
+  void httpApiAvoidsThePortsOfEtcd(String flags) throws IOException {
+    Translation translation = translate(flags);
+
+    assertThat(translation.keys()).containsEntry("server.port", "9080");
+    assertThat(translation.notes()).anyMatch(note -> note.contains("HTTP API is on port 9080"));
+  }
+
+  @Test
+  void metricsOnTheClientPortAreOmitted() throws IOException {
+    Translation translation =
+        translate("--listen-client-urls=http://10.0.0.1:1 --listen-metrics-urls=http://[::1]:1");
+
+    assertThat(translation.keys()).doesNotContainKey("quorate.etcd.metrics-port");
+    assertThat(translation.notes()).anyMatch(note -> note.contains("a port of its own"));
   }
 
   @Test
