@@ -1,13 +1,12 @@
 package io.quorate.app;
 
 import io.quorate.config.InvalidConfigurationException;
+import io.quorate.config.YamlErrors;
 import io.quorate.state.codec.CorruptCheckpointException;
 import io.quorate.storage.checkpoint.CheckpointUnreadableException;
 import java.nio.charset.CharacterCodingException;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
-import org.yaml.snakeyaml.constructor.DuplicateKeyException;
-import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
 
@@ -39,10 +38,10 @@ public final class StartupFailureAnalyzer extends AbstractFailureAnalyzer<Runtim
         return new FailureAnalysis(String.valueOf(unreadable.getMessage()), null, unreadable);
       }
       if (failure instanceof MarkedYAMLException yaml) {
+        // The cause is logged at debug level, so it must not quote the file either.
+        String description = "A configuration file is " + YamlErrors.describe(yaml) + ".";
         return new FailureAnalysis(
-            "A configuration file is not valid YAML" + position(yaml) + ".",
-            INVALID_YAML_ACTION,
-            null);
+            description, INVALID_YAML_ACTION, new YAMLException(description));
       }
       if (failure instanceof YAMLException yaml
           && yaml.getCause() instanceof CharacterCodingException) {
@@ -65,19 +64,5 @@ public final class StartupFailureAnalyzer extends AbstractFailureAnalyzer<Runtim
       }
     }
     return null;
-  }
-
-  /** The parser's own message quotes the line, which may have a secret. */
-  private static String position(MarkedYAMLException failure) {
-    Mark mark = failure.getProblemMark();
-    if (mark == null) {
-      return "";
-    }
-    Mark start = failure.getContextMark();
-    return (failure instanceof DuplicateKeyException ? ": a key is repeated" : "")
-        + " at line %d, column %d".formatted(mark.getLine() + 1, mark.getColumn() + 1)
-        + (start == null || start.getLine() == mark.getLine()
-            ? ""
-            : ", in the element that starts at line " + (start.getLine() + 1));
   }
 }

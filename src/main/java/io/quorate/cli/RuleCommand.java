@@ -316,7 +316,7 @@ final class RuleCommand extends CliCommand {
       return json;
     } catch (JacksonException e) {
       String line = e.getLocation() == null ? "" : ":" + e.getLocation().getLineNr();
-      throw CliException.failed(file + line + ": not valid JSON: " + e.getOriginalMessage());
+      throw CliException.failed(file + line + ": not valid JSON: " + CliJson.reason(e));
     }
   }
 

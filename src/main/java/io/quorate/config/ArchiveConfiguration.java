@@ -39,7 +39,8 @@ public record ArchiveConfiguration(String location, Duration backupInterval, Dur
     try {
       return BucketUrl.parse(text.trim()).toString();
     } catch (IllegalArgumentException e) {
-      throw new InvalidConfigurationException(key, text, "a directory, or " + BucketUrl.SYNTAX);
+      throw new InvalidConfigurationException(
+          key, text.replaceFirst("//.*@", "//…@"), "a directory, or " + BucketUrl.SYNTAX);
     }
   }
 }

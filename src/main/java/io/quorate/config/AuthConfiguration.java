@@ -111,7 +111,7 @@ public record AuthConfiguration(
       if (!identity.matches()) {
         throw new InvalidConfigurationException(
             key,
-            text,
+            "(entry " + (operators.size() + 1) + ", not shown)",
             "a comma-separated list of identities, such as \"digest:ops:<base64 of the SHA-1 of"
                 + " ops:password>,x509:CN=ops,sasl:ops,group:ops\"");
       }

@@ -33,7 +33,7 @@ class StartupFailureAnalyzerTest {
     FailureAnalysis analysis = load("a.yaml", "quorate:\n  members-secret: " + secret);
 
     assertThat(analysis.getDescription()).contains("line 2").doesNotContain("TigerLily42");
-    assertThat(analysis.getCause()).as("logged at debug level").isNull();
+    assertThat(analysis.getCause()).hasNoCause().hasMessageNotContaining("TigerLily42");
   }
 
   @Test

@@ -238,7 +238,8 @@ public record ConnectionSettings(
       // Rejected below.
     }
     throw CliException.failed(
-        "expected comma-separated server URLs such as http://host:8080, not " + text);
+        "expected comma-separated server URLs such as http://host:8080, not "
+            + text.replaceFirst("(?s)^(\\w+://)?.*@", "$1…@"));
   }
 
   /**

@@ -1,6 +1,8 @@
 package io.quorate.cli.client;
 
+import java.io.File;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.ByteBuffer;
@@ -64,9 +66,9 @@ public final class ProcessArguments {
         String text = offset < 0 ? null : decodeUtf8(rawArguments.get(offset + i));
         if (text == null) {
           throw CliException.failed(
-              "an argument is not valid UTF-8, or cannot be read without a locale: "
-                  + decoded[i]
-                  + "; set LC_ALL=C.UTF-8, or use - and pass the value on standard input");
+              "argument "
+                  + (i + 1)
+                  + " is not valid UTF-8, or cannot be read without a locale; set LC_ALL=C.UTF-8, or use - and pass the value on standard input");
         }
         arguments[i] = text;
       }
@@ -90,10 +92,22 @@ public final class ProcessArguments {
     return environment;
   }
 
-  /** The home directory of the user who runs this process. */
+  /**
+   * Returns {@code $HOME}, which Java ignores in favour of the user database. An explicit {@code
+   * -Duser.home} takes precedence, and so does the profile directory on Windows, where only some
+   * shells set the variable.
+   */
   public static Path home() {
-    String home = System.getProperty("user.home", ".");
-    return path(isLossless(home) ? home : environment().getOrDefault("HOME", home));
+    String property = System.getProperty("user.home", ".");
+    String variable = environment().getOrDefault("HOME", "");
+    boolean usesProperty =
+        variable.isEmpty()
+            || variable.equals(property)
+            || File.separatorChar == '\\'
+            || isLossless(property)
+                && ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                    .anyMatch(option -> option.startsWith("-Duser.home="));
+    return path(usesProperty ? property : variable);
   }
 
   /** Reads the NUL-terminated strings in {@code /proc/self/NAME}. */

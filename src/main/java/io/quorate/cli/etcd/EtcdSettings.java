@@ -218,9 +218,9 @@ public final class EtcdSettings {
     return Long.parseLong(digits);
   }
 
+  /** The value is not quoted, because it may be a token or a password. */
   CliException invalid(String name, String expected) {
     return CliException.failed(
-        "%1$s is \"%2$s\", but must be %3$s. Correct the file, or add --set %1$s=VALUE"
-            .formatted(name, values.getOrDefault(name, ""), expected));
+        "%1$s must be %2$s. Correct the file, or add --set %1$s=VALUE".formatted(name, expected));
   }
 }

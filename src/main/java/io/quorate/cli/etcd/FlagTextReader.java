@@ -133,9 +133,9 @@ final class FlagTextReader {
       Matcher flag = FLAG.matcher(word.text().strip());
       if (!flag.matches()) {
         throw new IOException(
-            ("line %d has \"%s\", which is neither a flag nor a variable. Quote a value that"
+            ("line %d has a word that is neither a flag nor a variable. Quote a value that"
                     + " contains spaces, and remove other commands")
-                .formatted(word.line(), word.text()));
+                .formatted(word.line()));
       }
       String name = flag.group(1);
       String next = index < arguments.size() ? arguments.get(index).text() : "-";

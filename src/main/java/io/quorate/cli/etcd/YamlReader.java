@@ -1,6 +1,7 @@
 package io.quorate.cli.etcd;
 
 import io.quorate.cli.etcd.ShellWords.Word;
+import io.quorate.config.YamlErrors;
 import java.io.IOException;
 import java.io.StringReader;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
@@ -36,6 +38,8 @@ final class YamlReader {
     var documents = new ArrayList<Node>();
     try {
       new Yaml().composeAll(new StringReader(text)).forEach(documents::add);
+    } catch (MarkedYAMLException e) {
+      throw new IOException(YamlErrors.describe(e));
     } catch (YAMLException e) {
       throw new IOException("not valid YAML: " + e.getMessage(), e);
     }

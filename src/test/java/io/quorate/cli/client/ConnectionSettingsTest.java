@@ -77,7 +77,7 @@ class ConnectionSettingsTest {
   void tildeIsExpandedAndMissingFileIsReported() {
     assertThatThrownBy(() -> of(Map.of(), "trusted=~/no-such-directory/ca.crt"))
         .hasMessage(
-            System.getProperty("user.home")
+            ProcessArguments.home()
                 + "/no-such-directory/ca.crt cannot be read: no such file or directory");
   }
 

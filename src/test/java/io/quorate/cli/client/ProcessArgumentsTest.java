@@ -102,6 +102,22 @@ class ProcessArgumentsTest {
     }
   }
 
+  @Test
+  @Requires(Prerequisite.LINUX)
+  void settingsAreReadFromHomeVariableUnlessJavaIsGivenAnother(@TempDir Path dir) throws Exception {
+    try (var member = new MockMember(request -> MockResponse.of(200, request))) {
+      for (String name : List.of("variable", "property")) {
+        Path settings = Files.createDirectories(dir.resolve(name + "/.config/quorate"));
+        Files.writeString(settings.resolve("config"), "server=" + member.url() + "/" + name);
+      }
+      Map<String, String> home = Map.of("HOME", dir + "/variable");
+      List<String> option = List.of("-Duser.home=" + dir + "/property");
+
+      assertThat(runWithoutLocale(home, List.of(), "get", "/x")).startsWith("GET /variable/");
+      assertThat(runWithoutLocale(home, option, "get", "/x")).startsWith("GET /property/");
+    }
+  }
+
   private static String runWithoutLocale(String... arguments) throws Exception {
     return runWithoutLocale(Map.of(), List.of(), arguments);
   }
