@@ -87,6 +87,11 @@ paths:
           \ history."
         schema:
           type: string
+      - name: reveal
+        in: query
+        description: "For a secret: true audits the read, and false rejects it."
+        schema:
+          type: boolean
       - name: consistency
         in: query
         description: "Read consistency. linearizable (default): reflects every write\
@@ -100,8 +105,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -174,6 +179,7 @@ paths:
       tags:
       - znodes
       summary: Create or replace a znode with a binary value
+      description: "With ?view=acl, equivalent to PUT /acl."
       operationId: put
       parameters:
       - name: path
@@ -587,6 +593,7 @@ paths:
       tags:
       - znodes
       summary: Check whether a znode exists and read its headers
+      description: Accepts ?view= like GET.
       operationId: exists
       parameters:
       - name: path
@@ -613,6 +620,11 @@ paths:
           \ history."
         schema:
           type: string
+      - name: reveal
+        in: query
+        description: "For a secret: true audits the read, and false rejects it."
+        schema:
+          type: boolean
       - name: consistency
         in: query
         description: "Read consistency. linearizable (default): reflects every write\
@@ -626,8 +638,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -839,6 +851,11 @@ paths:
           \ history."
         schema:
           type: string
+      - name: reveal
+        in: query
+        description: "For a secret: true audits the read, and false rejects it."
+        schema:
+          type: boolean
       - name: consistency
         in: query
         description: "Read consistency. linearizable (default): reflects every write\
@@ -852,8 +869,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -1135,6 +1152,7 @@ paths:
         description: "Maximum number of children per page, 1 to 10000. Default: 1000."
         schema:
           type: integer
+          minimum: 1
       - name: after
         in: query
         description: Lists only the names that sort after this one.
@@ -1177,8 +1195,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -1278,6 +1296,7 @@ paths:
         description: "Maximum number of children per page, 1 to 10000. Default: 1000."
         schema:
           type: integer
+          minimum: 1
       - name: after
         in: query
         description: Lists only the names that sort after this one.
@@ -1308,8 +1327,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -1410,8 +1429,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -1501,8 +1520,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -1574,6 +1593,7 @@ paths:
         description: "Maximum number of levels below the znode. Default: unlimited."
         schema:
           type: integer
+          minimum: 0
       - name: include
         in: query
         description: "acl adds the ACL, mode, ttl and sequence of each znode."
@@ -1604,8 +1624,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -1726,8 +1746,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -2019,6 +2039,7 @@ paths:
         description: "Maximum number of changes, 1 to 10000. Default: 1000."
         schema:
           type: integer
+          minimum: 1
       - name: consistency
         in: query
         description: "Read consistency. linearizable (default): reflects every write\
@@ -2032,8 +2053,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -2169,8 +2190,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -2502,6 +2523,8 @@ paths:
         description: Maximum number of open sessions to return. Defaults to 1000.
         schema:
           type: integer
+          maximum: 10000
+          minimum: 1
       - name: after
         in: query
         description: "Pagination cursor: lists the sessions after this ID. Pass the\
@@ -2521,8 +2544,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -2679,8 +2702,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -2861,8 +2884,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -3139,8 +3162,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -3362,8 +3385,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -3514,6 +3537,8 @@ paths:
         description: "0 (highest) to 9. Default: 5."
         schema:
           type: integer
+          maximum: 9
+          minimum: 0
       - name: delay
         in: query
         description: "Delay before the item becomes available, e.g. 10m."
@@ -3718,6 +3743,8 @@ paths:
         description: "Maximum number of items, 1 to 1000. Default: 1."
         schema:
           type: integer
+          maximum: 1000
+          minimum: 1
       - name: lease
         in: query
         description: "Lease duration (visibility timeout) of the items. Default: 30s."
@@ -3821,8 +3848,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -4221,8 +4248,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -4490,8 +4517,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -4588,8 +4615,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -4684,6 +4711,8 @@ paths:
           \ 100."
         schema:
           type: integer
+          maximum: 1000
+          minimum: 1
       - name: page
         in: query
         description: Page token from the next field of the previous response.
@@ -4702,8 +4731,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -4796,8 +4825,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -4874,6 +4903,8 @@ paths:
         description: "Maximum number of changes, 1 to 1000. Default: 100."
         schema:
           type: integer
+          maximum: 1000
+          minimum: 1
       - name: consistency
         in: query
         description: "Read consistency. linearizable (default): reflects every write\
@@ -4887,8 +4918,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -5019,8 +5050,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -5094,8 +5125,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -5474,8 +5505,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness
@@ -5529,8 +5560,8 @@ paths:
       - rules
       summary: List the rules
       description: "Lists the subtrees and prefixes that the caller may read, write\
-        \ or administer. With ?path= or ?prefix=, returns only the entry for it, or\
-        \ 404."
+        \ or administer. With ?path=, ?prefix= or ?prefixBase64=, returns only the\
+        \ entry for it, or 404."
       operationId: rules
       parameters:
       - name: consistency
@@ -5546,8 +5577,8 @@ paths:
           - local
       - name: Quorate-Min-Zxid
         in: header
-        description: "With consistency=session: the minimum zxid to read, taken from\
-          \ the Quorate-Zxid header of an earlier response."
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
         schema:
           type: string
       - name: Quorate-Max-Staleness

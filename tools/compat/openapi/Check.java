@@ -33,7 +33,8 @@ public final class Check {
     values(new ZnodesApi(client));
     transactions(new TransactionsApi(client));
     locks(new LocksApi(client));
-    String events = new WatchesApi(client).watch(TEXT, "1s", null, null, null, "data", "snapshot", null);
+    String events =
+        new WatchesApi(client).watch(TEXT, "1s", null, null, null, "data", "snapshot", null);
     expect(true, events.contains("green"));
     expect(List.of(), new QueuesApi(client).takeItems("/java/queue", null, null, null, null));
     expect(1, new ClusterApi(client).cluster().getMembers().size());
@@ -41,13 +42,13 @@ public final class Check {
 
   private static void values(ZnodesApi znodes) throws Exception {
     znodes.putText(TEXT, null, null, null, true, null, null, null, null, null, "blue");
-    expect("blue", znodes.readText(TEXT, null, null, null, null, null, null));
+    expect("blue", znodes.readText(TEXT, null, null, null, null, null, null, null));
     expect("blue", znodes.readNode(TEXT, null, null, null, null, null).getData());
 
     byte[] bytes = {0, (byte) 0xff, '"'};
     File file = Files.write(Files.createTempFile("value", ""), bytes).toFile();
     znodes.put("/java/bytes", null, null, null, null, null, null, null, null, null, file);
-    File read = znodes.read("/java/bytes", null, null, null, null, null, null);
+    File read = znodes.read("/java/bytes", null, null, null, null, null, null, null);
     expect(true, Arrays.equals(bytes, Files.readAllBytes(read.toPath())));
     Files.delete(file.toPath());
     Files.delete(read.toPath());

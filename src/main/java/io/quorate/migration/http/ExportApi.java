@@ -10,6 +10,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 
 /** OpenAPI description of {@code /export}. */
 @Tag(name = "migration")
+@Api.Unfenced
 interface ExportApi {
   @GetMapping("/export")
   @Operation(

@@ -23,7 +23,6 @@ import io.quorate.state.mvcc.auth.Accounts;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.List;
 import java.util.Optional;
 import org.springframework.stereotype.Controller;
 
@@ -83,7 +82,7 @@ class ExportController implements ExportApi {
   }
 
   private Format validateRequest(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of("format"));
+    RequestTarget target = RequestTarget.of(request);
     operators.require(request, "exports the cluster");
     if (request.getMethod().equals("HEAD")) {
       throw Problem.badArguments(

@@ -11,6 +11,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 
 /** OpenAPI description of {@code /migration}. */
 @Tag(name = "migration")
+@Api.Unfenced
 interface MigrationApi {
   @PostMapping("/migration")
   @Operation(

@@ -164,7 +164,7 @@ class MigrationController implements MigrationApi {
 
   @Override
   public Response status(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of("optional"));
+    RequestTarget target = RequestTarget.of(request);
     operators.require(request, "migrates the cluster");
     Migration migration = coordinator.state().migration();
     if (migration.stage() == Stage.ABANDONED
@@ -179,7 +179,7 @@ class MigrationController implements MigrationApi {
 
   @Override
   public Response abandon(HttpServletRequest request) {
-    boolean release = RequestTarget.of(request, List.of("release")).flag("release");
+    boolean release = RequestTarget.of(request).flag("release");
     operators.require(request, "migrates the cluster");
     Migration migration = latestMigration();
     if (!migration.locksOutEtcdClients()) {
@@ -307,7 +307,6 @@ class MigrationController implements MigrationApi {
   }
 
   private void requireOperator(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     operators.require(request, "migrates the cluster");
   }
 

@@ -20,7 +20,6 @@ import io.quorate.state.mvcc.auth.Accounts;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.springframework.context.SmartLifecycle;
@@ -66,7 +65,7 @@ class KeyFeedController implements KeyFeedApi, SmartLifecycle {
 
   @Override
   public Response purges(HttpServletRequest request) {
-    long after = longOption(RequestTarget.of(request, List.of("after")), "after");
+    long after = longOption(RequestTarget.of(request), "after");
     State state = stateReader.linearizableState();
     authorize(request, state);
     return Response.of(200)
@@ -76,7 +75,7 @@ class KeyFeedController implements KeyFeedApi, SmartLifecycle {
 
   @Override
   public Response keys(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of("revision", "digest"));
+    RequestTarget target = RequestTarget.of(request);
     long revision = longOption(target, "revision");
     long digest = longOption(target, "digest");
     State state = stateReader.linearizableState();

@@ -11,6 +11,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 
 /** OpenAPI description of {@code /mirror}. */
 @Tag(name = "cluster")
+@Api.Unfenced
 interface MirrorApi {
   String BUMP_REVISION = "bump-revision";
 

@@ -81,7 +81,6 @@ class MirrorController implements MirrorApi {
 
   @Override
   public Response mirror(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     operators.require(request, "mirrors other clusters");
     ContentTypes.requireJson(request);
     JsonNode body = JsonFields.read(bodyReader.read(request, MAX_BODY_BYTES), KNOWN_FIELDS);
@@ -294,7 +293,6 @@ class MirrorController implements MirrorApi {
 
   @Override
   public Response status(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     Mirror mirror = requireMirror(request, "views the mirror's status");
     JsonNode status = status();
     State state = coordinator.state();
@@ -303,8 +301,7 @@ class MirrorController implements MirrorApi {
 
   @Override
   public Response promote(HttpServletRequest request) {
-    boolean shouldBumpRevision =
-        RequestTarget.of(request, List.of(BUMP_REVISION)).flag(BUMP_REVISION);
+    boolean shouldBumpRevision = RequestTarget.of(request).flag(BUMP_REVISION);
     Mirror mirror = requireMirror(request, "promotes a standby");
     if (shouldBumpRevision && !mirror.hasKeys()) {
       throw Problem.badArguments("this mirror does not include keys: omit " + BUMP_REVISION);
@@ -404,7 +401,6 @@ class MirrorController implements MirrorApi {
 
   @Override
   public Response end(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     submit(removeMirrorCommand(requireMirror(request, "stops a mirror")));
     return Response.of(204);
   }

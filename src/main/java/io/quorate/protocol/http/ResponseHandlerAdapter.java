@@ -2,8 +2,11 @@ package io.quorate.protocol.http;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.protocol.http.description.ApiRoutes;
+import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.Responder;
+import io.swagger.v3.oas.annotations.Operation;
 import jakarta.servlet.http.HttpServletRequest;
 import org.jspecify.annotations.Nullable;
 import org.springframework.web.context.request.NativeWebRequest;
@@ -14,7 +17,7 @@ import org.springframework.web.servlet.mvc.method.annotation.ServletInvocableHan
 
 /**
  * Makes Spring MVC invoke the controller methods that return a {@link Response} through the {@link
- * Responder}.
+ * Responder}, once the request has been validated against the operation's declaration.
  */
 final class ResponseHandlerAdapter extends RequestMappingHandlerAdapter {
   private final Responder responder;
@@ -44,8 +47,13 @@ final class ResponseHandlerAdapter extends RequestMappingHandlerAdapter {
           requireNonNull(request.getNativeRequest(HttpServletRequest.class));
       return responder.respond(
           httpRequest,
-          ignored ->
-              requireNonNull((Response) super.invokeForRequest(request, container, provided)));
+          ignored -> {
+            if (hasMethodAnnotation(
+                Operation.class)) { // ZooKeeper's admin commands ignore the query
+              RequestTarget.parse(httpRequest, ApiRoutes.of(getMethod()));
+            }
+            return requireNonNull((Response) super.invokeForRequest(request, container, provided));
+          });
     }
   }
 }

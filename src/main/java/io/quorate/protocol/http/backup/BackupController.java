@@ -4,7 +4,6 @@ import io.quorate.backup.BackupService;
 import io.quorate.backup.BackupService.Backup;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
 import io.quorate.protocol.http.exchange.Problem;
-import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.server.cluster.ClusterAdmin;
@@ -12,7 +11,6 @@ import io.quorate.state.State;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.List;
 import org.springframework.stereotype.Controller;
 
 /**
@@ -39,7 +37,6 @@ class BackupController implements BackupApi {
 
   @Override
   public Response backup(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     operatorAuthorizer.require(request, "takes backups");
     if (request.getMethod().equals("HEAD")) {
       throw Problem.badArguments(

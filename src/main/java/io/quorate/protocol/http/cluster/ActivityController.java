@@ -4,7 +4,6 @@ import io.quorate.protocol.http.access.OperatorAuthorizer;
 import io.quorate.protocol.http.cluster.ClusterSchemas.ActivityDocument;
 import io.quorate.protocol.http.cluster.ClusterSchemas.Busy;
 import io.quorate.protocol.http.cluster.ClusterSchemas.RecentSpan;
-import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.server.Coordinator;
 import io.quorate.server.monitoring.ActivityTracker;
@@ -13,7 +12,6 @@ import io.quorate.server.monitoring.ActivityTracker.SlowRequest;
 import io.quorate.server.monitoring.RequestRateHistory;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Instant;
-import java.util.List;
 import java.util.Locale;
 import org.springframework.stereotype.Controller;
 
@@ -35,7 +33,6 @@ class ActivityController implements ActivityApi {
 
   @Override
   public Response activity(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     operatorAuthorizer.require(request, "views client activity");
     ActivityTracker.Report report = activity.report(MAX_ENTRIES);
     var document =

@@ -13,6 +13,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 
 /** Routes and OpenAPI description of {@code /cluster}. */
 @Tag(name = "cluster")
+@Api.Unfenced
 interface ClusterApi {
   @GetMapping("/cluster")
   @Operation(operationId = "cluster", summary = "List the cluster members")

@@ -15,7 +15,6 @@ import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.Problem;
-import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.server.NotAppliedException;
@@ -61,13 +60,11 @@ class ClusterController implements ClusterApi {
 
   @Override
   public Response cluster(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     return clusterResponse(cluster.view(), 200);
   }
 
   @Override
   public Response awaitSafeToStop(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     if (cluster.view().members().size() >= 3
         && !awaitNotNeeded(
             cluster::isNeededForQuorum,
@@ -198,14 +195,12 @@ class ClusterController implements ClusterApi {
 
   @Override
   public Response finalizeUpgrade(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     operatorAuthorizer.requireForControl(request, "finalizes an upgrade");
     return clusterResponse(
         awaitChange(cluster.upgrade().finalizeUpgrade().thenApply(done -> cluster.view())), 200);
   }
 
   private void requireOperator(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     operatorAuthorizer.requireForControl(request, "changes the membership or the leader");
   }
 

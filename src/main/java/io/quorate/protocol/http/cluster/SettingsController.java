@@ -15,7 +15,6 @@ import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
 import io.quorate.state.State;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
@@ -60,13 +59,13 @@ class SettingsController implements SettingsApi {
 
   @Override
   public Response settings(HttpServletRequest request) {
-    State state = stateReader.state(request, RequestTarget.of(request, List.of()));
+    State state = stateReader.state(request, RequestTarget.of(request));
     return Response.of(200).json(document(state.settings()));
   }
 
   @Override
   public Response change(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of());
+    RequestTarget target = RequestTarget.of(request);
     operatorAuthorizer.require(request, "changes the cluster settings");
     ContentTypes.requireJson(request);
     byte[] body = bodyReader.read(request, MAX_BODY_BYTES);

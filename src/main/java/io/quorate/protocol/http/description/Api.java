@@ -11,8 +11,9 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Annotations that describe an operation's request body, parameters and responses in the OpenAPI
- * document. {@link ApiOperations} processes them.
+ * Annotations that declare an operation's request body, parameters and responses. {@link
+ * ApiOperations} describes them in the OpenAPI document, and {@link ApiRoutes} validates requests
+ * against them.
  *
  * <p>Swagger UI prefills every parameter's {@code example}, so give one only if the prefilled
  * request succeeds.
@@ -104,6 +105,11 @@ public final class Api {
 
     String[] oneOf() default {};
 
+    /** The range of an integer. */
+    int min() default Integer.MIN_VALUE;
+
+    int max() default Integer.MAX_VALUE;
+
     boolean required() default false;
 
     String example() default "";
@@ -115,6 +121,40 @@ public final class Api {
   public @interface Params {
     Param[] value();
   }
+
+  /**
+   * A query parameter that makes the URL serve another operation, with that operation's parameters.
+   * Its body types differ, so only the text of the operation describes it.
+   */
+  @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
+  @Retention(RetentionPolicy.RUNTIME)
+  @Repeatable(Variants.class)
+  public @interface Variant {
+    String name();
+
+    /** Defaults to any value. */
+    String value() default "";
+
+    /** The ID of an operation of the same interface; defaults to this operation. */
+    String of() default "";
+  }
+
+  /** Container for repeated {@link Variant} annotations. */
+  @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
+  @Retention(RetentionPolicy.RUNTIME)
+  public @interface Variants {
+    Variant[] value();
+  }
+
+  /** A write that never replaces anything, and thus satisfies {@code If-None-Match}. */
+  @Target(ElementType.METHOD)
+  @Retention(RetentionPolicy.RUNTIME)
+  public @interface CreateOnly {}
+
+  /** Marks an interface whose writes cannot evaluate {@code Quorate-Holding}, and reject it. */
+  @Target(ElementType.TYPE)
+  @Retention(RetentionPolicy.RUNTIME)
+  public @interface Unfenced {}
 
   // Parameters shared by several resources
 
@@ -135,7 +175,7 @@ public final class Api {
       name = "Quorate-Min-Zxid",
       in = ParameterIn.HEADER,
       description =
-          "With consistency=session: the minimum zxid to read, taken from the Quorate-Zxid header"
+          "With consistency=session or local: the minimum zxid to read, taken from the Quorate-Zxid header"
               + " of an earlier response.")
   @Param(
       name = "Quorate-Max-Staleness",

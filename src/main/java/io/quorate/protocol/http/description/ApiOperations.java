@@ -11,8 +11,8 @@ import io.swagger.v3.oas.models.parameters.RequestBody;
 import io.swagger.v3.oas.models.responses.ApiResponse;
 import io.swagger.v3.oas.models.responses.ApiResponses;
 import java.lang.annotation.Annotation;
+import java.math.BigDecimal;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
 import org.springdoc.core.customizers.GlobalOperationComponentsCustomizer;
 import org.springdoc.core.utils.SpringDocAnnotationsUtils;
 import org.springframework.core.annotation.MergedAnnotation;
-import org.springframework.core.annotation.MergedAnnotations;
-import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.stereotype.Component;
 import org.springframework.web.method.HandlerMethod;
 
@@ -37,10 +35,9 @@ final class ApiOperations implements GlobalOperationComponentsCustomizer {
 
   @Override
   public Operation customize(Operation operation, Components components, HandlerMethod method) {
-    MergedAnnotations annotations =
-        MergedAnnotations.from(method.getMethod(), SearchStrategy.TYPE_HIERARCHY);
+
     var responses = new ApiResponses();
-    for (Api.Returns annotation : findAll(annotations, Api.Returns.class)) {
+    for (Api.Returns annotation : ApiRoutes.findAll(method.getMethod(), Api.Returns.class)) {
       var response = new ApiResponse().description(annotation.description());
       Content[] body =
           annotation.file().isEmpty()
@@ -53,7 +50,7 @@ final class ApiOperations implements GlobalOperationComponentsCustomizer {
     if (!responses.isEmpty()) {
       operation.setResponses(responses);
     }
-    for (Api.Accepts annotation : findAll(annotations, Api.Accepts.class)) {
+    for (Api.Accepts annotation : ApiRoutes.findAll(method.getMethod(), Api.Accepts.class)) {
       var body = new RequestBody().description(orNull(annotation.description()));
       body.setRequired(annotation.required() ? true : null);
       body.setContent(
@@ -65,14 +62,8 @@ final class ApiOperations implements GlobalOperationComponentsCustomizer {
               components));
       operation.setRequestBody(body);
     }
-    addParameters(operation, findAll(annotations, Api.Param.class));
+    addParameters(operation, ApiRoutes.params(method.getMethod()));
     return operation;
-  }
-
-  /** Returns the method's own annotations, followed by those from its meta-annotations. */
-  private static <A extends Annotation> List<A> findAll(
-      MergedAnnotations annotations, Class<A> type) {
-    return annotations.stream(type).map(MergedAnnotation::synthesize).toList();
   }
 
   private static @Nullable String orNull(String text) {
@@ -80,18 +71,15 @@ final class ApiOperations implements GlobalOperationComponentsCustomizer {
   }
 
   /**
-   * Inserts parameters after the path variables, with {@code ?path=} first. Client generators use
-   * this order for method arguments.
+   * Inserts parameters after the path variables. Client generators use this order for method
+   * arguments.
    */
   private static void addParameters(Operation operation, List<Api.Param> params) {
     List<Parameter> existing = operation.getParameters();
     var parameters = new ArrayList<Parameter>(existing == null ? List.of() : existing);
     int index =
         (int) parameters.stream().filter(candidate -> "path".equals(candidate.getIn())).count();
-    for (Api.Param param :
-        params.stream()
-            .sorted(Comparator.comparing(candidate -> !candidate.name().equals("path")))
-            .toList()) {
+    for (Api.Param param : params) {
       parameters.add(index++, parameter(param));
     }
     operation.setParameters(parameters.isEmpty() ? null : parameters);
@@ -101,6 +89,8 @@ final class ApiOperations implements GlobalOperationComponentsCustomizer {
     var schema = new io.swagger.v3.oas.models.media.Schema<Object>(SpecVersion.V31);
     schema.setTypes(Set.of(param.type()));
     schema.setEnum(param.oneOf().length == 0 ? null : List.of((Object[]) param.oneOf()));
+    schema.setMinimum(param.min() == Integer.MIN_VALUE ? null : BigDecimal.valueOf(param.min()));
+    schema.setMaximum(param.max() == Integer.MAX_VALUE ? null : BigDecimal.valueOf(param.max()));
     var parameter =
         new Parameter()
             .name(param.name())

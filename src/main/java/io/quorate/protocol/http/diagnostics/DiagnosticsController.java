@@ -3,11 +3,9 @@ package io.quorate.protocol.http.diagnostics;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
-import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.state.tree.Bytes;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.List;
 import java.util.Objects;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpoint;
@@ -52,7 +50,6 @@ class DiagnosticsController implements DiagnosticsApi {
   }
 
   private <T> T requireEndpoint(HttpServletRequest request, ObjectProvider<T> provider, String id) {
-    RequestTarget.of(request, List.of());
     operatorAuthorizer.requireForDiagnostics(request, "reads health and metrics on this port");
     T endpoint = provider.getIfAvailable();
     if (endpoint == null) {

@@ -28,7 +28,7 @@ public final class ConditionalHeaders {
     rejectPartialWrite(request);
     Optional<String> match = header(request, "If-Match");
     Optional<String> noneMatch = header(request, "If-None-Match");
-    Optional<Integer> version = target.number("version", Integer.MIN_VALUE, Integer.MAX_VALUE);
+    Optional<Integer> version = target.number("version");
     long headerCount = (match.isPresent() ? 1 : 0) + (noneMatch.isPresent() ? 1 : 0);
     if (headerCount + (version.isPresent() ? 1 : 0) > 1) {
       throw Problem.badArguments("If-Match, If-None-Match and version are mutually exclusive");

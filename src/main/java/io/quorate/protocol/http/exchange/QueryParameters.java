@@ -1,7 +1,6 @@
 package io.quorate.protocol.http.exchange;
 
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -25,12 +24,8 @@ public final class QueryParameters {
 
   private QueryParameters() {}
 
-  /**
-   * Returns the decoded parameters in query order.
-   *
-   * @param allowed the allowed parameter names
-   */
-  static Map<String, String> parse(@Nullable String query, List<String> allowed) {
+  /** Returns the decoded parameters in query order. */
+  static Map<String, String> parse(@Nullable String query) {
     Map<String, String> parameters = new LinkedHashMap<>();
     if (query == null) {
       return parameters;
@@ -41,13 +36,6 @@ public final class QueryParameters {
       }
       int equals = part.indexOf('=');
       String name = RequestTarget.decode(equals < 0 ? part : part.substring(0, equals));
-      if (!allowed.contains(name)) {
-        throw Problem.badArguments(
-            "unknown query parameter \""
-                + name
-                + "\"; expected one of: "
-                + String.join(", ", allowed));
-      }
       if (parameters.put(name, equals < 0 ? "" : part.substring(equals + 1)) != null) {
         throw Problem.badArguments("duplicate query parameter \"" + name + "\"");
       }

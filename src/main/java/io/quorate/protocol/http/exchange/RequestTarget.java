@@ -1,5 +1,7 @@
 package io.quorate.protocol.http.exchange;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.config.TimeSpan;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.ZPath;
@@ -10,7 +12,6 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -25,23 +26,31 @@ import org.springframework.boot.convert.DurationStyle;
 public final class RequestTarget {
   private static final Duration MAX_DURATION = Duration.ofDays(100 * 365);
 
+  private static final String ATTRIBUTE = RequestTarget.class.getName();
+
   private final String path;
   private final Map<String, String> parameters;
+  private final Route route;
 
-  private RequestTarget(String path, Map<String, String> parameters) {
+  private RequestTarget(String path, Map<String, String> parameters, Route route) {
     this.path = path;
     this.parameters = parameters;
+    this.route = route;
   }
 
-  /**
-   * Parses the target of {@code request}.
-   *
-   * @param allowed the allowed query parameters. Others are rejected, so that a misspelled {@code
-   *     version} cannot turn a conditional write into an unconditional one.
-   */
-  public static RequestTarget of(HttpServletRequest request, List<String> allowed) {
-    Map<String, String> parameters = QueryParameters.parse(request.getQueryString(), allowed);
-    return new RequestTarget(decode(rawPath(request)), parameters);
+  /** Parses and validates the target of {@code request}, before its handler runs. */
+  public static RequestTarget parse(HttpServletRequest request, Route route) {
+    Map<String, String> parameters = QueryParameters.parse(request.getQueryString());
+    var target =
+        new RequestTarget(
+            decode(rawPath(request)), parameters, route.validate(request, parameters));
+    request.setAttribute(ATTRIBUTE, target);
+    return target;
+  }
+
+  /** Returns the target that {@link #parse} has validated. */
+  public static RequestTarget of(HttpServletRequest request) {
+    return (RequestTarget) requireNonNull(request.getAttribute(ATTRIBUTE));
   }
 
   /**
@@ -50,14 +59,14 @@ public final class RequestTarget {
   public RequestTarget asView(String view) {
     var copy = new LinkedHashMap<>(parameters);
     copy.put("view", view);
-    return new RequestTarget("/znodes", copy);
+    return new RequestTarget("/znodes", copy, route);
   }
 
   /** Returns a copy with a default value for the parameter {@code name}. */
   public RequestTarget withDefault(String name, String value) {
     var copy = new LinkedHashMap<>(parameters);
     copy.putIfAbsent(name, value);
-    return new RequestTarget(path, copy);
+    return new RequestTarget(path, copy, route);
   }
 
   /** Returns the undecoded request path without the context path. */
@@ -198,18 +207,19 @@ public final class RequestTarget {
     return parameters.get(name);
   }
 
-  /** Returns a parameter whose value must be one of {@code accepted}. */
-  public String choice(String name, String defaultValue, List<String> accepted) {
+  /** Returns a parameter whose value must be one of those declared. */
+  public String choice(String name, String defaultValue) {
     String value = parameters.get(name);
     if (value == null) {
       return defaultValue;
     }
-    if (!accepted.contains(value)) {
+    Route.Parameter declared = route.parameters().get(name);
+    if (declared != null && !declared.oneOf().contains(value)) {
       throw Problem.badArguments(
           "\""
               + name
               + "\" must be one of "
-              + String.join(", ", accepted)
+              + String.join(", ", declared.oneOf())
               + ", not \""
               + value
               + "\"");
@@ -229,14 +239,16 @@ public final class RequestTarget {
     throw Problem.badArguments("\"" + name + "\" must be true or false, not \"" + value + "\"");
   }
 
-  public Optional<Integer> number(String name, int min, int max) {
+  /** Returns an integer parameter, which must be in its declared range. */
+  public Optional<Integer> number(String name) {
     String value = parameters.get(name);
     if (value == null) {
       return Optional.empty();
     }
+    Route.Parameter declared = requireNonNull(route.parameters().get(name));
     try {
       int number = Integer.parseInt(value);
-      if (number >= min && number <= max) {
+      if (number >= declared.min() && number <= declared.max()) {
         return Optional.of(number);
       }
     } catch (NumberFormatException e) {
@@ -246,9 +258,9 @@ public final class RequestTarget {
         "\""
             + name
             + "\" must be an integer from "
-            + min
+            + declared.min()
             + " to "
-            + max
+            + declared.max()
             + ", not \""
             + value
             + "\"");

@@ -10,7 +10,6 @@ import io.quorate.server.Coordinator;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.state.State;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import org.springframework.stereotype.Component;
@@ -22,7 +21,6 @@ public final class StateReader {
   private static final String MAX_STALENESS = "Quorate-Max-Staleness";
   private static final String REPORT_STALENESS_ATTRIBUTE =
       StateReader.class.getName() + ".tellsStaleness";
-  private static final List<String> CONSISTENCIES = List.of("linearizable", "session", "local");
 
   private final Coordinator coordinator;
   private final SessionTokens sessionTokens;
@@ -61,9 +59,9 @@ public final class StateReader {
   private static Consistency consistency(HttpServletRequest request, RequestTarget target) {
     String header = request.getHeader("Quorate-Min-Zxid");
     long minZxid = header == null ? 0 : RequestTarget.zxid("Quorate-Min-Zxid", header.trim());
-    return switch (target.choice("consistency", "linearizable", CONSISTENCIES)) {
+    return switch (target.choice("consistency", "linearizable")) {
       case "session" -> new Consistency.Session(minZxid);
-      case "local" -> Consistency.LOCAL;
+      case "local" -> header == null ? Consistency.LOCAL : new Consistency.Session(minZxid);
       default -> Consistency.LINEARIZABLE;
     };
   }

@@ -5,12 +5,11 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.state.tree.Bytes;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.Base64;
-import java.util.List;
 
 /** Parses the query parameters of a {@code /keys} request. */
 record KeyOptions(HttpServletRequest request, RequestTarget target) {
-  static KeyOptions of(HttpServletRequest request, String... allowed) {
-    return new KeyOptions(request, RequestTarget.of(request, List.of(allowed)));
+  static KeyOptions of(HttpServletRequest request) {
+    return new KeyOptions(request, RequestTarget.of(request));
   }
 
   /**

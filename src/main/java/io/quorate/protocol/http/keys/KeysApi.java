@@ -33,7 +33,9 @@ interface KeysApi {
   @Api.Param(
       name = "limit",
       description = "Maximum number of keys and folders per page, 1 to 1000. Default: 100.",
-      type = "integer")
+      type = "integer",
+      min = 1,
+      max = 1_000)
   @Api.Param(
       name = "page",
       description = "Page token from the next field of the previous response.")
@@ -67,7 +69,9 @@ interface KeysApi {
   @Api.Param(
       name = "limit",
       description = "Maximum number of changes, 1 to 1000. Default: 100.",
-      type = "integer")
+      type = "integer",
+      min = 1,
+      max = 1_000)
   @Api.ConsistencyParams
   @Api.Returns(description = "The changes.", json = KeySchemas.KeyHistory.class)
   Response history(HttpServletRequest request);

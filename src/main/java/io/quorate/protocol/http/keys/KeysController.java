@@ -11,7 +11,6 @@ import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.LargeResponseLimiter;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
-import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.StateReader;
@@ -38,7 +37,6 @@ import tools.jackson.databind.JsonNode;
 @Controller
 class KeysController implements KeysApi {
   private static final int DEFAULT_LIMIT = 100;
-  private static final int MAX_LIMIT = 1_000;
 
   /** Estimated size of one key in a listing. */
   private static final int ENTRY_BYTES = 200;
@@ -69,8 +67,7 @@ class KeysController implements KeysApi {
 
   @Override
   public Response list(HttpServletRequest request) {
-    KeyOptions options =
-        KeyOptions.of(request, "prefix", "prefixBase64", "folders", "limit", "page", "consistency");
+    KeyOptions options = KeyOptions.of(request);
     Bytes prefix = options.bytes("prefix");
     KeyRange range = KeyRange.ofPrefix(prefix);
     Bytes after = options.base64("page");
@@ -89,9 +86,7 @@ class KeysController implements KeysApi {
 
   @Override
   public Response entry(HttpServletRequest request) {
-    KeyOptions options =
-        KeyOptions.of(
-            request, "key", "keyBase64", "revision", "consistency", SecretMasks.PARAMETER);
+    KeyOptions options = KeyOptions.of(request);
     Bytes key = options.key();
     long revision = options.revision();
     State state = authorizeRead(options, KeyRange.of(key), "this key");
@@ -128,7 +123,7 @@ class KeysController implements KeysApi {
 
   @Override
   public Response history(HttpServletRequest request) {
-    KeyOptions options = KeyOptions.of(request, "key", "keyBase64", "limit", "consistency");
+    KeyOptions options = KeyOptions.of(request);
     Bytes key = options.key();
     int limit = limit(options);
     State state = authorizeRead(options, KeyRange.of(key), "this key");
@@ -142,7 +137,7 @@ class KeysController implements KeysApi {
 
   @Override
   public Response status(HttpServletRequest request) {
-    KeyOptions options = KeyOptions.of(request, "consistency");
+    KeyOptions options = KeyOptions.of(request);
     State state = authorizeRead(options, KeyRange.ALL, "all keys");
     KeyPermissions anonymous = KeyPermissions.of(state, List.of());
     var documents = new KeyDocuments(state.keys());
@@ -154,7 +149,6 @@ class KeysController implements KeysApi {
 
   @Override
   public Response login(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     ContentTypes.requireJson(request);
     JsonNode body =
         JsonFields.read(bodyReader.read(request, MAX_LOGIN_BYTES), Set.of("name", "password"));
@@ -190,7 +184,7 @@ class KeysController implements KeysApi {
   }
 
   private static int limit(KeyOptions options) {
-    return options.target().number("limit", 1, MAX_LIMIT).orElse(DEFAULT_LIMIT);
+    return options.target().number("limit").orElse(DEFAULT_LIMIT);
   }
 
   private static Response ok(State state) {

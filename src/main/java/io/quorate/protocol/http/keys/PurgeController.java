@@ -45,7 +45,7 @@ class PurgeController implements PurgeApi {
 
   @Override
   public Response purge(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, TARGETS);
+    RequestTarget target = RequestTarget.of(request);
     List<String> given = TARGETS.stream().filter(name -> target.parameter(name) != null).toList();
     if (given.size() != 1 || "".equals(target.parameter(given.getFirst()))) {
       throw Problem.badArguments(

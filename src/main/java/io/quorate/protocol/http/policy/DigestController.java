@@ -3,13 +3,11 @@ package io.quorate.protocol.http.policy;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.Problem;
-import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.state.tree.Identity;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.List;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
@@ -34,7 +32,6 @@ class DigestController implements DigestApi {
 
   @Override
   public Response digest(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     ContentTypes.requireJson(request);
     JsonNode login = JsonFields.read(bodyReader.read(request, MAX_BODY_BYTES), FIELDS);
     String user = JsonFields.text(login, "user", "", MAX_CHARS);

@@ -40,7 +40,7 @@ class IdentityController implements IdentityApi {
 
   @Override
   public Response identity(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of("consistency"));
+    RequestTarget target = RequestTarget.of(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.state(request, target);
     for (Identity identity : caller.identities()) {

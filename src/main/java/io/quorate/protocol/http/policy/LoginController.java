@@ -2,10 +2,8 @@ package io.quorate.protocol.http.policy;
 
 import io.quorate.protocol.http.access.LoginSettings;
 import io.quorate.protocol.http.exchange.Problem;
-import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.List;
 import java.util.Map;
 import org.springframework.stereotype.Controller;
 
@@ -20,7 +18,6 @@ class LoginController implements LoginApi {
 
   @Override
   public Response loginProvider(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     LoginSettings.PublicClient client =
         settings
             .client()

@@ -42,6 +42,7 @@ interface PolicyApi {
       operationId = "policies",
       summary = "List the policies",
       description = "With ?path=, equivalent to GET /permissions.")
+  @Api.Variant(name = "path", of = "explainPermissions")
   @Api.ConsistencyParams
   @Api.Returns(description = "The policies.", json = PolicySchemas.PolicyList.class)
   Response policies(HttpServletRequest request);

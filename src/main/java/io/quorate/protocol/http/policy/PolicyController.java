@@ -69,7 +69,7 @@ class PolicyController implements PolicyApi {
 
   @Override
   public Response set(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of("path", LockoutGuard.PARAMETER));
+    RequestTarget target = RequestTarget.of(request);
     ZPath path = requirePath(target);
     ContentTypes.requireJson(request);
     byte[] body = bodyReader.read(request, MAX_BODY_BYTES);
@@ -82,7 +82,7 @@ class PolicyController implements PolicyApi {
 
   @Override
   public Response remove(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of("path"));
+    RequestTarget target = RequestTarget.of(request);
     var remove = new Command.RemovePolicy(requirePath(target));
     byte[] body = bodyReader.read(request, MAX_BODY_BYTES);
     return Response.of(204, submitter.submit(request, target, body, remove));
@@ -90,11 +90,9 @@ class PolicyController implements PolicyApi {
 
   @Override
   public Response policies(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of("path", "who", "consistency"));
+    RequestTarget target = RequestTarget.of(request);
     if (target.parameter("path") == null) {
-      if (target.parameter("who") != null) {
-        throw Problem.badArguments("\"who\" requires \"path\"");
-      }
+
       return list(stateReader.state(request, target), httpAuthenticator.authenticate(request));
     }
     return permissions(request);
@@ -102,7 +100,7 @@ class PolicyController implements PolicyApi {
 
   @Override
   public Response permissions(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of("path", "who", "consistency"));
+    RequestTarget target = RequestTarget.of(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     String subject = target.parameter("who");
     ZPath path = requirePath(target);

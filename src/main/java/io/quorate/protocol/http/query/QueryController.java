@@ -66,7 +66,7 @@ class QueryController implements QueryApi {
   }
 
   private Response run(HttpServletRequest request, boolean isCsv) {
-    RequestTarget target = RequestTarget.of(request, List.of("consistency", SecretMasks.PARAMETER));
+    RequestTarget target = RequestTarget.of(request);
     Query query = parseQuery(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     SecretMask mask = masks.forListing(target, caller);

@@ -14,7 +14,6 @@ import io.quorate.state.LockNode;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.List;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
@@ -23,7 +22,6 @@ import tools.jackson.databind.JsonNode;
 @Controller
 class BarrierController implements BarrierApi {
   private static final String RESOURCE = "/barriers";
-  private static final List<String> PATH_PARAMS = List.of("path");
   private static final Set<String> ENTER_FIELDS = Set.of("parties", "ttl");
 
   private final BodyReader bodyReader;
@@ -38,7 +36,7 @@ class BarrierController implements BarrierApi {
 
   @Override
   public Response enter(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, PATH_PARAMS);
+    RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     ContentTypes.requireJson(request);
     byte[] body = bodyReader.read(request, LockRequests.MAX_BODY_BYTES);

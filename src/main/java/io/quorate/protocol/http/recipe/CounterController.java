@@ -18,7 +18,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.List;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
@@ -27,8 +26,6 @@ import tools.jackson.databind.JsonNode;
 @Controller
 class CounterController implements CounterApi {
   private static final String RESOURCE = "/counters";
-  private static final List<String> PATH_PARAMS = List.of("path");
-  private static final List<String> READ_PARAMS = List.of("path", "consistency");
 
   /** Maximum length of a decimal 64-bit integer, including the sign. */
   private static final int MAX_DIGITS = 20;
@@ -54,7 +51,7 @@ class CounterController implements CounterApi {
   }
 
   private Response update(HttpServletRequest request, String field, Command.CountMode mode) {
-    RequestTarget target = RequestTarget.of(request, PATH_PARAMS);
+    RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     ContentTypes.requireJson(request);
     byte[] body = bodyReader.read(request, LockRequests.MAX_BODY_BYTES);
@@ -76,7 +73,7 @@ class CounterController implements CounterApi {
 
   @Override
   public Response read(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, READ_PARAMS);
+    RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     return lockRequests.read(request, target, path, state -> view(state, path));
   }

@@ -16,7 +16,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.List;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
@@ -27,8 +26,6 @@ import tools.jackson.databind.JsonNode;
 @Controller
 class GroupController implements GroupApi {
   private static final String RESOURCE = "/groups";
-  private static final List<String> PATH_PARAMS = List.of("path");
-  private static final List<String> READ_PARAMS = List.of("path", "view", "consistency");
   private static final Set<String> JOIN_FIELDS = Set.of("id", "data", "leads", "ttl");
   static final int MAX_ID_CHARS = 1_000;
 
@@ -56,7 +53,7 @@ class GroupController implements GroupApi {
 
   @Override
   public Response join(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, PATH_PARAMS);
+    RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     ContentTypes.requireJson(request);
     byte[] body = bodyReader.read(request, LockRequests.MAX_BODY_BYTES);
@@ -107,10 +104,9 @@ class GroupController implements GroupApi {
 
   @Override
   public Response read(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, READ_PARAMS);
+    RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
-    boolean leaderOnly =
-        target.choice("view", "members", List.of("members", "leader")).equals("leader");
+    boolean leaderOnly = target.choice("view", "members").equals("leader");
     HttpCaller caller = httpAuthenticator.authenticate(request);
     return lockRequests.read(
         request,

@@ -21,7 +21,6 @@ import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -35,8 +34,6 @@ import tools.jackson.databind.JsonNode;
 @Controller
 class LockController implements LockApi {
   private static final String RESOURCE = "/locks";
-  private static final List<String> PATH_PARAMS = List.of("path");
-  private static final List<String> READ_PARAMS = List.of("path", "consistency");
   private static final Set<String> LOCK_FIELDS = Set.of("owner", "mode", "permits", "ttl", "every");
   private static final int MAX_OWNER_CHARS = 1_000;
 
@@ -59,7 +56,7 @@ class LockController implements LockApi {
 
   @Override
   public Response lock(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, PATH_PARAMS);
+    RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     ContentTypes.requireJson(request);
     byte[] body = bodyReader.read(request, LockRequests.MAX_BODY_BYTES);
@@ -168,7 +165,7 @@ class LockController implements LockApi {
 
   @Override
   public Response read(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, READ_PARAMS);
+    RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     return lockRequests.read(

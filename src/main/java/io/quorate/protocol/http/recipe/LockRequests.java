@@ -256,7 +256,7 @@ final class LockRequests {
 
   /** Deletes the lock node owned by the request's session. */
   Response leave(HttpServletRequest request, String resource) {
-    RequestTarget target = RequestTarget.of(request, List.of("path"));
+    RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(resource);
     if (request.getHeader("Quorate-Session") == null) {
       throw Problems.invalidSessionToken(

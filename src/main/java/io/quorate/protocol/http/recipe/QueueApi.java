@@ -2,6 +2,7 @@ package io.quorate.protocol.http.recipe;
 
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.state.ItemQueue;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.enums.ParameterIn;
 import io.swagger.v3.oas.annotations.media.ArraySchema;
@@ -25,7 +26,13 @@ interface QueueApi {
       description =
           "With ?take=N, leases items instead, like POST /queue-items/take; take=1 returns the item"
               + " as raw bytes.")
-  @Api.Param(name = "priority", description = "0 (highest) to 9. Default: 5.", type = "integer")
+  @Api.Variant(name = "take", of = "takeItems")
+  @Api.Param(
+      name = "priority",
+      description = "0 (highest) to 9. Default: 5.",
+      type = "integer",
+      min = 0,
+      max = ItemQueue.PRIORITIES - 1)
   @Api.Param(name = "delay", description = "Delay before the item becomes available, e.g. 10m.")
   @RecipeOptions.QueuePath
   @Api.IdempotencyKey
@@ -41,7 +48,9 @@ interface QueueApi {
   @Api.Param(
       name = "take",
       description = "Maximum number of items, 1 to 1000. Default: 1.",
-      type = "integer")
+      type = "integer",
+      min = 1,
+      max = 1_000)
   @Api.Param(
       name = "lease",
       description = "Lease duration (visibility timeout) of the items. Default: 30s.")
@@ -91,6 +100,7 @@ interface QueueApi {
       operationId = "lendOrSet",
       summary = "Configure a queue",
       description = "With ?item=, extends a lease instead, like PUT /queue-items/lease.")
+  @Api.Variant(name = "item", of = "extendLease")
   @RecipeOptions.QueuePath
   @Api.Accepts(json = RecipeSchemas.QueueSettings.class)
   @Api.Returns(description = "The new settings.", json = RecipeSchemas.QueueSettings.class)

@@ -51,17 +51,10 @@ import tools.jackson.databind.JsonNode;
 class QueueController implements QueueApi {
   private static final String RESOURCE = "/queues";
   private static final int MAX_LISTED_QUEUES = 10_000;
-  private static final List<String> ADD_PARAMS = List.of("path", "priority", "delay");
-  private static final List<String> TAKE_PARAMS = List.of("path", "take", "lease");
-  private static final List<String> POST_PARAMS =
-      List.of("path", "priority", "delay", "take", "lease");
-  private static final List<String> DONE_PARAMS = List.of("path", "item", "fence");
-  private static final List<String> PUT_PARAMS = List.of("path", "item", "fence", "lease");
-  private static final List<String> READ_PARAMS = List.of("path", "consistency");
   private static final Set<String> SETTINGS_FIELDS = Set.of("maxAttempts", "dead", "maxItems");
 
   private static final int DEFAULT_PRIORITY = 5;
-  private static final int MAX_ITEMS_PER_TAKE = 1_000;
+
   private static final int MAX_ATTEMPTS = 1_000_000;
   private static final int MAX_ITEMS = 10_000_000;
   private static final String DEFAULT_LEASE = "30s";
@@ -96,10 +89,10 @@ class QueueController implements QueueApi {
 
   @Override
   public Response post(HttpServletRequest request) {
-    if (RequestTarget.of(request, POST_PARAMS).parameter("take") == null) {
-      return add(request);
+    RequestTarget target = RequestTarget.of(request);
+    if (target.parameter("take") == null) {
+      return add(request, target);
     }
-    RequestTarget target = RequestTarget.of(request, TAKE_PARAMS);
     boolean isSingle = takeCount(target) == 1;
     return take(
         request,
@@ -113,19 +106,18 @@ class QueueController implements QueueApi {
 
   @Override
   public Response takeItems(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, TAKE_PARAMS);
+    RequestTarget target = RequestTarget.of(request);
     return take(
         request, target, target.znode("/queue-items/take"), QueueController::itemListResponse);
   }
 
   private static int takeCount(RequestTarget target) {
-    return target.number("take", 1, MAX_ITEMS_PER_TAKE).orElse(1);
+    return target.number("take").orElse(1);
   }
 
-  private Response add(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, ADD_PARAMS);
+  private Response add(HttpServletRequest request, RequestTarget target) {
     ZPath path = target.znode(RESOURCE);
-    int priority = target.number("priority", 0, ItemQueue.PRIORITIES - 1).orElse(DEFAULT_PRIORITY);
+    int priority = target.number("priority").orElse(DEFAULT_PRIORITY);
     long delayMs = durationMs(target, "delay", "0s");
     String type = ContentTypes.typeToStore(request);
     byte[] body = bodyReader.readData(request);
@@ -219,7 +211,7 @@ class QueueController implements QueueApi {
 
   @Override
   public Response done(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, DONE_PARAMS);
+    RequestTarget target = RequestTarget.of(request);
     var done =
         new Command.Done(
             target.znode(RESOURCE), requireItemName(target), requireFencingToken(target));
@@ -252,15 +244,15 @@ class QueueController implements QueueApi {
 
   @Override
   public Response put(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, PUT_PARAMS);
+    RequestTarget target = RequestTarget.of(request);
     return target.parameter("item") == null
-        ? configure(request)
+        ? configure(request, target)
         : updateLease(request, target, target.znode(RESOURCE));
   }
 
   @Override
   public Response extendLease(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, PUT_PARAMS);
+    RequestTarget target = RequestTarget.of(request);
     return updateLease(request, target, target.znode("/queue-items/lease"));
   }
 
@@ -275,8 +267,7 @@ class QueueController implements QueueApi {
             new RecipeSchemas.ItemLease(command.item(), Json.hex(command.fencingToken()), leaseMs));
   }
 
-  private Response configure(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of("path"));
+  private Response configure(HttpServletRequest request, RequestTarget target) {
     ZPath path = target.znode(RESOURCE);
     ContentTypes.requireJson(request);
     byte[] body = bodyReader.read(request, LockRequests.MAX_BODY_BYTES);
@@ -307,7 +298,7 @@ class QueueController implements QueueApi {
 
   @Override
   public Response read(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, READ_PARAMS);
+    RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     return lockRequests.read(

@@ -1,12 +1,12 @@
 package io.quorate.protocol.http.recipe;
 
 import io.quorate.protocol.http.connection.VirtualThreadExecutor;
+import io.quorate.protocol.http.description.ApiRoutes;
 import io.quorate.protocol.http.handler.DirectFilter;
 import io.quorate.server.Coordinator;
 import io.quorate.server.recipes.RecipeService;
 import io.quorate.server.session.SessionService;
 import io.quorate.server.watch.WatchTable;
-import java.util.Map;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
@@ -31,27 +31,19 @@ class RecipesConfiguration {
   @Bean
   FilterRegistrationBean<DirectFilter> directLocks(
       DirectFilter.Factory filterFactory, LockController locks) {
-    return filterFactory.create(
-        "/locks", Map.of("POST", locks::lock, "GET", locks::read, "DELETE", locks::unlock));
+    return filterFactory.create("/locks", ApiRoutes.handlers(locks, "/locks"));
   }
 
   @Bean
   FilterRegistrationBean<DirectFilter> directQueues(
       DirectFilter.Factory filterFactory, QueueController queues) {
-    return filterFactory.create(
-        "/queues",
-        Map.of(
-            "POST", queues::post,
-            "GET", queues::read,
-            "PUT", queues::put,
-            "DELETE", queues::done));
+    return filterFactory.create("/queues", ApiRoutes.handlers(queues, "/queues"));
   }
 
   @Bean
   FilterRegistrationBean<DirectFilter> directCounters(
       DirectFilter.Factory filterFactory, CounterController counters) {
-    return filterFactory.create(
-        "/counters", Map.of("POST", counters::add, "GET", counters::read, "PUT", counters::set));
+    return filterFactory.create("/counters", ApiRoutes.handlers(counters, "/counters"));
   }
 
   /**

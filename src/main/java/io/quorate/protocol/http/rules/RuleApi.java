@@ -77,7 +77,10 @@ interface RuleApi {
       summary = "List the rules",
       description =
           "Lists the subtrees and prefixes that the caller may read, write or administer. With"
-              + " ?path= or ?prefix=, returns only the entry for it, or 404.")
+              + " ?path=, ?prefix= or ?prefixBase64=, returns only the entry for it, or 404.")
+  @Api.Variant(name = "path")
+  @Api.Variant(name = "prefix")
+  @Api.Variant(name = "prefixBase64")
   @Api.ConsistencyParams
   @Api.Returns(description = "The rules.", json = RuleSchemas.RuleList.class)
   Response rules(HttpServletRequest request);

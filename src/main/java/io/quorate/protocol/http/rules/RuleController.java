@@ -45,7 +45,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
 
@@ -82,7 +81,7 @@ class RuleController implements RuleApi {
 
   @Override
   public Response set(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, scopeAnd("dryRun"));
+    RequestTarget target = RequestTarget.of(request);
     RuleScope scope = scope(target);
     boolean isDryRun = target.flag("dryRun");
     ContentTypes.requireJson(request);
@@ -141,7 +140,7 @@ class RuleController implements RuleApi {
 
   @Override
   public Response remove(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, SCOPE);
+    RequestTarget target = RequestTarget.of(request);
     RuleScope scope = scope(target);
     byte[] body = bodyReader.read(request, MAX_RULES_BYTES);
     HttpCaller caller = httpAuthenticator.authenticate(request);
@@ -184,7 +183,7 @@ class RuleController implements RuleApi {
 
   @Override
   public Response rules(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, scopeAnd("consistency"));
+    RequestTarget target = RequestTarget.of(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.state(request, target);
     var access = new RuleAccess(state, caller.identities());
@@ -212,7 +211,7 @@ class RuleController implements RuleApi {
 
   @Override
   public Response validate(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, NAME);
+    RequestTarget target = RequestTarget.of(request);
     requireOne(target, NAME, "?path=/config/shop/application.yml or ?key=app/settings");
     Bytes data = Bytes.wrap(bodyReader.readData(request));
     HttpCaller caller = httpAuthenticator.authenticate(request);
@@ -249,7 +248,6 @@ class RuleController implements RuleApi {
 
   @Override
   public Response validateAll(HttpServletRequest request) {
-    RequestTarget.of(request, List.of());
     ContentTypes.requireJson(request);
     byte[] bytes = bodyReader.read(request, bodyReader.maxDataBytes() * VALUES_SIZE_FACTOR);
     List<Map.Entry<ZPath, Bytes>> proposed = readValues(bodyReader.json(request, bytes));
@@ -298,10 +296,6 @@ class RuleController implements RuleApi {
       values.add(Map.entry(ZPath.of(JsonFields.text(value, "path", "")), data));
     }
     return values;
-  }
-
-  private static List<String> scopeAnd(String parameter) {
-    return Stream.concat(SCOPE.stream(), Stream.of(parameter)).toList();
   }
 
   private static RuleScope scope(RequestTarget target) {

@@ -27,7 +27,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import org.springframework.stereotype.Controller;
 
@@ -67,7 +66,7 @@ class SessionController implements SessionApi {
 
   @Override
   public Response open(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of());
+    RequestTarget target = RequestTarget.of(request);
     ContentTypes.requireJson(request);
     byte[] body = bodyReader.read(request, MAX_BODY_BYTES);
     Duration timeout =
@@ -104,7 +103,7 @@ class SessionController implements SessionApi {
 
   @Override
   public Response read(HttpServletRequest request, String id) {
-    RequestTarget target = RequestTarget.of(request, List.of("consistency"));
+    RequestTarget target = RequestTarget.of(request);
     long session = authenticateSession(request, id);
     State state = stateReader.state(request, target);
     return sessionResponse(
@@ -143,7 +142,7 @@ class SessionController implements SessionApi {
 
   /** Returns the session ID if the request has its token, or if an operator forces the close. */
   private long authorizeClose(HttpServletRequest request, String id) {
-    if (!RequestTarget.of(request, List.of("force")).flag("force")) {
+    if (!RequestTarget.of(request).flag("force")) {
       return authenticateSession(request, id);
     }
     operatorAuthorizer.require(request, "closes sessions of other clients");

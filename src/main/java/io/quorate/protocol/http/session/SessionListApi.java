@@ -18,7 +18,9 @@ interface SessionListApi {
   @Api.Param(
       name = "limit",
       description = "Maximum number of open sessions to return. Defaults to 1000.",
-      type = "integer")
+      type = "integer",
+      min = 1,
+      max = 10_000)
   @Api.Param(
       name = "after",
       description =

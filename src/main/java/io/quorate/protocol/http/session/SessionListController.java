@@ -18,14 +18,13 @@ import io.quorate.state.tree.ZooVector;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.List;
 import org.springframework.stereotype.Controller;
 
 /** Lists the cluster's open sessions, and those that were recently closed or expired. */
 @Controller
 class SessionListController implements SessionListApi {
   private static final int DEFAULT_LIMIT = 1_000;
-  private static final int MAX_LIMIT = 10_000;
+
   private static final int MAX_ENDED_SESSIONS = 100;
 
   private final StateReader stateReader;
@@ -41,9 +40,9 @@ class SessionListController implements SessionListApi {
 
   @Override
   public Response sessions(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of("limit", "after", "consistency"));
+    RequestTarget target = RequestTarget.of(request);
     operatorAuthorizer.require(request, "lists sessions");
-    int limit = target.number("limit", 1, MAX_LIMIT).orElse(DEFAULT_LIMIT);
+    int limit = target.number("limit").orElse(DEFAULT_LIMIT);
     String after = target.parameter("after");
     long afterId = after == null ? Long.MIN_VALUE : SessionController.parseSessionId(after);
     return list(stateReader.state(request, target), afterId, limit);

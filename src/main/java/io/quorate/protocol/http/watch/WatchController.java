@@ -21,21 +21,17 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
 
 /** Serves watches as server-sent events. The request's virtual thread writes the events. */
 @Controller
 class WatchController implements WatchApi {
-  private static final List<String> PARAMETERS =
-      Stream.concat(WatchRequest.PARAMETERS.stream(), Stream.of("duration")).toList();
 
   private final HttpAuthenticator httpAuthenticator;
   private final SessionTokens sessionTokens;
@@ -50,7 +46,7 @@ class WatchController implements WatchApi {
 
   @Override
   public Response watch(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, PARAMETERS);
+    RequestTarget target = RequestTarget.of(request);
     WatchRequest watch = WatchRequest.of(request, target);
     ZnodeWatchStream.WatchSpec interest = watch.interest();
     Optional<Duration> duration = duration(target);

@@ -6,14 +6,11 @@ import io.quorate.protocol.http.watch.WatchMessages.Detail;
 import io.quorate.server.watch.stream.ZnodeWatchStream;
 import io.quorate.state.history.EventPosition;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The watch parameters of a URL, for server-sent events or a WebSocket. */
 record WatchRequest(
     ZnodeWatchStream.WatchSpec interest, Detail detail, @Nullable String clusterId) {
-  static final List<String> PARAMETERS =
-      List.of("path", "depth", "since", "include", "initial", "cluster");
 
   static WatchRequest of(HttpServletRequest request, RequestTarget target) {
 

@@ -4,9 +4,12 @@ import io.quorate.protocol.http.access.AdmissionControl;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.connection.VirtualThreadExecutor;
+import io.quorate.protocol.http.description.ApiRoutes;
 import io.quorate.protocol.http.exchange.HttpCaller;
+import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.protocol.http.exchange.Route;
 import io.quorate.protocol.http.handler.Responder;
 import io.quorate.protocol.http.handler.SessionTokens;
 import io.quorate.protocol.http.handler.SocketResource;
@@ -139,6 +142,8 @@ class WatchSockets {
    * URL.
    */
   private final class AuthHandshakeInterceptor implements HandshakeInterceptor {
+    private final Route route = ApiRoutes.of(WatchApi.class, "watch");
+
     @Override
     public boolean beforeHandshake(
         ServerHttpRequest request,
@@ -153,9 +158,12 @@ class WatchSockets {
       try {
         attributes.put(CALLER_ATTRIBUTE, httpAuthenticator.authenticateAndAdmit(raw));
         if (hasWatchParameters(raw)) {
-          attributes.put(
-              WATCH_ATTRIBUTE,
-              WatchRequest.of(raw, RequestTarget.of(raw, WatchRequest.PARAMETERS)));
+          RequestTarget target = RequestTarget.parse(raw, route);
+          if (target.parameter("duration") != null) {
+            throw Problem.badArguments(
+                "\"duration\" applies only to server-sent events; close the WebSocket instead");
+          }
+          attributes.put(WATCH_ATTRIBUTE, WatchRequest.of(raw, target));
         }
         String token = raw.getHeader("Quorate-Session");
         if (token != null) {
@@ -173,14 +181,14 @@ class WatchSockets {
      * Whether the URL names a watch. On plain {@code /watch}, a query string without watch
      * parameters, such as one meant for a proxy, is ignored.
      */
-    private static boolean hasWatchParameters(HttpServletRequest request) {
+    private boolean hasWatchParameters(HttpServletRequest request) {
       if (!RequestTarget.rawPath(request).equals("/watch")) {
         return true;
       }
       String query = request.getQueryString();
       return query != null
           && Arrays.stream(query.split("&"))
-              .anyMatch(part -> WatchRequest.PARAMETERS.contains(part.split("=", 2)[0]));
+              .anyMatch(part -> route.parameters().containsKey(part.split("=", 2)[0]));
     }
 
     private void writeError(Response error, ServerHttpResponse response) throws IOException {

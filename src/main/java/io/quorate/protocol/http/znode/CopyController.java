@@ -50,7 +50,7 @@ class CopyController implements CopyApi {
 
   @Override
   public Response copy(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of());
+    RequestTarget target = RequestTarget.of(request);
     ContentTypes.requireJson(request);
     byte[] body = bodyReader.read(request, SubtreeTransaction.MAX_BODY_BYTES);
     JsonNode json = JsonFields.read(body, FIELDS);

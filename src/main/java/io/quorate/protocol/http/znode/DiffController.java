@@ -23,8 +23,6 @@ import org.springframework.stereotype.Controller;
 /** Serves {@code GET /diff}: the differences in a subtree between two zxids. */
 @Controller
 class DiffController implements DiffApi {
-  private static final List<String> PARAMS =
-      List.of("path", "from", "to", "consistency", SecretMasks.PARAMETER);
 
   private static final int MAX_CHANGES = 100_000;
 
@@ -49,7 +47,7 @@ class DiffController implements DiffApi {
 
   @Override
   public Response diff(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, PARAMS);
+    RequestTarget target = RequestTarget.of(request);
     String pathParam = target.parameter("path");
     ZPath path = pathParam == null ? ZPath.ROOT : ZPath.of(pathParam);
     long from =

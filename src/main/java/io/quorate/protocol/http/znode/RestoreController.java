@@ -79,7 +79,7 @@ class RestoreController implements RestoreApi {
   }
 
   private Response restoreKeyRange(HttpServletRequest request, byte[] body, JsonNode json) {
-    RequestTarget target = RequestTarget.of(request, List.of());
+    RequestTarget target = RequestTarget.of(request);
     if (json.hasNonNull("path")) {
       throw Problem.badArguments(
           "\"path\" with \"at\" restores znodes, and \"prefix\" with \"revision\" or \"at\""
@@ -117,7 +117,7 @@ class RestoreController implements RestoreApi {
   }
 
   private Response restoreSubtree(HttpServletRequest request, byte[] body, JsonNode json) {
-    RequestTarget target = RequestTarget.of(request, List.of());
+    RequestTarget target = RequestTarget.of(request);
     ZPath path = parsePath(json);
     boolean isDryRun = JsonFields.flag(json, "dryRun", false);
     HttpCaller caller = httpAuthenticator.authenticate(request);

@@ -35,7 +35,7 @@ class SecretsController implements SecretsApi {
 
   @Override
   public Response match(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of("consistency"));
+    RequestTarget target = RequestTarget.of(request);
     ContentTypes.requireJson(request);
     httpAuthenticator.authenticate(request);
     JsonNode paths =

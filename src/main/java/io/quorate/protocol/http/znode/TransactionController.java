@@ -83,7 +83,7 @@ class TransactionController implements TransactionApi {
 
   @Override
   public Response transact(HttpServletRequest request) {
-    RequestTarget target = RequestTarget.of(request, List.of(LockoutGuard.PARAMETER));
+    RequestTarget target = RequestTarget.of(request);
     ContentTypes.requireJson(request);
     byte[] body = bodyReader.read(request, bodyReader.maxDataBytes() * BODY_SIZE_FACTOR);
     JsonNode document = bodyReader.json(request, body);

@@ -6,6 +6,7 @@ import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.exchange.ResponseWriter;
+import io.quorate.protocol.http.exchange.Route;
 import io.quorate.server.Coordinator;
 import io.quorate.server.WriteResult;
 import io.quorate.server.history.ReadView;
@@ -23,7 +24,6 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -66,7 +66,7 @@ public final class WarmUpFilter extends HttpFilter {
   }
 
   private Response respond(HttpServletRequest request) throws IOException {
-    RequestTarget target = RequestTarget.of(request, List.of());
+    RequestTarget target = RequestTarget.parse(request, Route.EMPTY);
     ZPath path = target.znode(resource);
     // Parks the thread, like the wait for a commit or a read index.
     State state =

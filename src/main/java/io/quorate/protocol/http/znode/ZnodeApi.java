@@ -42,11 +42,32 @@ interface ZnodeApi {
   @Retention(RetentionPolicy.RUNTIME)
   @interface Reveal {}
 
+  /** {@code ?reveal=} on a read whose body is the value. */
+  @Api.Param(
+      name = "reveal",
+      description = "For a secret: true audits the read, and false rejects it.",
+      type = "boolean")
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface RevealValue {}
+
+  /** {@code ?view=} on a read. */
+  @Api.Variant(name = "view", value = "data")
+  @Api.Variant(name = "view", value = "text", of = "readText")
+  @Api.Variant(name = "view", value = "node", of = "readNode")
+  @Api.Variant(name = "view", value = "stat", of = "readStat")
+  @Api.Variant(name = "view", value = "acl", of = "readAcl")
+  @Api.Variant(name = "view", value = "children", of = "listChildDetails")
+  @Api.Variant(name = "view", value = "tree", of = "readTree")
+  @Api.Variant(name = "view", value = "history", of = "readHistory")
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface Views {}
+
   /** The pagination parameters of a child listing. */
   @Api.Param(
       name = "limit",
       description = "Maximum number of children per page, 1 to 10000. Default: 1000.",
-      type = "integer")
+      type = "integer",
+      min = 1)
   @Api.Param(name = "after", description = "Lists only the names that sort after this one.")
   @Api.Param(
       name = "page",
@@ -86,6 +107,8 @@ interface ZnodeApi {
               + " that does not exist.")
   @Api.LongPollParams
   @Read
+  @RevealValue
+  @Views
   @Api.Returns(
       description = "The value.",
       content =
@@ -95,20 +118,31 @@ interface ZnodeApi {
   @RequestMapping(
       path = {"/znodes", "/znodes/**"},
       method = RequestMethod.HEAD)
-  @Operation(operationId = "exists", summary = "Check whether a znode exists and read its headers")
+  @Operation(
+      operationId = "exists",
+      summary = "Check whether a znode exists and read its headers",
+      description = "Accepts ?view= like GET.")
   @Api.LongPollParams
   @Read
+  @RevealValue
+  @Views
   @Api.Returns(description = "The znode exists.")
   Response head(HttpServletRequest request);
 
   @PutMapping({"/znodes", "/znodes/**"})
-  @Operation(operationId = "put", summary = "Create or replace a znode with a binary value")
+  @Operation(
+      operationId = "put",
+      summary = "Create or replace a znode with a binary value",
+      description = "With ?view=acl, equivalent to PUT /acl.")
+  @Api.Variant(name = "view", value = "data")
+  @Api.Variant(name = "view", value = "acl", of = "setAcl")
   @Put
   @Api.BinaryBody
   Response put(HttpServletRequest request);
 
   @PostMapping({"/znodes", "/znodes/**"})
   @Operation(operationId = "create", summary = "Create a child of a znode")
+  @Api.CreateOnly
   @Api.Param(
       name = "name",
       description = "Name of the child; may be empty with sequential=true.",
@@ -148,6 +182,7 @@ interface ZnodeApi {
       description = "Returns 406 if the value is not valid UTF-8.")
   @Api.LongPollParams
   @Read
+  @RevealValue
   @Api.Returns(
       description = "The value.",
       content =
@@ -216,7 +251,8 @@ interface ZnodeApi {
   @Api.Param(
       name = "depth",
       description = "Maximum number of levels below the znode. Default: unlimited.",
-      type = "integer")
+      type = "integer",
+      min = 0)
   @Api.Param(
       name = "include",
       description = "acl adds the ACL, mode, ttl and sequence of each znode.")
@@ -248,7 +284,8 @@ interface ZnodeApi {
   @Api.Param(
       name = "limit",
       description = "Maximum number of changes, 1 to 10000. Default: 1000.",
-      type = "integer")
+      type = "integer",
+      min = 1)
   @Api.ZnodePath
   @Api.ConsistencyParams
   @Api.Returns(

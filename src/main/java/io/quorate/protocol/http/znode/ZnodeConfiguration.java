@@ -1,12 +1,12 @@
 package io.quorate.protocol.http.znode;
 
+import io.quorate.protocol.http.description.ApiRoutes;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.ResponseWriter;
 import io.quorate.protocol.http.handler.DirectFilter;
 import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Written;
 import io.quorate.server.Coordinator;
-import java.util.Map;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.servlet.filter.OrderedCharacterEncodingFilter;
 import org.springframework.boot.servlet.filter.OrderedRequestContextFilter;
@@ -48,14 +48,7 @@ class ZnodeConfiguration {
       filter.setOrder(DirectFilter.ORDER + 1);
     }
     observationFilter.ifAvailable(filter -> filter.setOrder(DirectFilter.ORDER + 1));
-    return filterFactory.create(
-        "/znodes",
-        Map.of(
-            "GET", znodes::get,
-            "HEAD", znodes::head,
-            "PUT", znodes::put,
-            "POST", znodes::post,
-            "DELETE", znodes::delete));
+    return filterFactory.create("/znodes", ApiRoutes.handlers(znodes, "/znodes"));
   }
 
   @Bean

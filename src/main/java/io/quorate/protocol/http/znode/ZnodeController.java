@@ -2,10 +2,7 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
-import io.quorate.protocol.http.handler.LockoutGuard;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.ArrayList;
-import java.util.List;
 import org.springframework.stereotype.Controller;
 
 /**
@@ -14,27 +11,6 @@ import org.springframework.stereotype.Controller;
  */
 @Controller
 class ZnodeController implements ZnodeApi {
-  private static final List<String> READ_PARAMS =
-      List.of(
-          "path",
-          "view",
-          "limit",
-          "after",
-          "page",
-          "include",
-          "depth",
-          "at",
-          "consistency",
-          "reveal");
-  private static final List<String> PUT_PARAMS =
-      List.of("path", "view", "version", "parents", "mode", "ttl", "acl", LockoutGuard.PARAMETER);
-  private static final List<String> PUT_TEXT_PARAMS =
-      List.of("path", "version", "parents", "mode", "ttl", "acl");
-  private static final List<String> PUT_ACL_PARAMS =
-      List.of("path", "version", LockoutGuard.PARAMETER);
-  private static final List<String> POST_PARAMS =
-      List.of("path", "name", "mode", "ttl", "sequential", "parents", "acl");
-  private static final List<String> DELETE_PARAMS = List.of("path", "version", "recursive");
 
   private final ZnodeReads reads;
   private final ZnodeWrites writes;
@@ -46,7 +22,7 @@ class ZnodeController implements ZnodeApi {
 
   @Override
   public Response get(HttpServletRequest request) {
-    return reads.read(request, RequestTarget.of(request, READ_PARAMS));
+    return reads.read(request, RequestTarget.of(request));
   }
 
   @Override
@@ -56,80 +32,67 @@ class ZnodeController implements ZnodeApi {
 
   @Override
   public Response put(HttpServletRequest request) {
-    return writes.put(request, RequestTarget.of(request, PUT_PARAMS));
+    return writes.put(request, RequestTarget.of(request));
   }
 
   @Override
   public Response post(HttpServletRequest request) {
-    return writes.post(request, RequestTarget.of(request, POST_PARAMS));
+    return writes.post(request, RequestTarget.of(request));
   }
 
   @Override
   public Response delete(HttpServletRequest request) {
-    return writes.delete(request, RequestTarget.of(request, DELETE_PARAMS));
+    return writes.delete(request, RequestTarget.of(request));
   }
 
   @Override
   public Response getText(HttpServletRequest request) {
-    return reads.read(request, viewTarget(request, "text", "at", "reveal"));
+    return reads.read(request, RequestTarget.of(request).asView("text"));
   }
 
   @Override
   public Response putText(HttpServletRequest request) {
-    return writes.put(request, RequestTarget.of(request, PUT_TEXT_PARAMS).asView("data"));
+    return writes.put(request, RequestTarget.of(request).asView("data"));
   }
 
   @Override
   public Response children(HttpServletRequest request) {
-    return reads.read(request, viewTarget(request, "children", "at", "limit", "after", "page"));
+    return reads.read(request, RequestTarget.of(request).asView("children"));
   }
 
   @Override
   public Response childDetails(HttpServletRequest request) {
     return reads.read(
-        request,
-        viewTarget(request, "children", "at", "limit", "after", "page", "include", "reveal")
-            .withDefault("include", "stat,data"));
+        request, RequestTarget.of(request).asView("children").withDefault("include", "stat,data"));
   }
 
   @Override
   public Response node(HttpServletRequest request) {
-    return reads.read(request, viewTarget(request, "node", "at", "reveal"));
+    return reads.read(request, RequestTarget.of(request).asView("node"));
   }
 
   @Override
   public Response stat(HttpServletRequest request) {
-    return reads.read(request, viewTarget(request, "stat", "at"));
+    return reads.read(request, RequestTarget.of(request).asView("stat"));
   }
 
   @Override
   public Response tree(HttpServletRequest request) {
-    return reads.read(request, viewTarget(request, "tree", "at", "depth", "include", "reveal"));
+    return reads.read(request, RequestTarget.of(request).asView("tree"));
   }
 
   @Override
   public Response acl(HttpServletRequest request) {
-    return reads.read(request, viewTarget(request, "acl", "at"));
+    return reads.read(request, RequestTarget.of(request).asView("acl"));
   }
 
   @Override
   public Response putAcl(HttpServletRequest request) {
-    return writes.put(request, RequestTarget.of(request, PUT_ACL_PARAMS).asView("acl"));
+    return writes.put(request, RequestTarget.of(request).asView("acl"));
   }
 
   @Override
   public Response history(HttpServletRequest request) {
-    return reads.read(request, viewTarget(request, "history", "limit"));
-  }
-
-  /**
-   * Parses a read of one view, which accepts {@code options} in addition to the common query
-   * parameters.
-   */
-  private static RequestTarget viewTarget(
-      HttpServletRequest request, String view, String... options) {
-    var allowed = new ArrayList<>(List.of("path", "consistency"));
-    allowed.addAll(List.of(options));
-    return RequestTarget.of(request, allowed).asView(view);
+    return reads.read(request, RequestTarget.of(request).asView("history"));
   }
 }

@@ -23,7 +23,6 @@ import io.quorate.state.tree.Znode;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -41,9 +40,6 @@ final class ZnodeReads {
 
   /** The mtime of a response that has no Last-Modified header. */
   private static final long NO_MTIME = -1;
-
-  private static final List<String> VIEWS =
-      List.of("data", "text", "node", "stat", "acl", "children", "tree", "history");
 
   private final HttpAuthenticator httpAuthenticator;
   private final StateReader stateReader;
@@ -98,7 +94,7 @@ final class ZnodeReads {
       this.request = request;
       this.target = target;
       path = target.znode();
-      view = target.choice("view", "data", VIEWS);
+      view = target.choice("view", "data");
       caller = httpAuthenticator.authenticate(request);
       at = target.zxid("at");
       include = parseInclude();
@@ -247,7 +243,7 @@ final class ZnodeReads {
     }
 
     private int depth() {
-      return target.number("depth", 0, Integer.MAX_VALUE).orElse(Integer.MAX_VALUE);
+      return target.number("depth").orElse(Integer.MAX_VALUE);
     }
 
     /**
@@ -342,8 +338,7 @@ final class ZnodeReads {
 
     private int limit() {
       return Math.min(
-          ZnodeViews.MAX_PAGE_SIZE,
-          target.number("limit", 1, Integer.MAX_VALUE).orElse(ZnodeViews.DEFAULT_PAGE_SIZE));
+          ZnodeViews.MAX_PAGE_SIZE, target.number("limit").orElse(ZnodeViews.DEFAULT_PAGE_SIZE));
     }
   }
 }

@@ -69,7 +69,7 @@ final class ZnodeWrites {
   /** Creates or replaces a znode, or replaces its ACL. */
   Response put(HttpServletRequest request, RequestTarget target) {
     rejectEmptyPath(target);
-    if (target.choice("view", "data", List.of("data", "acl")).equals("acl")) {
+    if (target.choice("view", "data").equals("acl")) {
       return putAcl(request, target);
     }
     ZPath path = target.znode();
@@ -222,7 +222,7 @@ final class ZnodeWrites {
     String ttl = target.parameter("ttl");
     var createOptions =
         new CreateOptions(
-            target.choice("mode", "persistent", MODES),
+            target.choice("mode", "persistent"),
             ttl == null ? null : parseTtl(ttl),
             defaultAcls.parents(target.flag("parents"), caller),
             defaultAcls.of(target.parameter("acl"), caller));

@@ -3,13 +3,11 @@ package io.quorate.protocol.http.exchange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class QueryParametersTest {
-  private static final List<String> ALLOWED = List.of("path", "name", "who", "acl");
 
   @ParameterizedTest
   @CsvSource(
@@ -30,13 +28,13 @@ class QueryParametersTest {
           acl=%5B%7B%22id%22%3A+1%7D%5D    | acl  | [{"id": 1}]
           """)
   void plusIsSpaceOnlyInFormEncodedValue(String query, String name, String value) {
-    assertThat(QueryParameters.parse(query, ALLOWED)).containsEntry(name, value);
+    assertThat(QueryParameters.parse(query)).containsEntry(name, value);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"name=a+b", "path=%2Fa/b+c", "path=%2Fa%20b+c"})
   void ambiguousPlusIsRejected(String query) {
-    assertThatThrownBy(() -> QueryParameters.parse(query, ALLOWED))
+    assertThatThrownBy(() -> QueryParameters.parse(query))
         .isInstanceOf(Problem.class)
         .hasMessageContaining("%20 for a space and %2B for a plus");
   }

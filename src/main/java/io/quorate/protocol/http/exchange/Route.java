@@ -1,0 +1,86 @@
+package io.quorate.protocol.http.exchange;
+
+import jakarta.servlet.http.HttpServletRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The query parameters and headers that an operation accepts, as its OpenAPI annotations declare
+ * them. Other parameters are rejected, so that a misspelled {@code version} cannot turn a
+ * conditional write into an unconditional one.
+ *
+ * @param parameters by name, in the order in which errors list them
+ * @param unsupportedHeaders conditions that the operation cannot evaluate
+ * @param variants the other operations that the same URL serves
+ */
+public record Route(
+    Map<String, Parameter> parameters, List<String> unsupportedHeaders, List<Variant> variants) {
+  /** An operation without parameters. */
+  public static final Route EMPTY = new Route(Map.of(), List.of(), List.of());
+
+  /**
+   * The valid values of a query parameter.
+   *
+   * @param oneOf empty if the parameter is not an enumeration
+   */
+  public record Parameter(List<String> oneOf, int min, int max) {}
+
+  /**
+   * An operation that a query parameter selects.
+   *
+   * @param value null if any value of the parameter selects it
+   */
+  public record Variant(String name, @Nullable String value, Route route) {
+    boolean isSelectedBy(Map<String, String> query) {
+      return value == null ? query.containsKey(name) : value.equals(query.get(name));
+    }
+
+    String selector() {
+      return value == null ? '"' + name + '"' : name + "=" + value;
+    }
+  }
+
+  /** Returns the operation that {@code query} selects, if it accepts the request. */
+  Route validate(HttpServletRequest request, Map<String, String> query) {
+    Route selected = select(query);
+    for (String name : query.keySet()) {
+      if (!selected.parameters.containsKey(name)) {
+        throw unknownParameter(name, selected);
+      }
+    }
+    for (String header : selected.unsupportedHeaders) {
+      if (request.getHeader(header) != null) {
+        throw Problem.badArguments(
+            "this operation cannot evaluate "
+                + header
+                + "; remove the header to run it unconditionally");
+      }
+    }
+    return selected;
+  }
+
+  private Route select(Map<String, String> query) {
+    for (Variant variant : variants) {
+      if (variant.isSelectedBy(query)) {
+        return variant.route;
+      }
+    }
+    return this;
+  }
+
+  private Problem unknownParameter(String name, Route selected) {
+    String selectors =
+        variants.stream()
+            .filter(variant -> variant.route.parameters.containsKey(name))
+            .map(Variant::selector)
+            .collect(Collectors.joining(" or "));
+    return Problem.badArguments(
+        "unknown query parameter \""
+            + name
+            + "\"; expected one of: "
+            + String.join(", ", selected.parameters.keySet())
+            + (selectors.isEmpty() ? "" : "; \"" + name + "\" requires " + selectors));
+  }
+}

@@ -1,0 +1,230 @@
+package io.quorate.protocol.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.SoftAssertions.assertSoftly;
+
+import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import io.quorate.protocol.http.exchange.RequestTarget;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+
+/** Checks that every operation accepts what the OpenAPI document describes, and ignores nothing. */
+class DeclaredRequestsTest extends WebServerTestBase {
+  /** The parameters that select another operation, which only an operation's text describes. */
+  private static final Map<String, List<String>> SELECTORS =
+      Map.of(
+          "read", List.of("view"),
+          "exists", List.of("view"),
+          "put", List.of("view"),
+          "addOrTake", List.of("take"),
+          "lendOrSet", List.of("item"),
+          "policies", List.of("path"),
+          "rules", List.of("path", "prefix", "prefixBase64"));
+
+  private static JsonNode api;
+
+  private static List<Operation> operations;
+
+  private record Operation(String method, String path, JsonNode description) {
+    String id() {
+      return description.path("operationId").asString();
+    }
+
+    Stream<JsonNode> query() {
+      return description
+          .path("parameters")
+          .valueStream()
+          .filter(parameter -> parameter.path("in").asString().equals("query"));
+    }
+
+    /** Sends the examples of the parameters, with {@code name} set to {@code value}. */
+    RawResponse sendWith(String name, String value) {
+      String examples =
+          query()
+              .filter(parameter -> !nameOf(parameter).equals(name))
+              .map(DeclaredRequestsTest::example)
+              .collect(Collectors.joining("&"));
+      JsonNode json = description.at("/requestBody/content/application~1json/examples");
+      return send(
+          examples + "&" + name + "=" + value,
+          json.isMissingNode() ? null : json.findValue("value").toString());
+    }
+
+    RawResponse send(String query, @Nullable String json) {
+      RawHttpClient client = http().as("admin:secret");
+      String id = "1";
+      if (path.startsWith("/sessions/")) {
+        JsonNode session = http().post("/sessions", "{}").json();
+        client = client.with("Quorate-Session", session.path("token").asString());
+        id = session.path("id").asString();
+      }
+      String target = path.replace("{id}", id) + "?" + query;
+      return json == null
+          ? client.send(method, target, null)
+          : client
+              .with("Content-Type", "application/json")
+              .send(method, target, json.getBytes(UTF_8));
+    }
+  }
+
+  @BeforeAll
+  static void readDescription() {
+    api = http().get("/v3/api-docs").json();
+    operations = new ArrayList<>();
+    for (var path : api.path("paths").properties()) {
+      for (var operation : path.getValue().properties()) {
+        String method = operation.getKey().toUpperCase(Locale.ROOT);
+        operations.add(new Operation(method, path.getKey(), operation.getValue()));
+      }
+    }
+    http().put("/znodes/app/config?parents=true", "hello");
+    http().post("/txn", "{\"then\":[{\"put\":\"app/config\",\"value\":\"hello\"}]}");
+  }
+
+  @Test
+  void acceptedParametersAreTheDescribedOnes() {
+    assertThat(operations).hasSizeGreaterThan(80);
+    assertSoftly(
+        softly -> {
+          for (Operation operation : operations) {
+            var described = new TreeSet<>(operation.query().map(each -> nameOf(each)).toList());
+            for (String selector : SELECTORS.getOrDefault(operation.id(), List.of())) {
+              softly
+                  .assertThat(operation.description.path("description").asString(""))
+                  .contains("?" + selector + "=");
+              described.add(selector);
+            }
+
+            softly
+                .assertThat(expectedNames(operation.send("no-such=1", null)))
+                .as(operation.id())
+                .isEqualTo(described);
+          }
+        });
+  }
+
+  /** A value is checked when the handler looks it up, so an ignored parameter fails this test. */
+  @Test
+  void invalidValueOfEveryTypedParameterIsRejected() {
+    assertSoftly(
+        softly -> {
+          for (Operation operation : operations) {
+            for (JsonNode parameter : operation.query().toList()) {
+              JsonNode schema = parameter.path("schema");
+              boolean isTyped =
+                  schema.has("enum") || !schema.path("type").asString().equals("string");
+              // allow-lockout is looked up only for a change that locks the caller out.
+              if (isTyped && !nameOf(parameter).equals("allow-lockout")) {
+                RawResponse response = operation.sendWith(nameOf(parameter), "bogus");
+
+                softly
+                    .assertThat(response.status() + " " + detail(response))
+                    .as(operation.id())
+                    .startsWith("400 ")
+                    .contains('"' + nameOf(parameter) + '"');
+              }
+            }
+          }
+        });
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          GET | /znodes/app?limit=1                | "limit" requires view=children or view=history
+          GET | /znodes/app?view=children&depth=2  | "depth" requires view=tree
+          GET | /znodes/app?view=history&at=0x1    | "at" requires view=data or view=text
+          PUT | /znodes/app?view=acl&ttl=1h        | "ttl" requires view=data
+          PUT | /znodes/app?allow-lockout=true     | "allow-lockout" requires view=acl
+          PUT | /queues/mail?lease=1h              | "lease" requires "item"
+          GET | /policies?who=ann                  | "who" requires "path"
+          """)
+  void parameterOfAnotherVariantIsRejected(String method, String target, String remedy) {
+    RawResponse response = http().send(method, target, "[]".getBytes(UTF_8));
+
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(detail(response)).contains(remedy);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          PUT    | /counters/hits        | {"value":0}  | If-None-Match   | *
+          PUT    | /counters/hits        | {"value":0}  | If-Match        | "0x1"
+          POST   | /znodes/app?name=a    | x            | If-Match        | "0x1"
+          POST   | /txn                  | {"then":[]}  | If-Match        | "0x1"
+          PATCH  | /cluster/settings     | {}           | If-Match        | "0x1"
+          POST   | /cluster/upgrade      | {}           | Quorate-Holding | /locks/ops@0x1
+          DELETE | /migration            | {}           | Quorate-Holding | /locks/ops@0x1
+          """)
+  void conditionThatWriteCannotEvaluateIsRejected(
+      String method, String target, String body, String header, String value) {
+    RawResponse response = http().with(header, value).send(method, target, body.getBytes(UTF_8));
+
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(detail(response)).contains("cannot evaluate " + header);
+  }
+
+  @Test
+  void childCreationAcceptsIfNoneMatch() {
+    RawResponse response = http().with("If-None-Match", "*").post("/znodes?name=child", "");
+
+    assertThat(response.status()).isEqualTo(201);
+  }
+
+  @Test
+  void localReadWaitsForMinZxid() {
+    RawHttpClient client = http().with("Quorate-Min-Zxid", "0xffffff");
+    server.member.pauseClock();
+
+    RawResponse response = server.member.timeOut(() -> client.get("/znodes/app?consistency=local"));
+
+    assertThat(response.status()).isEqualTo(503);
+  }
+
+  private static String example(JsonNode parameter) {
+    if (parameter.has("example")) {
+      return nameOf(parameter) + "=" + parameter.path("example").asString();
+    }
+    return nameOf(parameter).equals("key") ? "key=app/config" : "";
+  }
+
+  private static String nameOf(JsonNode parameter) {
+    return parameter.path("name").asString();
+  }
+
+  private static String detail(RawResponse response) {
+    if (response.has("Quorate-Problem")) {
+      return RequestTarget.decode(response.header("Quorate-Problem"));
+    }
+    return response.status() < 400 ? "" : response.json().path("detail").asString();
+  }
+
+  /** Returns the names that an error lists as valid, or else the whole response. */
+  private static Set<String> expectedNames(RawResponse response) {
+    String[] parts = detail(response).split("expected one of: ", 2);
+    return parts.length < 2
+        ? Set.of(response.toString())
+        : Arrays.stream(parts[1].split(", "))
+            .filter(name -> !name.isEmpty())
+            .collect(Collectors.toCollection(TreeSet::new));
+  }
+}
