@@ -14,6 +14,7 @@ import io.quorate.state.kept.VersionStore;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.tree.Znode;
 import io.quorate.storage.checkpoint.CheckpointStore;
+import io.quorate.storage.checkpoint.CheckpointUnreadableException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -27,6 +28,9 @@ import org.slf4j.LoggerFactory;
  * Writes checkpoints of the state on a dedicated thread. A checkpoint is incremental: it contains
  * the changes since the previous one. Pending requests are coalesced, so only the newest is
  * written.
+ *
+ * <p>The stored checkpoint may be corrupt, so an incremental one that fails is written in full from
+ * memory. If that fails too, both are retried in turn: the disk may have space only for the first.
  */
 final class Checkpointer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Checkpointer.class);
@@ -78,6 +82,12 @@ final class Checkpointer implements AutoCloseable {
   /** Whether the applier thread waits for the checkpoint thread. */
   private volatile boolean isAwaited;
 
+  /** Whether the next attempt ignores {@link #saved}. Confined to the checkpoint thread. */
+  private boolean retriesInFull;
+
+  private volatile boolean failing;
+  private volatile boolean storeCorrupt;
+
   private record Request(State state, long replacedBytes, long index, byte[] logMeta) {}
 
   /**
@@ -104,6 +114,18 @@ final class Checkpointer implements AutoCloseable {
   /** Sets the listener that receives the log index of each durable checkpoint. */
   void setDurableListener(LongConsumer listener) {
     durableListener = listener;
+  }
+
+  /** Whether a full checkpoint has failed, and none has succeeded since. Thread-safe. */
+  boolean isFailing() {
+    return failing;
+  }
+
+  /** Whether the stored checkpoint is corrupt, and no new one has been requested. Thread-safe. */
+  boolean needsRequest() {
+    synchronized (lock) {
+      return storeCorrupt && pendingRequest == null && writingBytes == 0;
+    }
   }
 
   /** Turns off the throttling of checkpoint writes permanently. */
@@ -251,7 +273,20 @@ final class Checkpointer implements AutoCloseable {
     // Compact last, because it may copy the entire checkpoint and must delay neither the release of
     // the log that this checkpoint covers, nor that of its state.
     if (trySavePending() && !isAwaited) {
+      compact();
+    }
+  }
+
+  private void compact() {
+    try {
       store.compact();
+    } catch (CheckpointUnreadableException e) {
+      saved = Baseline.EMPTY;
+      savedBytes = 0;
+      storeCorrupt = true;
+      LOG.error(
+          "The stored checkpoint is corrupt; writing a new one from memory: error={}. Check the disk",
+          String.valueOf(e.getCause()));
     }
   }
 
@@ -268,15 +303,16 @@ final class Checkpointer implements AutoCloseable {
     replacedBytesAtWriting = request.replacedBytes;
     writingHistoryBytes = HeapUsage.of(request.state, heap).keyHistoryBytes();
     writingBytes = dataBytes(request.state);
+    boolean isFull = retriesInFull || saved == Baseline.EMPTY;
     try {
       var written =
           new Object() {
             Baseline value = Baseline.EMPTY;
           };
       store.save(
-          saved == Baseline.EMPTY ? CheckpointStore.Base.EMPTY : CheckpointStore.Base.NEWEST,
+          isFull ? CheckpointStore.Base.EMPTY : CheckpointStore.Base.NEWEST,
           edit -> {
-            written.value = write(request.state, sink(edit));
+            written.value = write(request.state, isFull, sink(edit));
             return new CheckpointStore.Meta(
                 request.index,
                 request.logMeta,
@@ -286,6 +322,9 @@ final class Checkpointer implements AutoCloseable {
       savedTreesReleased = false;
       replacedBytesAtSaved = request.replacedBytes;
       savedBytes = writingBytes;
+      retriesInFull = false;
+      failing = false;
+      storeCorrupt = false;
       writingBytes = 0;
       metrics.onCheckpoint(environment.nanoTime() - start);
       durableListener.accept(request.index);
@@ -295,13 +334,18 @@ final class Checkpointer implements AutoCloseable {
         saved = Baseline.EMPTY;
         savedTreesReleased = false;
       }
-      // The previous checkpoint is intact and the log after it is retained, so no data is lost, but
-      // the log keeps growing.
+      retriesInFull = !isFull;
+      if (isFull) {
+        failing = true;
+      }
+      // The log after the previous checkpoint is retained, so no data is lost, but it keeps
+      // growing.
       LOG.warn("Checkpoint failed and will be retried: index={}", request.index, e);
       synchronized (lock) {
         if (pendingRequest == null && !executor.isShutdown()) {
           pendingRequest = request;
-          executor.schedule(this::writePending, RETRY_DELAY_SECONDS, TimeUnit.SECONDS);
+          executor.schedule(
+              this::writePending, failing ? RETRY_DELAY_SECONDS : 0, TimeUnit.SECONDS);
         }
       }
       return false;
@@ -311,17 +355,17 @@ final class Checkpointer implements AutoCloseable {
   }
 
   /**
-   * Writes the difference from {@link #saved}. If its trees retain too much obsolete data, they are
-   * released as soon as they have been compared.
+   * Writes everything, or the difference from {@link #saved}. If its trees retain too much obsolete
+   * data, they are released as soon as they have been compared.
    */
-  private Baseline write(State state, CheckpointCodec.Sink sink) {
-    CheckpointCodec.writeTrees(state, saved, sink);
+  private Baseline write(State state, boolean isFull, CheckpointCodec.Sink sink) {
+    CheckpointCodec.writeTrees(state, isFull ? Baseline.EMPTY : saved, sink);
     if (retainedBytes() > maxRetainedBytes) {
       saved = saved.withoutTrees();
       savedTreesReleased = true;
       savedBytes = 0;
     }
-    return CheckpointCodec.writeRest(state, saved, sink);
+    return CheckpointCodec.writeRest(state, isFull ? Baseline.EMPTY : saved, sink);
   }
 
   static CheckpointCodec.Sink sink(CheckpointStore.Edit edit) {

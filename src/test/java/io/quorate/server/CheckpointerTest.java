@@ -1,6 +1,8 @@
 package io.quorate.server;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.consensus.LogConsumer.RestorePoint;
 import io.quorate.server.env.Environment;
@@ -13,6 +15,7 @@ import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.apply.StateMachine;
+import io.quorate.state.apply.States;
 import io.quorate.state.codec.CheckpointCodec;
 import io.quorate.state.history.History;
 import io.quorate.state.rules.Glob;
@@ -23,8 +26,13 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
+import io.quorate.storage.checkpoint.CheckpointFailedException;
 import io.quorate.storage.checkpoint.CheckpointStore;
+import io.quorate.storage.checkpoint.mvstore.MvCheckpointStore;
 import io.quorate.testing.InMemoryCheckpointStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -33,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -134,6 +143,80 @@ class CheckpointerTest {
     assertThat(bases)
         .containsExactly(
             CheckpointStore.Base.EMPTY, CheckpointStore.Base.NEWEST, CheckpointStore.Base.EMPTY);
+  }
+
+  @Test
+  void failedIncrementalCheckpointIsWrittenInFullAtOnce() throws Exception {
+    var store =
+        new InMemoryCheckpointStore() {
+          @Override
+          public synchronized void save(Base base, Function<Edit, Meta> changes) {
+            if (base == Base.NEWEST) {
+              throw new CheckpointFailedException("a page is corrupt", new IOException());
+            }
+            super.save(base, changes);
+          }
+        };
+    var durable = new ArrayBlockingQueue<Long>(2);
+
+    try (var checkpointer = newCheckpointer(store)) {
+      checkpointer.setDurableListener(durable::add);
+      for (long index = 1; index <= 2; index++) {
+        write(3);
+        checkpointer.requestCheckpoint(state, index, new byte[0]);
+        assertThat(durable.poll(20, TimeUnit.SECONDS)).isEqualTo(index);
+      }
+      assertThat(checkpointer.isFailing()).isFalse();
+    }
+
+    assertThat(States.describe(RestoredState.load(store).state()))
+        .isEqualTo(States.describe(state));
+  }
+
+  @Test
+  void checkpointThatCompactionFindsCorruptIsReplaced(@TempDir Path directory) throws Exception {
+    String cold = "cold value";
+    apply(new Command.SetData(ZPath.ROOT, Bytes.utf8(cold.repeat(1_000)), null, Precondition.NONE));
+    var limits = new MvCheckpointStore.Limits(Long.MAX_VALUE, 64 << 20);
+    RestoredState restored;
+    try (var store = MvCheckpointStore.open(directory, limits)) {
+      restored = RestoredState.bootstrap(store, state);
+      for (int i = 0; i < 8; i++) { // garbage, which makes a compaction due
+        store.save(
+            CheckpointStore.Base.NEWEST,
+            edit -> {
+              edit.put("garbage", new byte[1], new byte[1 << 20]);
+              return store.latest().orElseThrow();
+            });
+      }
+    }
+    Path file = directory.resolve("checkpoint-1.mv");
+    Files.writeString(
+        file, Files.readString(file, ISO_8859_1).replace(cold, "cold valuf"), ISO_8859_1);
+    var durable = new ArrayBlockingQueue<Long>(1);
+
+    try (var store = MvCheckpointStore.open(directory, limits);
+        var checkpointer =
+            new Checkpointer(
+                Environment.SYSTEM, store, restored, ServerMetrics.NONE, Long.MAX_VALUE)) {
+      checkpointer.setDurableListener(durable::add);
+      checkpointer.requestCheckpoint(state, 2, new byte[0]);
+      assertThat(durable.poll(20, TimeUnit.SECONDS)).isEqualTo(2);
+      await().until(checkpointer::needsRequest);
+      checkpointer.requestCheckpoint(state, 3, new byte[0]);
+
+      assertThat(durable.poll(20, TimeUnit.SECONDS)).isEqualTo(3);
+      assertThat(checkpointer.needsRequest()).isFalse();
+      assertThat(RestoredState.load(store).state().tree().digest())
+          .isEqualTo(state.tree().digest());
+    }
+  }
+
+  private void apply(Command command) {
+    state =
+        StateMachine.apply(
+                state, Submission.of(Submission.Author.CLUSTER, command), new LeaderStamp(1))
+            .state();
   }
 
   /** Overwritten data counts as retained even though the tree has not shrunk. */

@@ -61,7 +61,11 @@ public interface CheckpointStore extends AutoCloseable {
 
   /**
    * Reclaims disk space that the latest checkpoint does not use, if there is enough to be
-   * worthwhile. Throttled like a save, and may take as long as a full one.
+   * worthwhile. Throttled like a save, and may take as long as a full one. A failure to write is
+   * ignored.
+   *
+   * @throws CheckpointUnreadableException if the latest checkpoint is corrupt. A save on {@link
+   *     Base#EMPTY} replaces it
    */
   void compact();
 

@@ -406,6 +406,21 @@ final class CheckpointFile implements AutoCloseable {
     }
   }
 
+  /** Checks the checksum of every entry, in constant memory. */
+  void verify() throws IOException {
+    for (String map : totals.keySet()) {
+      var cursor = map(map).cursor(null);
+      while (cursor.hasNext()) {
+        byte[] key = cursor.next();
+        if (isFragmented(cursor.getValue())) {
+          for (int i = 0; readFragment(map, key, i) != null; i++) {}
+        } else {
+          verifyAndStripChecksum(key, cursor.getValue());
+        }
+      }
+    }
+  }
+
   /**
    * Copies all entries, committed or not, flushing whenever about {@code maxUnsavedBytes} are
    * buffered.

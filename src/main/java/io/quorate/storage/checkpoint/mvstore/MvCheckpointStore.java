@@ -282,8 +282,20 @@ public final class MvCheckpointStore implements CheckpointStore {
         next.moveToNewFile();
         next.commit(meta);
       }
-    } catch (IOException | MVStoreException | UnwritableException | OutOfMemoryError e) {
-      // The checkpoint is durable and intact, only larger than necessary. The next save retries.
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+      // A readable checkpoint is only larger than necessary, and the next save retries.
+      verify();
+    }
+  }
+
+  /** Reads the whole checkpoint. A corrupt page can make MVStore throw any exception. */
+  private void verify() {
+    CheckpointFile checkpoint = currentFile();
+    try {
+      checkpoint.verify();
+    } catch (IOException | RuntimeException e) {
+      closeCurrentFile();
+      throw unreadable(checkpoint.path(), e);
     }
   }
 
