@@ -90,6 +90,14 @@ public interface Replicator extends AutoCloseable {
   DiskHeadroom headroom();
 
   /**
+   * Returns whether the log since the latest durable checkpoint is at its limit. A leader then
+   * defers all proposals.
+   */
+  default boolean isLogFull() {
+    return false;
+  }
+
+  /**
    * Completes when the Raft thread and the log writer have finished the work that is queued now. It
    * writes nothing, and stays pending while a hung disk blocks either thread.
    */

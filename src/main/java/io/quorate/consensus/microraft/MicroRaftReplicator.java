@@ -15,6 +15,7 @@ import io.quorate.consensus.microraft.node.RaftThread;
 import io.quorate.consensus.microraft.node.SplitBrainGuard;
 import io.quorate.consensus.microraft.observer.ObserverMember;
 import io.quorate.consensus.transport.NettyTransport;
+import io.quorate.consensus.transport.PeerAddresses;
 import io.quorate.consensus.transport.Transport;
 import io.quorate.consensus.wal.AtomicFile;
 import io.quorate.consensus.wal.DirectoryIdentity;
@@ -23,11 +24,13 @@ import io.quorate.consensus.wal.Disk;
 import io.quorate.consensus.wal.FileDisk;
 import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -85,16 +88,9 @@ public final class MicroRaftReplicator implements Replicator {
       if (config.address().isPresent()) {
         walThread = startThread("quorate-wal", resources);
         String address = new AddressBook(disk).localAddress(config).orElseThrow();
-        if (!address.equals(config.address().get())) {
-          LOG.warn(
-              "This member was moved; ignoring its configured address: address={}, configured={}."
-                  + " Update quorate.members, or move it back with \"quorate member update\"",
-              address,
-              config.address().get());
-        }
         NettyTransport netty =
             NettyTransport.listen(
-                config.id(), address, config.listen(), config.peerAuthentication());
+                config.id(), address, bindAddress(config, address), config.peerAuthentication());
         transport = netty;
         thread = new EventLoopRaftExecutor(netty.loop(), fatalHandler);
         resources.add(netty);
@@ -130,6 +126,36 @@ public final class MicroRaftReplicator implements Replicator {
       closeAll(resources);
       throw e;
     }
+  }
+
+  /**
+   * Returns the address to bind, if it is not the advertised one. The move of a member may have
+   * been called off while it was down. It learns that only from its peers, so it must listen where
+   * they then look for it. It still advertises {@code address}: otherwise the process that a
+   * completed move has left behind would attract the frames of its successor.
+   */
+  private static Optional<InetSocketAddress> bindAddress(ConsensusConfig config, String address) {
+    String configured = config.address().orElseThrow();
+    if (address.equals(configured)) {
+      return config.listen();
+    }
+    LOG.warn(
+        "This member was moved; ignoring its configured address: address={}, configured={}."
+            + " Update quorate.members, or move it back with \"quorate member update\"",
+        address,
+        configured);
+    if (config.listen().isPresent() || PeerAddresses.ifBindable(address).isPresent()) {
+      return config.listen();
+    }
+    Optional<InetSocketAddress> fallback = PeerAddresses.ifBindable(configured);
+    if (fallback.isPresent()) {
+      LOG.warn(
+          "Cannot bind this member's new address; listening at the configured one, in case the"
+              + " move was called off: address={}, configured={}",
+          address,
+          configured);
+    }
+    return fallback;
   }
 
   /** Returns whether the member of a data directory has taken part in any Raft term. */
@@ -300,6 +326,11 @@ public final class MicroRaftReplicator implements Replicator {
   @Override
   public DiskHeadroom headroom() {
     return member.headroom();
+  }
+
+  @Override
+  public boolean isLogFull() {
+    return member.isLogFull();
   }
 
   @Override

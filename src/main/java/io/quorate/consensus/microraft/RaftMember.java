@@ -203,6 +203,11 @@ final class RaftMember extends Participant {
   }
 
   @Override
+  public boolean isLogFull() {
+    return snapshots.wasBacklogFullAtLastTick();
+  }
+
+  @Override
   public CompletableFuture<Void> shutDown() {
     lifecycle.markClosing();
     CompletableFuture<Void> done = new CompletableFuture<>();

@@ -63,6 +63,7 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
   private boolean checkpointRequested;
   private boolean snapshotRequested;
   private boolean snapshotInProgress;
+  private volatile boolean backlogFullAtLastTick;
 
   /** A caller waiting for a durable checkpoint that covers {@code index}. */
   private record CheckpointWaiter(long index, CompletableFuture<Void> covered) {}
@@ -129,8 +130,9 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
     schedule.updateIdleTimer(nowNanos);
     WriteAheadLog wal = store().log();
     wal.reserveForCheckpoint(schedule.maxCheckpointBytes());
+    backlogFullAtLastTick = isCheckpointBacklogFull();
     wal.setAppendsSuspended(
-        isCheckpointBacklogFull()); // else proposals wait for a checkpoint that has no disk space
+        backlogFullAtLastTick); // else proposals wait for a checkpoint that has no disk space
     context.logConsumer().setCheckpointUrgency(schedule.urgency());
     maybeTakeSnapshot();
   }
@@ -240,6 +242,11 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
   /** Returns whether proposals must wait for a durable checkpoint. */
   boolean isCheckpointBacklogFull() {
     return store().lastIndex() - durableIndex >= MAX_UNCOVERED_ENTRIES || schedule.isAtLimit();
+  }
+
+  /** Like {@link #isCheckpointBacklogFull}, for any thread. */
+  boolean wasBacklogFullAtLastTick() {
+    return backlogFullAtLastTick;
   }
 
   /**

@@ -1,8 +1,11 @@
 package io.quorate.consensus.transport;
 
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.UnknownHostException;
+import java.util.Optional;
 
 /** Parses replication addresses of the form {@code host:port}. */
 public final class PeerAddresses {
@@ -15,6 +18,17 @@ public final class PeerAddresses {
    */
   static InetSocketAddress parse(String address) {
     return new InetSocketAddress(hostOf(address), portOf(address));
+  }
+
+  /** Returns the resolved address if it belongs to this host and its port is free. */
+  public static Optional<InetSocketAddress> ifBindable(String address) {
+    InetSocketAddress resolved = parse(address);
+    try (var socket = new ServerSocket()) {
+      socket.bind(resolved);
+      return Optional.of(resolved);
+    } catch (IOException unavailable) {
+      return Optional.empty();
+    }
   }
 
   static String hostOf(String address) {

@@ -13,7 +13,9 @@ import io.quorate.consensus.microraft.node.ConsensusConfig;
 import io.quorate.testing.MemberProcess;
 import io.quorate.testing.Waits;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -273,6 +275,37 @@ class ThreeMembersTest {
         .get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     await().until(() -> voterCount(leader()) == 3);
     assertThat(propose(follower, "y")).isInstanceOf(ProposalResult.Committed.class);
+  }
+
+  @Test
+  void memberStartsAtItsOldAddressAfterItsMoveWasCalledOff() throws Exception {
+    start(voterList(3));
+    awaitLeader();
+    int other = leader();
+    int moved = other % 3 + 1;
+    try (var taken = new Socket()) {
+      taken.bind(new InetSocketAddress("127.0.0.1", MemberProcess.freePort()));
+      String elsewhere = "127.0.0.1:" + taken.getLocalPort();
+      updateAddress(other, moved, elsewhere);
+      await()
+          .until(
+              () ->
+                  member(moved).membership().progress().stream()
+                      .anyMatch(progress -> progress.member().address().equals(elsewhere)));
+      stop(moved);
+      updateAddress(other, moved, address(moved));
+
+      start(moved, voterList(3));
+
+      await().until(() -> propose(moved, "back") instanceof ProposalResult.Committed);
+    }
+  }
+
+  private void updateAddress(int through, int id, String address) {
+    await()
+        .ignoreExceptions()
+        .untilAsserted(
+            () -> member(through).updateAddress(id, address).toCompletableFuture().get());
   }
 
   @Test

@@ -80,6 +80,11 @@ public abstract class Participant implements RaftContext {
 
   public abstract DiskHeadroom headroom();
 
+  /** See {@link io.quorate.consensus.Replicator#isLogFull}. */
+  public boolean isLogFull() {
+    return false;
+  }
+
   /** Returns the typical latency of an fsync that a commit waits for; 0 if unknown. */
   public long syncLatencyNanos() {
     return 0;
