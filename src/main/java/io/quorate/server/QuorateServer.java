@@ -70,7 +70,6 @@ public final class QuorateServer implements AutoCloseable {
   private static final long BOOTSTRAP_RETRY_MS = 1_000;
   private static final long FORMAT_LEVEL_PERIOD_MS = 500;
   private static final long CONSISTENCY_CHECK_PERIOD_MS = 60_000;
-  private static final long STEP_DOWN_RETRY_MS = 3_000;
   private static final long DRAIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /**
@@ -105,19 +104,13 @@ public final class QuorateServer implements AutoCloseable {
   private final Map<Byte, UnaryOperator<byte[]>> rpcHandlers = new ConcurrentHashMap<>();
 
   // Confined to the tick thread.
-  private long lastStatusExchangeMs;
-  private long lastSweepMs;
-  private long lastBootstrapMs = Long.MIN_VALUE / 2;
-  private boolean bootstrapped;
-  private long lastFormatLevelCheckMs = Long.MIN_VALUE / 2;
-  private long lastReapMs;
-  private long lastTrimMs;
-  private CompletableFuture<?> keyTrim = CompletableFuture.completedFuture(true);
+  private final PeriodicTasks tasks = new PeriodicTasks(this::onTaskFailure);
+  private final PeriodicTasks.Task reapTask;
   private final Reaper reaper;
+  private long tickPeriodMs;
+  private boolean bootstrapped;
+  private CompletableFuture<?> keyTrim = CompletableFuture.completedFuture(true);
   private LeaderPlacement placement = new LeaderPlacement(Set.of());
-  private long lastConsistencyCheckMs;
-  private CompletableFuture<?> stepDownTransfer = CompletableFuture.completedFuture(true);
-  private long lastStepDownMs = Long.MIN_VALUE / 2;
 
   /**
    * The configuration of a member.
@@ -220,6 +213,9 @@ public final class QuorateServer implements AutoCloseable {
     registerRpcHandler(LeaderRpc.LEASES, keys.leaseTracker()::handleRequest);
     checkpointer.setDurableListener(replicator::checkpointDurable);
     options.divergence().ifPresent(this::markDiverged);
+    addMemberTasks();
+    addLeaderTasks();
+    reapTask = tasks.add("reaper", REAP_PERIOD_MS, this::isActingLeader, this::reap);
   }
 
   /**
@@ -415,123 +411,137 @@ public final class QuorateServer implements AutoCloseable {
     return batcher.isIdle() && state.sessions().isEmpty() && state.keys().leases().isEmpty();
   }
 
+  /** Adds the tasks that run on every member. */
+  private void addMemberTasks() {
+    tasks.add("write timeouts", 0, batcher::tick);
+    tasks.add("read timeouts", 0, coordinator::tick);
+    tasks.add("sessions", 0, () -> sessions.tracker().tick(isLeader(), tickPeriodMs));
+    tasks.add("leases", 0, () -> keys.tick(isLeader(), tickPeriodMs));
+    tasks.add(
+        "client memory",
+        0,
+        () -> clientMemory.resize(heapBudget.availableForClients(coordinator.state())));
+    tasks.add("pinned states", SWEEP_PERIOD_MS, pinnedStates::sweep);
+    tasks.add(
+        "retained data",
+        SWEEP_PERIOD_MS,
+        () -> checkpointer.limitRetainedData(coordinator.state()));
+    tasks.add(
+        "checkpoint repair",
+        SWEEP_PERIOD_MS,
+        checkpointer::needsRequest,
+        replicator::requestCheckpoint);
+    tasks.add("activity", SWEEP_PERIOD_MS, () -> coordinator.activity().tick(nowMs()));
+    tasks.add(
+        "session diagnostics",
+        SWEEP_PERIOD_MS,
+        () -> sessions.diagnostics().sweep(coordinator.state()));
+    tasks.add(
+        "first read index",
+        0,
+        () -> !coordinator.isCaughtUp() && replicator.leadership().hasLeader(),
+        coordinator::refreshStaleness);
+    tasks.add("stall detection", MemberStatusTable.PERIOD_MS, this::checkForStall);
+    tasks.add("status exchange", MemberStatusTable.PERIOD_MS, this::exchangeStatus);
+    tasks.add("staleness", MemberStatusTable.PERIOD_MS, coordinator::refreshStaleness);
+    tasks.add("leader placement", MemberStatusTable.PERIOD_MS, this::placeLeader);
+    var handover = new LeaderHandover(coordinator, checkpointer, memberStatus);
+    tasks.add("leader handover", 0, () -> handover.tick(nowMs(), tickPeriodMs));
+    tasks.add("live heap", 0, () -> memberStatus.setHeap(options.member(), heap, liveHeap.poll()));
+    tasks.add("heap limit", TRIM_PERIOD_MS, this::updateHeapLimit);
+    tasks.add(
+        "znode history",
+        TRIM_PERIOD_MS,
+        () -> znodeTrimmer.maybeTrim(coordinator.state(), nowMs()).ifPresent(applier::trimHistory));
+  }
+
+  private void addLeaderTasks() {
+    // Read the clock often, so that it can distinguish a jump from elapsed time.
+    tasks.add("clock", 0, this::isLeader, options.clock()::wallMs);
+    tasks.add(
+        "initial settings",
+        BOOTSTRAP_RETRY_MS,
+        () -> !bootstrapped && isActingLeader(),
+        this::bootstrapSettings);
+    tasks.add(
+        "format level", FORMAT_LEVEL_PERIOD_MS, this::isActingLeader, this::maybeRaiseFormatLevel);
+    tasks.add(
+        "key history",
+        TRIM_PERIOD_MS,
+        () -> isActingLeader() && keyTrim.isDone(),
+        this::trimKeyHistory);
+    // A clock that starts at 0, as in tests, delays the first check by one period.
+    tasks
+        .add(
+            "consistency check",
+            CONSISTENCY_CHECK_PERIOD_MS,
+            this::isActingLeader,
+            this::proposeConsistencyCheck)
+        .runNextAt(CONSISTENCY_CHECK_PERIOD_MS);
+  }
+
   private void tick(long periodMs) {
+    tickPeriodMs = periodMs;
     try {
-      batcher.tick();
-      coordinator.tick();
-      boolean isLeader = replicator.leadership().localLeader();
-      sessions.tracker().tick(isLeader, periodMs);
-      keys.tick(isLeader, periodMs);
-      clientMemory.resize(heapBudget.availableForClients(coordinator.state()));
-      long now = options.clock().monotonicMs();
-      if (isLeader) {
-        // Read the clock often, so that it can distinguish a jump from elapsed time.
-        options.clock().wallMs();
-      }
-      if (now - lastSweepMs >= SWEEP_PERIOD_MS) {
-        lastSweepMs = now;
-        pinnedStates.sweep();
-        checkpointer.limitRetainedData(coordinator.state());
-        coordinator.activity().tick(now);
-        sessions.diagnostics().sweep(coordinator.state());
-      }
-      if (!coordinator.isCaughtUp() && replicator.leadership().hasLeader()) {
-        coordinator.refreshStaleness();
-      }
-      if (now - lastStatusExchangeMs >= MemberStatusTable.PERIOD_MS) {
-        lastStatusExchangeMs = now;
-        checkForStall(now);
-        memberStatus.setStalled(coordinator.isStalledOrDiverged());
-        memberStatus.exchange(replicator, options.member(), coordinator.appliedIndex());
-        coordinator.setQuorumLowOnDisk(memberStatus.quorumLacksDiskSpace(replicator));
-        coordinator.refreshStaleness();
-        placement
-            .poll(now, replicator.leadership(), memberStatus.voters(replicator.membership()))
-            .ifPresent(this::transferToPreferredZone);
-      }
-      boolean diverged = coordinator.divergence().isPresent();
-      if (isLeader
-          && (diverged
-              || !coordinator.stallDetector().canServe()
-              || !replicator.headroom().hasReserve())
-          && stepDownTransfer.isDone()
-          && now - lastStepDownMs >= STEP_DOWN_RETRY_MS) {
-        lastStepDownMs = now;
-        stepDown();
-      }
-      isLeader &= !diverged;
-      if (isLeader && !bootstrapped) {
-        bootstrapSettings(now);
-      }
-      if (isLeader && now - lastFormatLevelCheckMs >= FORMAT_LEVEL_PERIOD_MS) {
-        lastFormatLevelCheckMs = now;
-        maybeRaiseFormatLevel();
-      }
-      if (isLeader && now - lastReapMs >= REAP_PERIOD_MS) {
-        lastReapMs = now;
-        reap();
-      }
-      memberStatus.setHeap(options.member(), heap, liveHeap.poll());
-      if (now - lastTrimMs >= TRIM_PERIOD_MS) {
-        lastTrimMs = now;
-        enforceHeapBudget(isLeader, now);
-      }
-      if (isLeader && now - lastConsistencyCheckMs >= CONSISTENCY_CHECK_PERIOD_MS) {
-        lastConsistencyCheckMs = now;
-        proposeConsistencyCheck();
-      }
-    } catch (HeapTooSmallException e) {
-      options.fatalErrorHandler().accept(e);
-    } catch (RuntimeException e) {
-      LOG.error("Periodic tasks failed; retrying at the next tick", e);
+      tasks.runDue(nowMs());
     } catch (Throwable e) {
       // Fatal: without ticks, expiry and timeouts would silently stop.
       options.fatalErrorHandler().accept(e);
     }
   }
 
-  private void enforceHeapBudget(boolean isLeader, long now) {
-    heapBudget.setMembers(memberStatus.heaps(replicator.membership()));
-    boolean mayTrimKeys =
-        isLeader && keyTrim.isDone(); // first, so that the state includes that trim
-    State state = coordinator.state();
-    heapBudget.requireHeap(heapBudget.requiredHeapBytes(state));
-    znodeTrimmer.maybeTrim(state, now).ifPresent(applier::trimHistory);
-    if (mayTrimKeys) {
-      // The result is discarded because it references a state.
-      keyTrimmer
-          .maybeTrim(state, now)
-          .ifPresent(
-              drop ->
-                  keyTrim =
-                      coordinator.submit(Submission.of(Author.CLUSTER, drop)).thenRun(() -> {}));
+  private void onTaskFailure(String task, RuntimeException failure) {
+    if (failure instanceof HeapTooSmallException) {
+      options.fatalErrorHandler().accept(failure);
+    } else {
+      LOG.error("A periodic task failed and will be retried: task={}", task, failure);
     }
   }
 
-  /**
-   * Transfers leadership to a reachable voter with enough disk space, if there is one. A diverged
-   * member must not lead, because it would spread its state. A member that is stalled or low on
-   * disk space should not lead either.
-   */
-  private void stepDown() {
-    int localId = options.member();
-    replicator.membership().progress().stream()
-        .filter(peer -> peer.member().id() != localId && peer.reachable())
-        .filter(peer -> peer.member().role() == Replicator.Role.VOTER)
-        .filter(
-            peer ->
-                memberStatus
-                    .recentReport(peer.member().id())
-                    .filter(MemberStatusTable.StatusReport::canLead)
-                    .isPresent())
-        .findAny()
-        .ifPresent(
-            peer ->
-                stepDownTransfer =
-                    replicator.transferLeadership(peer.member().id()).toCompletableFuture());
+  private long nowMs() {
+    return options.clock().monotonicMs();
   }
 
-  private void checkForStall(long now) {
+  private boolean isLeader() {
+    return replicator.leadership().localLeader();
+  }
+
+  /** Whether this member leads, and may derive commands from its state. */
+  private boolean isActingLeader() {
+    return isLeader() && coordinator.divergence().isEmpty();
+  }
+
+  private void exchangeStatus() {
+    memberStatus.setStalled(coordinator.isStalledOrDiverged());
+    memberStatus.setCheckpointStatus(replicator.isLogFull(), checkpointer.isFailing());
+    memberStatus.exchange(replicator, options.member(), coordinator.appliedIndex());
+    coordinator.setQuorumLowOnDisk(memberStatus.quorumLacksDiskSpace(replicator));
+  }
+
+  private void placeLeader() {
+    placement
+        .poll(nowMs(), replicator.leadership(), memberStatus.voters(replicator.membership()))
+        .ifPresent(this::transferToPreferredZone);
+  }
+
+  private void updateHeapLimit() {
+    boolean isCaughtUp = coordinator.isCaughtUp();
+    State state = coordinator.state();
+    heapBudget.setMembers(memberStatus.limitingHeaps(replicator.membership(), state, isCaughtUp));
+    heapBudget.requireHeap(heapBudget.requiredHeapBytes(state));
+  }
+
+  private void trimKeyHistory() {
+    // The result is discarded because it references a state.
+    keyTrimmer
+        .maybeTrim(coordinator.state(), nowMs())
+        .ifPresent(
+            drop ->
+                keyTrim =
+                    coordinator.submit(Submission.of(Author.CLUSTER, drop)).thenRun(() -> {}));
+  }
+
+  private void checkForStall() {
     if (!coordinator.isCaughtUp()) {
       return; // replaying the log may take long, and no read is served yet
     }
@@ -540,7 +550,7 @@ public final class QuorateServer implements AutoCloseable {
         .stallDetector()
         .check(
             new StallDetector.Sample(
-                now, MemberStatusTable.PERIOD_MS, coordinator.appliedIndex(), isBehind),
+                nowMs(), MemberStatusTable.PERIOD_MS, coordinator.appliedIndex(), isBehind),
             timeMs -> memberStatus.othersHadQuorumAt(timeMs, replicator.membership()));
   }
 
@@ -553,10 +563,9 @@ public final class QuorateServer implements AutoCloseable {
    * Proposes this leader's initial settings if the cluster has none. Only the first such command
    * takes effect.
    */
-  private void bootstrapSettings(long now) {
+  private void bootstrapSettings() {
     bootstrapped = coordinator.state().settings().revision() > 0;
-    if (!bootstrapped && now - lastBootstrapMs >= BOOTSTRAP_RETRY_MS) {
-      lastBootstrapMs = now;
+    if (!bootstrapped) {
       coordinator.submit(
           Submission.of(
               Author.CLUSTER,
@@ -579,7 +588,7 @@ public final class QuorateServer implements AutoCloseable {
       coordinator.submit(Submission.of(Author.CLUSTER, command));
     }
     if (commands.size() == Reaper.MAX_COMMANDS_PER_ROUND) {
-      lastReapMs -= REAP_PERIOD_MS - REAP_BACKLOG_DELAY_MS;
+      reapTask.runNextAt(nowMs() + REAP_BACKLOG_DELAY_MS);
     }
   }
 
@@ -596,6 +605,7 @@ public final class QuorateServer implements AutoCloseable {
     if (!closed.compareAndSet(false, true)) {
       return;
     }
+    memberStatus.onShutdown();
     batcher.stop();
     checkpointer.disableThrottle();
     long startNanos = environment.nanoTime();

@@ -3,20 +3,25 @@ package io.quorate.app.health;
 import io.quorate.config.MemberConfiguration;
 import io.quorate.consensus.Replicator.DiskHeadroom;
 import io.quorate.server.Coordinator;
+import io.quorate.server.cluster.ClusterAdmin;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.stereotype.Component;
 
 /**
- * Reports DOWN while this member is stalled or low on disk space. Low space does not affect
- * readiness: reads and deletes still work, and deletes may be what frees space.
+ * Reports DOWN while this member is stalled, cannot write a checkpoint or is low on disk space. Low
+ * space does not affect readiness: reads and deletes still work, and deletes may be what frees
+ * space.
  */
 @Component("disk")
 final class DiskHealthIndicator implements HealthIndicator {
   private final Coordinator coordinator;
+  private final ClusterAdmin cluster;
   private final MemberConfiguration configuration;
 
-  DiskHealthIndicator(Coordinator coordinator, MemberConfiguration configuration) {
+  DiskHealthIndicator(
+      Coordinator coordinator, ClusterAdmin cluster, MemberConfiguration configuration) {
+    this.cluster = cluster;
     this.coordinator = coordinator;
     this.configuration = configuration;
   }
@@ -25,8 +30,9 @@ final class DiskHealthIndicator implements HealthIndicator {
   public Health health() {
     DiskHeadroom disk = coordinator.replicator().headroom();
     boolean stalled = coordinator.stallDetector().isStalled();
+    boolean checkpointFailing = cluster.isCheckpointFailing();
     Health.Builder health =
-        (disk.hasReserve() && !stalled ? Health.up() : Health.down())
+        (disk.hasReserve() && !stalled && !checkpointFailing ? Health.up() : Health.down())
             .withDetail("directory", configuration.dataDir().toString())
             .withDetail("freeBytes", disk.freeBytes())
             .withDetail("reserveBytes", disk.reserveBytes());
@@ -47,6 +53,10 @@ final class DiskHealthIndicator implements HealthIndicator {
       health.withDetail(
           "action",
           "This member cannot sync or apply the log. Check its disk; it recovers automatically.");
+    } else if (checkpointFailing) {
+      health.withDetail(
+          "action",
+          "This member cannot write a checkpoint, so its log keeps growing. See its log, and check its disk.");
     }
     return health.build();
   }

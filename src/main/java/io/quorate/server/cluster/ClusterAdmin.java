@@ -207,7 +207,7 @@ public final class ClusterAdmin {
     if (report.id() != cluster.localId() && statusTable.recentReport(report.id()).isEmpty()) {
       return Health.UNREACHABLE;
     }
-    if (report.stalled()) {
+    if (report.stalled() || statusTable.conditionOf(report.id()).checkpointFailing()) {
       return Health.STALLED;
     }
     if (!leadership.hasLeader()) {
@@ -224,6 +224,19 @@ public final class ClusterAdmin {
   /** Whether stopping this member now would cost a cluster of 3 or more voters its quorum. */
   public boolean isNeededForQuorum() {
     return statusTable.isNeededForQuorum(replicator().membership());
+  }
+
+  /**
+   * Tells the peers that this member is about to stop, and returns whether it may. Must be polled
+   * until the result is {@link StopIntent#STOPPING}. The request lapses 10 s after the last poll.
+   */
+  public StopIntent pollStop() {
+    return statusTable.pollStop(replicator().membership());
+  }
+
+  /** Whether this member's latest attempts to write a checkpoint have failed. */
+  public boolean isCheckpointFailing() {
+    return statusTable.conditionOf(replicator().membership().localId()).checkpointFailing();
   }
 
   public boolean knowsLeader() {

@@ -4,9 +4,11 @@ import io.quorate.consensus.Replicator;
 import io.quorate.consensus.Replicator.MembershipView;
 import io.quorate.server.Clock;
 import io.quorate.server.LeaderRpc;
+import io.quorate.server.limit.HeapBudget;
 import io.quorate.server.limit.HeapSize;
 import io.quorate.server.limit.MemberHeap;
 import io.quorate.state.FormatLevel;
+import io.quorate.state.State;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -16,6 +18,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +26,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Holds the latest status report of every member. Every 500 ms each member sends its own report to
@@ -40,7 +44,11 @@ public final class MemberStatusTable {
   /** Allows for the entries that a busy cluster commits while a report is relayed. */
   private static final long MAX_CAUGHT_UP_LAG_ENTRIES = 20_000;
 
+  /** The time within which all voters must request to stop for the cluster to count as closing. */
+  private static final long UNINSTALL_WINDOW_MS = 30_000;
+
   private final Clock clock;
+  private final StopRequest stopRequest = new StopRequest();
   private final PendingMembers pendingMembers;
   private final KnownEtcdPorts etcdPorts = new KnownEtcdPorts();
   private final KnownHeaps heaps = new KnownHeaps();
@@ -51,6 +59,8 @@ public final class MemberStatusTable {
   private volatile Supplier<UpgradeStatus> localUpgrade = () -> UpgradeStatus.UNKNOWN;
   private int localId;
   private boolean stalled;
+  private boolean logFull;
+  private boolean checkpointFailing;
   private boolean rpcInFlight;
 
   public MemberStatusTable(Clock clock) {
@@ -102,7 +112,7 @@ public final class MemberStatusTable {
           UpgradeStatus.UNKNOWN);
     }
 
-    public boolean canLead() {
+    private boolean canLead() {
       return hasDiskSpace && !stalled;
     }
 
@@ -151,7 +161,8 @@ public final class MemberStatusTable {
     static final Location UNKNOWN = new Location("", Map.of());
   }
 
-  private record ReceivedReport(StatusReport report, long receivedAtMs) {}
+  private record ReceivedReport(
+      StatusReport report, MemberCondition condition, long receivedAtMs) {}
 
   /** Sets the local HTTP and ZooKeeper ports to report. */
   public synchronized void setPorts(int http, int zookeeper) {
@@ -181,6 +192,40 @@ public final class MemberStatusTable {
       heaps.heapOf(id).ifPresent(heap -> known.add(new MemberHeap(id, heap, isVoter, isExhausted)));
     }
     return known;
+  }
+
+  /**
+   * Like {@link #heaps}, but without the voters that are far too small for {@code state}, provided
+   * that the others are a majority. The local member stops if it is omitted, so that needs a
+   * majority which is healthy now.
+   *
+   * @param isCaughtUp whether {@code state} is recent, and not one that a replay passes through
+   */
+  public synchronized List<MemberHeap> limitingHeaps(
+      MembershipView cluster, State state, boolean isCaughtUp) {
+    List<MemberHeap> known = heaps(cluster);
+    List<MemberHeap> kept =
+        known.stream()
+            .filter(member -> !member.voter() || !HeapBudget.isUndersized(member.size(), state))
+            .toList();
+    if (kept.size() == known.size() || !isCaughtUp) {
+      return known;
+    }
+    boolean keepsLocal = kept.stream().anyMatch(member -> member.id() == localId);
+    long others =
+        kept.stream()
+            .filter(MemberHeap::voter)
+            .filter(
+                voter ->
+                    keepsLocal
+                        || recentReport(voter.id()).filter(report -> !report.stalled).isPresent())
+            .count();
+    return others > votersOf(cluster).count() / 2 ? kept : known;
+  }
+
+  private static Stream<Replicator.Progress> votersOf(MembershipView cluster) {
+    return cluster.progress().stream()
+        .filter(progress -> progress.member().role() == Replicator.Role.VOTER);
   }
 
   synchronized Ports ports() {
@@ -224,6 +269,45 @@ public final class MemberStatusTable {
     stalled = isStalled;
   }
 
+  /** Sets the state of the local checkpoints to report. See {@link MemberCondition}. */
+  public synchronized void setCheckpointStatus(boolean isLogFull, boolean isFailing) {
+    logFull = isLogFull;
+    checkpointFailing = isFailing;
+  }
+
+  /** Returns the last known condition of a member, however old. */
+  synchronized MemberCondition conditionOf(int id) {
+    if (id == localId) {
+      return new MemberCondition(
+          stopRequest.intent(clock.monotonicMs()), logFull, checkpointFailing);
+    }
+    ReceivedReport last = received.get(id);
+    return last == null ? MemberCondition.UNKNOWN : last.condition;
+  }
+
+  /** Starts or renews the local member's request to stop. See {@link StopRequest}. */
+  synchronized StopIntent pollStop(MembershipView cluster) {
+    return stopRequest.poll(
+        isNeededForQuorum(cluster) && !arePeersAllStopping(cluster), clock.monotonicMs());
+  }
+
+  /** Reports that the local member stops, whether or not the quorum depends on it. */
+  public synchronized void onShutdown() {
+    stopRequest.onShutdown();
+  }
+
+  /** Whether the cluster is being uninstalled, so that waiting would preserve nothing. */
+  private boolean arePeersAllStopping(MembershipView cluster) {
+    return votersOf(cluster)
+        .filter(voter -> voter.member().id() != cluster.localId())
+        .map(voter -> received.get(voter.member().id()))
+        .allMatch(
+            last ->
+                last != null
+                    && last.condition.stop() != StopIntent.NONE
+                    && clock.monotonicMs() - last.receivedAtMs <= UNINSTALL_WINDOW_MS);
+  }
+
   /**
    * Whether a majority of the voters, without the local member, are not stalled according to
    * reports that were recent at {@code timeMs} or have arrived since.
@@ -247,10 +331,10 @@ public final class MemberStatusTable {
   }
 
   /**
-   * Whether the cluster has a quorum that it would lose without the local member. False for fewer
-   * than 3 voters, which can never spare one.
+   * Whether the cluster has a quorum that it would lose without the local member and the peers that
+   * stop before it. False for fewer than 3 voters, which can never spare one.
    */
-  boolean isNeededForQuorum(MembershipView cluster) {
+  synchronized boolean isNeededForQuorum(MembershipView cluster) {
     int voters = 0;
     int running = 0;
     int caughtUpPeers = 0;
@@ -267,6 +351,8 @@ public final class MemberStatusTable {
       } else if (progress.reachable()
           && report != null
           && !report.stalled
+          && !stopRequest.yieldsTo(
+              conditionOf(report.id).stop(), report.id > cluster.localId(), clock.monotonicMs())
           && cluster.commitIndex() - report.applied <= MAX_CAUGHT_UP_LAG_ENTRIES) {
         caughtUpPeers++;
       }
@@ -332,20 +418,31 @@ public final class MemberStatusTable {
       int id = progress.member().id();
       if (progress.member().role() == Replicator.Role.VOTER) {
         Optional<StatusReport> report = recentReport(id);
-        boolean caughtUp =
-            cluster.commitIndex() - progress.matchIndex() <= MAX_TRANSFER_LAG_ENTRIES;
         voters.add(
             new LeaderPlacement.Voter(
                 id,
                 id == cluster.localId()
                     ? zone()
                     : report.map(status -> status.location.zone).orElse(""),
-                progress.reachable()
-                    && caughtUp
-                    && report.filter(StatusReport::canLead).isPresent()));
+                canLead(progress, cluster)));
       }
     }
     return voters;
+  }
+
+  /** On the leader: returns the other voter with the longest log among those that can lead. */
+  public Optional<Integer> successor(MembershipView cluster) {
+    return votersOf(cluster)
+        .filter(voter -> voter.member().id() != cluster.localId() && canLead(voter, cluster))
+        .max(Comparator.comparingLong(Replicator.Progress::matchIndex))
+        .map(voter -> voter.member().id());
+  }
+
+  private boolean canLead(Replicator.Progress voter, MembershipView cluster) {
+    return voter.reachable()
+        && cluster.commitIndex() - voter.matchIndex() <= MAX_TRANSFER_LAG_ENTRIES
+        && recentReport(voter.member().id()).filter(StatusReport::canLead).isPresent()
+        && conditionOf(voter.member().id()).canLead();
   }
 
   /**
@@ -407,7 +504,10 @@ public final class MemberStatusTable {
         clock.wallMs());
   }
 
-  /** Appends the last known etcd ports and heaps to the reports. Older readers ignore them. */
+  /**
+   * Appends the last known etcd ports, heaps and conditions to the reports. Older readers ignore
+   * them.
+   */
   synchronized byte[] encodeMessage(List<StatusReport> reports, long timeMs) {
     var bytes = new ByteArrayOutputStream();
     try (var out = new DataOutputStream(bytes)) {
@@ -419,6 +519,10 @@ public final class MemberStatusTable {
       for (StatusReport report : reports) {
         out.writeInt(heaps.get(report.id));
         out.writeBoolean(exhaustedHeaps.get(report.id));
+      }
+      // Format 7 ends here.
+      for (StatusReport report : reports) {
+        out.writeByte(conditionOf(report.id).encode());
       }
     } catch (IOException e) {
       throw new UncheckedIOException("unexpected I/O error on an in-memory stream", e);
@@ -498,7 +602,9 @@ public final class MemberStatusTable {
         mergeHeaps(reports, in);
       }
       for (StatusReport report : reports) {
-        received.put(report.id, new ReceivedReport(report, clock.monotonicMs()));
+        MemberCondition condition =
+            in.available() > 0 ? MemberCondition.decode(in.readByte()) : MemberCondition.UNKNOWN;
+        received.put(report.id, new ReceivedReport(report, condition, clock.monotonicMs()));
         etcdPorts.onReport(report.id, report.ports);
       }
       return timeMs;

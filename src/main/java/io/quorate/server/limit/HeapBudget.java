@@ -40,8 +40,14 @@ public final class HeapBudget {
 
   private static final int SMALL_WRITE_BYTES = 1_024;
 
-  /** A learner or observer stops if it has less than this percentage of the heap that it needs. */
+  /**
+   * A learner, an observer or an undersized voter stops if it has less than this percentage of the
+   * heap that it needs.
+   */
   private static final int MIN_HEAP_PERCENT = 85;
+
+  /** Percentage of the heap by which no admitted data exceeds the budget. */
+  private static final int UNDERSIZED_EXTRA_PERCENT = 15;
 
   private final MemberHeap local;
   private final LongSupplier retainedBytes;
@@ -82,6 +88,16 @@ public final class HeapBudget {
             .filter(member -> member.voter() && member.exhausted())
             .findFirst()
             .orElse(null);
+  }
+
+  /**
+   * Returns whether the data, without the history that can be trimmed, is far beyond the budget of
+   * a heap. That happens when a voter is restarted with a smaller heap.
+   */
+  public static boolean isUndersized(HeapSize heap, State state) {
+    HeapUsage usage = HeapUsage.of(state, heap);
+    return usage.dataBytes() + usage.keptBytes()
+        > heap.budgetBytes() + heap.percent(UNDERSIZED_EXTRA_PERCENT);
   }
 
   List<MemberHeap> members() {

@@ -1,6 +1,6 @@
 package io.quorate.server.limit;
 
-/** Stops a learner or observer that cannot hold the data that the voters have admitted. */
+/** Stops a member that cannot hold the data that the other voters have admitted. */
 public final class HeapTooSmallException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -1,0 +1,30 @@
+package io.quorate.server.cluster;
+
+/**
+ * The part of a member's status that earlier releases neither report nor relay.
+ *
+ * @param logFull see {@link io.quorate.consensus.Replicator#isLogFull}
+ * @param checkpointFailing whether it cannot write a checkpoint, so that its log will become full
+ */
+record MemberCondition(StopIntent stop, boolean logFull, boolean checkpointFailing) {
+  static final MemberCondition UNKNOWN = new MemberCondition(StopIntent.NONE, false, false);
+
+  private static final int STOP_MASK = 3;
+  private static final int LOG_FULL = 4;
+  private static final int CHECKPOINT_FAILING = 8;
+
+  boolean canLead() {
+    return !logFull && !checkpointFailing;
+  }
+
+  int encode() {
+    return stop.ordinal() | (logFull ? LOG_FULL : 0) | (checkpointFailing ? CHECKPOINT_FAILING : 0);
+  }
+
+  static MemberCondition decode(int bits) {
+    return new MemberCondition(
+        StopIntent.values()[bits & STOP_MASK],
+        (bits & LOG_FULL) != 0,
+        (bits & CHECKPOINT_FAILING) != 0);
+  }
+}
