@@ -132,6 +132,12 @@
       <artifactId>springdoc-openapi-starter-webmvc-ui</artifactId>
       <version>${springdoc.version}</version>
     </dependency>
+    <!-- The code editor of the console. -->
+    <dependency>
+      <groupId>org.webjars.npm</groupId>
+      <artifactId>ace-builds</artifactId>
+      <version>1.41.0</version>
+    </dependency>
     <!-- The console checks YAML by it, in the browser. -->
     <dependency>
       <groupId>org.webjars.npm</groupId>
