@@ -143,6 +143,9 @@ public final class FormatLevel {
   /** Abandoning a migration from etcd takes no zxid if the key space is unused. */
   public static final int UNUSED_KEYS_TAKE_NO_ZXID = 7;
 
+  /** Queues and barriers keep working after their znodes were copied to another path or cluster. */
+  public static final int COPIED_RECIPES = 7;
+
   private FormatLevel() {}
 
   /** Digests use {@link DigestFunction#XXH3}. */
