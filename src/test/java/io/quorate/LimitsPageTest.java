@@ -31,6 +31,7 @@ class LimitsPageTest {
       `Idempotency-Key` | protocol/http/exchange/IdempotencyKeys MAX_KEY_LENGTH
       `Content-Type` | protocol/http/exchange/ContentTypes MAX_LENGTH
       time to send the request line | protocol/http/connection/LimitedHttpProtocol MAX_HEADERS_TIMEOUT_SECONDS
+      suspension of a session | server/expiry/ExpiryQueue MAX_SUSPENSION_SECONDS
       URI in `Location` | protocol/http/exchange/Response MAX_URI_CHARS
       WebSocket message | protocol/http/watch/WatchSocket MAX_MESSAGE_CHARS
       page of children | protocol/http/znode/ZnodeViews MAX_PAGE_SIZE MAX_PAGE_BYTES

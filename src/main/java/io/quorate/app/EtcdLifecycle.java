@@ -17,6 +17,7 @@ import io.quorate.protocol.etcd.rpc.MemberRaftStatus;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.cluster.ClusterAdmin;
+import io.quorate.server.expiry.HeartbeatBacklog;
 import io.quorate.server.limit.HeapBudget.KeyUsage;
 import io.quorate.server.limit.RateLimiter;
 import io.quorate.server.monitoring.AuditLog;
@@ -164,8 +165,11 @@ final class EtcdLifecycle implements SmartLifecycle {
 
   /** Starts the server outside the lock, so that a shutdown does not wait for its class loading. */
   private void serve(BoundPort port) throws IOException {
-    EtcdServer started =
-        EtcdServer.serve(port, Optional.ofNullable(metricsPort), options(), member());
+    EtcdServer started;
+    HeartbeatBacklog.Startup startup = server.coordinator().heartbeatBacklog().beginStartup();
+    try (startup) {
+      started = EtcdServer.serve(port, Optional.ofNullable(metricsPort), options(), member());
+    }
     synchronized (this) {
       if (running) {
         etcdServer = started;
@@ -228,7 +232,8 @@ final class EtcdLifecycle implements SmartLifecycle {
         audit,
         this::backup,
         () -> metrics.getObject().scrape() + etcdMetrics.scrape(),
-        etcdMetrics);
+        etcdMetrics,
+        server.coordinator().heartbeatBacklog());
   }
 
   /** The reported term is monotonic, even if this member temporarily sees an older one. */

@@ -12,6 +12,7 @@ import io.quorate.server.Coordinator;
 import io.quorate.server.GuardedClock;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.cluster.ClusterAdmin;
+import io.quorate.server.expiry.HeartbeatBacklog;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.limit.ClientMemoryBudget;
 import io.quorate.server.limit.RateLimiter;
@@ -100,6 +101,11 @@ class QuorateConfiguration {
   @Bean
   Coordinator coordinator(QuorateServer server) {
     return server.coordinator();
+  }
+
+  @Bean
+  HeartbeatBacklog heartbeatBacklog(Coordinator coordinator) {
+    return coordinator.heartbeatBacklog();
   }
 
   @Bean

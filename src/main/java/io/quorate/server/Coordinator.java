@@ -4,6 +4,7 @@ import io.quorate.consensus.NoQuorumException;
 import io.quorate.consensus.Replicator;
 import io.quorate.server.NotAppliedException.Reason;
 import io.quorate.server.env.Environment;
+import io.quorate.server.expiry.HeartbeatBacklog;
 import io.quorate.server.limit.HeapBudget;
 import io.quorate.server.monitoring.ActivityTracker;
 import io.quorate.server.monitoring.AuditLog;
@@ -42,6 +43,7 @@ public final class Coordinator {
   private final Duration requestTimeout;
   private final ServerMetrics metrics;
   private final HeapBudget heapBudget;
+  private final HeartbeatBacklog heartbeatBacklog;
   private final DeadlineQueue deadlines = new DeadlineQueue();
   private final ActivityTracker activity = new ActivityTracker();
   private final StalenessTracker stalenessTracker = new StalenessTracker();
@@ -75,6 +77,7 @@ public final class Coordinator {
     this.requestTimeout = requestTimeout;
     this.metrics = metrics;
     this.heapBudget = heapBudget;
+    this.heartbeatBacklog = new HeartbeatBacklog(clock::monotonicMs);
     this.stallDetector = new StallDetector(replicator::probe);
     this.admission = new RequestAdmission(replicator, stallDetector, heapBudget);
     this.validationGate =
@@ -223,6 +226,10 @@ public final class Coordinator {
 
   public StallDetector stallDetector() {
     return stallDetector;
+  }
+
+  public HeartbeatBacklog heartbeatBacklog() {
+    return heartbeatBacklog;
   }
 
   /** Whether this member rejects writes that add data, for lack of disk space. */

@@ -1,6 +1,7 @@
 package io.quorate.server;
 
 import io.quorate.server.expiry.ExpiryQueue;
+import io.quorate.server.expiry.HeartbeatBacklog;
 import io.quorate.state.Command;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Renewals are not replicated, so every term starts by restarting each timeout. That happens
  * only once the leader has applied its log: until then it serves no clients and does not know all
  * entries. A pause of the leader extends all deadlines, since no renewal could be received during
- * it.
+ * it. Timeouts are suspended while any member has a {@link HeartbeatBacklog}.
  *
  * <p>Not thread-safe: the owner calls it while holding the lock that it passed in.
  *
@@ -102,7 +103,7 @@ public final class ExpiryTracker<V> {
    */
   public Runnable tick(boolean leading, long expectedPeriodMs) {
     long now = clock.monotonicMs();
-    long lateMs = lastTickMs == Long.MIN_VALUE ? 0 : now - lastTickMs - expectedPeriodMs;
+    long elapsedMs = lastTickMs == Long.MIN_VALUE ? 0 : now - lastTickMs;
     lastTickMs = now;
     State state = coordinator.state();
     long currentTerm = coordinator.replicator().leadership().term();
@@ -111,8 +112,11 @@ public final class ExpiryTracker<V> {
       return () -> {};
     }
     reset(currentTerm);
-    if (lateMs > expectedPeriodMs) { // a shorter delay is jitter
-      queue.extendDeadlines(lateMs);
+    long lateMs = elapsedMs - expectedPeriodMs;
+    long pauseMs = lateMs > expectedPeriodMs ? lateMs : 0; // a shorter delay is jitter
+    queue.extendDeadlines(pauseMs);
+    if (coordinator.heartbeatBacklog().existsInCluster()) {
+      queue.suspend(elapsedMs - pauseMs);
     }
     sync(state);
     var submissions = new ArrayList<>(unsettled);

@@ -2,6 +2,7 @@ package io.quorate.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.server.expiry.HeartbeatBacklog;
 import io.quorate.server.session.SessionService;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
@@ -23,11 +24,18 @@ import java.util.stream.Stream;
 
 /** Opens, moves, renews and closes sessions, and creates their ephemerals. */
 final class SessionWorkload implements Workload {
+  /** A suspension is counted in ticks, and the last one may be late. */
+  private static final long SUSPENSION_ERROR_MS = 200;
+
   private final Requests requests;
   private final Deadlines deadlines;
   private final List<SessionService.SessionHandle> handles = new ArrayList<>();
   private final Map<Long, Long> generations = new TreeMap<>();
   private final Map<ZPath, Long> ephemerals = new HashMap<>();
+
+  /** By term: the longer deadlines that a leader owes after a report of a backlog. */
+  private final Map<Long, Deadlines> suspendedDeadlines = new HashMap<>();
+
   private long term;
 
   SessionWorkload(Requests requests) {
@@ -94,11 +102,36 @@ final class SessionWorkload implements Workload {
                   new Lifetime.Ephemeral(id),
                   Command.Parents.CREATED,
                   Command.LifetimeScope.ANY_ZNODE));
+      case 4 -> {
+        if (requests.oneIn(4)) {
+          heartbeatUnderOverload(node, session);
+        }
+      }
       default -> heartbeat(node, session);
     }
   }
 
+  /** The acknowledgement shows that the leader knows of the backlog. */
+  private void heartbeatUnderOverload(Node node, SessionService.SessionHandle session) {
+    long sentMs = requests.trace.nowMs();
+    long sentTerm = node.server().coordinator().replicator().leadership().term();
+    long lifetimeMs = session.timeoutMs() + HeartbeatBacklog.VALIDITY_MS - SUSPENSION_ERROR_MS;
+    node.server().coordinator().heartbeatBacklog().onOverload();
+    heartbeat(
+        node,
+        session,
+        () -> suspendedDeadlinesOf(sentTerm).onAcknowledged(session.id(), sentMs, lifetimeMs));
+  }
+
+  private Deadlines suspendedDeadlinesOf(long leaderTerm) {
+    return suspendedDeadlines.computeIfAbsent(leaderTerm, key -> new Deadlines(requests.trace));
+  }
+
   private void heartbeat(Node node, SessionService.SessionHandle session) {
+    heartbeat(node, session, () -> {});
+  }
+
+  private void heartbeat(Node node, SessionService.SessionHandle session, Runnable onAlive) {
     SessionService sessions = node.server().sessions();
     long sentMs = requests.trace.nowMs();
     requests.call(
@@ -109,6 +142,7 @@ final class SessionWorkload implements Workload {
             .thenApply(done -> sessions.find(session.id(), session.secret()).isPresent()),
         isAlive -> {
           if (isAlive) {
+            onAlive.run();
             onRenewed(node, session, sentMs);
           }
         });
@@ -135,6 +169,7 @@ final class SessionWorkload implements Workload {
         if (expire.term() == term && generations.remove(expire.id(), expire.generation())) {
           requests.trace.count(RareBranch.SESSION_EXPIRED);
           deadlines.onExpired(expire.id());
+          suspendedDeadlinesOf(term).onExpired(expire.id());
         }
       }
       case Command.Put put when put.lifetime() instanceof Lifetime.Ephemeral(long id) ->

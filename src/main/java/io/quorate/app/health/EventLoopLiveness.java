@@ -1,5 +1,6 @@
 package io.quorate.app.health;
 
+import io.quorate.server.expiry.HeartbeatBacklog;
 import io.quorate.server.monitoring.EventLoopMonitor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -11,10 +12,14 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
 
-/** Runs the {@link EventLoopMonitor}, and fails the liveness probe while a loop is stuck. */
+/**
+ * Runs the {@link EventLoopMonitor}. Fails the liveness probe while a loop is stuck, and declares a
+ * {@link HeartbeatBacklog} while one lags.
+ */
 @Component
 final class EventLoopLiveness implements AutoCloseable {
   private final ApplicationEventPublisher events;
+  private final HeartbeatBacklog heartbeatBacklog;
   private final ScheduledExecutorService checker =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("quorate-liveness").daemon().factory());
@@ -22,7 +27,8 @@ final class EventLoopLiveness implements AutoCloseable {
   /** Confined to the checker thread. */
   private LivenessState published = LivenessState.CORRECT;
 
-  EventLoopLiveness(ApplicationEventPublisher events) {
+  EventLoopLiveness(ApplicationEventPublisher events, HeartbeatBacklog heartbeatBacklog) {
+    this.heartbeatBacklog = heartbeatBacklog;
     this.events = events;
   }
 
@@ -38,6 +44,9 @@ final class EventLoopLiveness implements AutoCloseable {
 
   void check(EventLoopMonitor monitor) {
     monitor.check();
+    if (monitor.hasLaggingLoop(HeartbeatBacklog.OVERLOAD_DELAY_MS)) {
+      heartbeatBacklog.onOverload();
+    }
     LivenessState state =
         monitor.stuckProtocols().isEmpty() ? LivenessState.CORRECT : LivenessState.BROKEN;
     if (state != published) {

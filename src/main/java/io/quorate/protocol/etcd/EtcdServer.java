@@ -22,6 +22,7 @@ import io.quorate.protocol.etcd.rpc.ResponseHeaders;
 import io.quorate.protocol.etcd.rpc.RpcMethod;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.security.tls.ReloadingCredentials;
+import io.quorate.server.expiry.HeartbeatBacklog;
 import io.quorate.server.kv.KvStore;
 import io.quorate.server.limit.ClientMemoryBudget;
 import io.quorate.server.limit.RateLimiter;
@@ -169,7 +170,8 @@ public final class EtcdServer implements AutoCloseable {
       AuditLog auditLog,
       BackupSource backups,
       Supplier<String> metrics,
-      CallMetrics callMetrics) {}
+      CallMetrics callMetrics,
+      HeartbeatBacklog heartbeatBacklog) {}
 
   private EtcdServer(
       BoundPort port,
@@ -230,6 +232,7 @@ public final class EtcdServer implements AutoCloseable {
             options.operatorsConfigured(),
             dependencies.rateLimiter(),
             dependencies.memoryBudget(),
+            dependencies.heartbeatBacklog(),
             maxConnections(),
             options.bindAddress());
     var dispatcher =

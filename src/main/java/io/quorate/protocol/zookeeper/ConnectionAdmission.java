@@ -67,6 +67,10 @@ final class ConnectionAdmission<C> {
     return true;
   }
 
+  synchronized boolean isFull() {
+    return total >= maxTotal;
+  }
+
   /** Records that the client has sent its handshake or a four-letter word. */
   synchronized void onHandshake(C connection) {
     awaitingHandshake.remove(connection);

@@ -425,6 +425,9 @@ public final class ZooKeeperPort implements AdminCommands, AutoCloseable {
       connections.add(connection);
       scheduleSessionCheck();
     } else {
+      if (admission.isFull()) {
+        coordinator.heartbeatBacklog().onOverload();
+      }
       rejections.log(
           "Rejected ZooKeeper client {}: too many connections from this client or in total (see"
               + " quorate.zookeeper.max-connections-per-address, quorate.zookeeper.max-connections"

@@ -30,13 +30,16 @@ public final class ExpiryQueue {
   /** Number of stale timers that may remain queued, however few entries there are. */
   static final int MAX_STALE_TIMERS = 10_000;
 
+  /** Limit on the time by which {@link #suspend} extends a timeout between two renewals. */
+  public static final long MAX_SUSPENSION_SECONDS = 120;
+
   private final Map<Long, Entry> entries = new HashMap<>();
   private final PriorityQueue<Timer> timers =
       new PriorityQueue<>(
           Comparator.comparingLong(Timer::dueMs).thenComparingLong(timer -> timer.entry.id));
   private final long maxRetryDelayMs;
   private long totalPauseMs;
-  private boolean inGracePeriod;
+  private long totalSuspensionMs;
 
   /** Number of {@link #timers} whose entry has been removed. */
   private int staleTimers;
@@ -44,8 +47,13 @@ public final class ExpiryQueue {
   private static final class Entry {
     final long id;
     final long timeoutMs;
+
+    /** The deadline as of the last renewal. */
     long deadlineMs;
-    boolean renewed;
+
+    /** The queue's total suspension as of the last renewal. */
+    long suspensionMs;
+
     boolean removed;
 
     Entry(long id, long timeoutMs, long deadlineMs) {
@@ -72,6 +80,7 @@ public final class ExpiryQueue {
   public void add(long id, long timeoutMs, long nowMs) {
     remove(id);
     var entry = new Entry(id, timeoutMs, nowMs - totalPauseMs + timeoutMs);
+    entry.suspensionMs = totalSuspensionMs;
     entries.put(id, entry);
     timers.add(new Timer(entry.deadlineMs, entry));
   }
@@ -86,9 +95,14 @@ public final class ExpiryQueue {
     if (entry == null) {
       return false;
     }
-    entry.renewed = true;
-    entry.deadlineMs = Math.max(entry.deadlineMs, nowMs - totalPauseMs + entry.timeoutMs);
+    entry.deadlineMs = Math.max(deadlineMs(entry), nowMs - totalPauseMs + entry.timeoutMs);
+    entry.suspensionMs = totalSuspensionMs;
     return true;
+  }
+
+  private long deadlineMs(Entry entry) {
+    return entry.deadlineMs
+        + Math.min(MAX_SUSPENSION_SECONDS * 1_000, totalSuspensionMs - entry.suspensionMs);
   }
 
   /** Returns the time until an entry expires: 0 if it is overdue, empty if it is unknown. */
@@ -96,7 +110,7 @@ public final class ExpiryQueue {
     Entry entry = entries.get(id);
     return entry == null
         ? OptionalLong.empty()
-        : OptionalLong.of(Math.max(0, entry.deadlineMs - (nowMs - totalPauseMs)));
+        : OptionalLong.of(Math.max(0, deadlineMs(entry) - (nowMs - totalPauseMs)));
   }
 
   /**
@@ -122,23 +136,12 @@ public final class ExpiryQueue {
   }
 
   /**
-   * Prevents entries that have never been renewed from expiring until {@link #endGracePeriod},
-   * because their clients may not be able to connect yet.
+   * Extends every deadline by {@code elapsedMs}, during which renewals may not have been received.
+   * An entry gains at most {@link #MAX_SUSPENSION_SECONDS} until it is renewed, so that the entries
+   * of dead clients expire even under permanent overload.
    */
-  public void beginGracePeriod() {
-    inGracePeriod = true;
-  }
-
-  /**
-   * Ends the grace period. Entries that have never been renewed restart with their full timeout.
-   */
-  public void endGracePeriod(long nowMs) {
-    inGracePeriod = false;
-    for (Entry entry : entries.values()) {
-      if (!entry.renewed) {
-        entry.deadlineMs = nowMs - totalPauseMs + entry.timeoutMs;
-      }
-    }
+  public void suspend(long elapsedMs) {
+    totalSuspensionMs += elapsedMs;
   }
 
   /**
@@ -164,13 +167,12 @@ public final class ExpiryQueue {
         staleTimers--;
         continue;
       }
-      if (entry.deadlineMs <= now) {
-        if (entry.renewed || !inGracePeriod) {
-          expired.add(entry.id);
-        }
+      long deadlineMs = deadlineMs(entry);
+      if (deadlineMs <= now) {
+        expired.add(entry.id);
         timers.add(new Timer(now + Math.min(entry.timeoutMs, maxRetryDelayMs), entry));
       } else {
-        timers.add(new Timer(entry.deadlineMs, entry));
+        timers.add(new Timer(deadlineMs, entry));
       }
     }
     return expired;

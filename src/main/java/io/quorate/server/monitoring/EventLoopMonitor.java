@@ -5,12 +5,14 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects event loops that no longer run their tasks, for the liveness probes.
+ * Detects event loops that no longer run their tasks, for the liveness probes, and those that run
+ * them late.
  *
  * <p>Each check gives every loop a heartbeat task, unless its last one is still pending. The
  * monitor counts checks, not time: a GC pause or a stopped process holds up the checking thread as
@@ -59,12 +61,19 @@ public final class EventLoopMonitor {
     return loops.stream().filter(Loop::isStuck).map(loop -> loop.protocol).distinct().toList();
   }
 
+  /** Returns whether a loop has missed a check, or ran its last heartbeat {@code delayMs} late. */
+  public boolean hasLaggingLoop(long delayMs) {
+    long nanos = TimeUnit.MILLISECONDS.toNanos(delayMs);
+    return loops.stream().anyMatch(loop -> loop.missedChecks > 0 || loop.delayNanos >= nanos);
+  }
+
   private static final class Loop {
     private final String protocol;
     private final Executor executor;
     private volatile @Nullable Thread thread;
     private volatile boolean pending;
     private volatile int missedChecks;
+    private volatile long delayNanos;
 
     Loop(String protocol, Executor executor) {
       this.protocol = protocol;
@@ -93,10 +102,12 @@ public final class EventLoopMonitor {
 
     private void sendHeartbeat() {
       pending = true;
+      long sentNanos = System.nanoTime();
       try {
         executor.execute(
             () -> {
               thread = Thread.currentThread();
+              delayNanos = System.nanoTime() - sentNanos;
               pending = false;
             });
       } catch (RejectedExecutionException terminated) {

@@ -13,22 +13,26 @@ import java.util.Set;
  * send nor read. An empty response acknowledges every session. Any other starts with its type.
  *
  * @param acceptsPartial whether the sender can read a response that rejects single sessions
+ * @param hasBacklog whether more heartbeats or keep-alives may be waiting at the sender
  */
-record HeartbeatReport(Set<Long> sessionIds, boolean acceptsPartial) {
+record HeartbeatReport(Set<Long> sessionIds, boolean acceptsPartial, boolean hasBacklog) {
   private static final byte ACCEPTS_PARTIAL = 1;
+  private static final byte HAS_BACKLOG = 2;
 
   private static final byte REJECTED = 1;
   private static final byte PARTIAL = 2;
 
-  static byte[] encode(Set<Long> sessionIds) {
+  static byte[] encode(Set<Long> sessionIds, boolean hasBacklog) {
     ByteBuffer out = ByteBuffer.allocate(2 + Long.BYTES * sessionIds.size());
     out.put(LeaderRpc.SESSION_HEARTBEATS.id());
     sessionIds.forEach(out::putLong);
-    return out.put(ACCEPTS_PARTIAL).array();
+    return out.put((byte) (ACCEPTS_PARTIAL | (hasBacklog ? HAS_BACKLOG : 0))).array();
   }
 
   static HeartbeatReport decode(byte[] request) {
-    return new HeartbeatReport(readIds(request), (request.length - 1) % Long.BYTES != 0);
+    int flags = (request.length - 1) % Long.BYTES == 0 ? 0 : request[request.length - 1];
+    return new HeartbeatReport(
+        readIds(request), (flags & ACCEPTS_PARTIAL) != 0, (flags & HAS_BACKLOG) != 0);
   }
 
   /** Returns the response that rejects the whole report. */

@@ -6,6 +6,7 @@ import io.quorate.server.Coordinator;
 import io.quorate.server.ExpiryTracker;
 import io.quorate.server.NotAppliedException;
 import io.quorate.server.expiry.ExpiryQueue;
+import io.quorate.server.expiry.HeartbeatBacklog;
 import io.quorate.state.Command;
 import io.quorate.state.Session;
 import io.quorate.state.State;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Heartbeats are not replicated. Each member collects them and reports them to the leader, whose
  * {@link ExpiryTracker} finds the expired sessions. The leader rejects the heartbeat of a session
- * whose expiry it has proposed. Thread-safe.
+ * whose expiry it has proposed. A report also carries the member's {@link HeartbeatBacklog}.
+ * Thread-safe.
  */
 public final class SessionTracker {
   /**
@@ -65,6 +67,7 @@ public final class SessionTracker {
   private final Set<Long> unforwarded = new HashSet<>();
 
   private volatile long lastPruneMs;
+  private volatile HeartbeatBacklog.@Nullable Startup httpStartup;
   private long lastReportMs;
   private boolean reportInFlight;
 
@@ -172,19 +175,17 @@ public final class SessionTracker {
   }
 
   /**
-   * Declares that this member's HTTP port opens later than its ZooKeeper port. Until {@link
-   * #onHttpOpened}, a session does not expire unless it has sent a heartbeat since this member
-   * became leader.
+   * Declares that this member's HTTP port opens later than its ZooKeeper port. The member has a
+   * {@link HeartbeatBacklog} until {@link #onHttpOpened}.
    */
   void deferExpiryUntilHttpOpens() {
-    synchronized (lock) {
-      expiryQueue.beginGracePeriod();
-    }
+    httpStartup = coordinator.heartbeatBacklog().beginStartup();
   }
 
   public void onHttpOpened() {
-    synchronized (lock) {
-      expiryQueue.endGracePeriod(clock.monotonicMs());
+    HeartbeatBacklog.Startup startup = httpStartup;
+    if (startup != null) {
+      startup.close();
     }
   }
 
@@ -247,7 +248,8 @@ public final class SessionTracker {
    */
   private Runnable prepareNextReport(boolean leading) {
     long now = clock.monotonicMs();
-    if (reportInFlight || (pendingKeepAlives.isEmpty() && now - lastReportMs < halfTickMs())) {
+    if (reportInFlight
+        || (pendingKeepAlives.isEmpty() && now - lastReportMs < reportIntervalMs())) {
       return () -> {};
     }
     reportInFlight = true;
@@ -258,8 +260,11 @@ public final class SessionTracker {
     return leading ? prepareLeadershipCheck(report) : () -> sendToLeader(report);
   }
 
-  private int halfTickMs() {
-    return coordinator.state().settings().minSessionTimeoutMs() / 4;
+  private long reportIntervalMs() {
+    long halfTickMs = coordinator.state().settings().minSessionTimeoutMs() / 4;
+    return coordinator.heartbeatBacklog().existsLocally()
+        ? Math.min(halfTickMs, HeartbeatBacklog.REPORT_INTERVAL_MS)
+        : halfTickMs;
   }
 
   private Map<Long, Long> takeHeartbeats(long nowMs, List<PendingKeepAlive> keepAlives) {
@@ -303,7 +308,9 @@ public final class SessionTracker {
   private void sendToLeader(InFlightReport report) {
     coordinator
         .replicator()
-        .callLeader(HeartbeatReport.encode(report.heartbeatsMs().keySet()))
+        .callLeader(
+            HeartbeatReport.encode(
+                report.heartbeatsMs().keySet(), coordinator.heartbeatBacklog().existsLocally()))
         .whenComplete(
             (response, failure) ->
                 Optional.ofNullable(response)
@@ -350,6 +357,9 @@ public final class SessionTracker {
   /** RPC handler on the leader for a member's {@link HeartbeatReport}. */
   public byte[] handleReport(byte[] request) {
     HeartbeatReport report = HeartbeatReport.decode(request);
+    if (report.hasBacklog()) {
+      coordinator.heartbeatBacklog().onReported();
+    }
     Set<Long> rejectedIds;
     synchronized (lock) {
       long now = clock.monotonicMs();

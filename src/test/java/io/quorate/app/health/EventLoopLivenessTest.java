@@ -2,6 +2,7 @@ package io.quorate.app.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.server.expiry.HeartbeatBacklog;
 import io.quorate.server.monitoring.EventLoopMonitor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -12,6 +13,22 @@ import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 
 class EventLoopLivenessTest {
+  private final HeartbeatBacklog backlog = new HeartbeatBacklog(() -> 0);
+
+  @Test
+  void loopThatMissesACheckIsABacklog() {
+    var monitor = new EventLoopMonitor();
+    monitor.register("etcd", List.<Executor>of(task -> {}));
+
+    try (var liveness = new EventLoopLiveness(event -> {}, backlog)) {
+      liveness.check(monitor);
+      assertThat(backlog.existsLocally()).isFalse();
+
+      liveness.check(monitor);
+      assertThat(backlog.existsLocally()).isTrue();
+    }
+  }
+
   @Test
   void livenessIsBrokenWhileALoopIsStuck() {
     var states = new ArrayList<Object>();
@@ -21,7 +38,7 @@ class EventLoopLivenessTest {
 
     try (var liveness =
         new EventLoopLiveness(
-            event -> states.add(((AvailabilityChangeEvent<?>) event).getState()))) {
+            event -> states.add(((AvailabilityChangeEvent<?>) event).getState()), backlog)) {
       for (int i = 0; i < 2 * EventLoopMonitor.MAX_MISSED_CHECKS; i++) {
         liveness.check(monitor);
       }

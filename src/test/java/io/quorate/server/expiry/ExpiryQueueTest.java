@@ -52,18 +52,26 @@ class ExpiryQueueTest {
   }
 
   @Test
-  void unrenewedSessionsGetFullTimeoutAfterGracePeriod() {
-    queue.beginGracePeriod();
+  void suspensionPostponesOnlyEarlierEntries() {
     queue.add(1, TIMEOUT_MS, 0);
-    queue.add(2, TIMEOUT_MS, 0);
-    queue.renew(2, 1_000);
-
-    assertThat(queue.pollExpired(1_000 + TIMEOUT_MS, 10)).containsExactly(2L);
-    queue.remove(2);
-    queue.endGracePeriod(50_000);
+    queue.suspend(50_000);
+    queue.add(2, TIMEOUT_MS, 50_000);
 
     assertThat(queue.pollExpired(50_000 + TIMEOUT_MS - 1, 10)).isEmpty();
-    assertThat(queue.pollExpired(50_000 + TIMEOUT_MS, 10)).containsExactly(1L);
+    assertThat(queue.pollExpired(50_000 + TIMEOUT_MS, 10)).containsExactly(1L, 2L);
+  }
+
+  @Test
+  void suspensionIsLimitedSinceTheLastRenewal() {
+    queue.add(1, TIMEOUT_MS, 0);
+    queue.add(2, TIMEOUT_MS, 0);
+    queue.suspend(100_000);
+    queue.renew(2, 100_000);
+    queue.suspend(200_000);
+
+    assertThat(queue.pollExpired(120_000 + TIMEOUT_MS - 1, 10)).isEmpty();
+    assertThat(queue.pollExpired(120_000 + TIMEOUT_MS, 10)).containsExactly(1L);
+    assertThat(queue.remainingMs(2, 220_000)).hasValue(TIMEOUT_MS);
   }
 
   @Test

@@ -62,7 +62,7 @@ class SessionTrackerTest {
 
   @Test
   void reportOfEarlierReleaseIsRejectedUntilTheExpiryIsApplied() {
-    byte[] current = HeartbeatReport.encode(Set.of(expiring, healthy));
+    byte[] current = HeartbeatReport.encode(Set.of(expiring, healthy), false);
     byte[] earlier = Arrays.copyOf(current, current.length - 1);
     assertThat(member.sessions().tracker().handleReport(earlier)).isNotEmpty();
 
@@ -95,7 +95,7 @@ class SessionTrackerTest {
   }
 
   private Set<Long> report() {
-    byte[] request = HeartbeatReport.encode(Set.of(expiring, healthy));
+    byte[] request = HeartbeatReport.encode(Set.of(expiring, healthy), false);
     return HeartbeatReport.decodeResponse(member.sessions().tracker().handleReport(request))
         .orElseThrow();
   }

@@ -1,0 +1,69 @@
+package io.quorate.server.expiry;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+
+/**
+ * Tracks whether heartbeats and keep-alives may be waiting to be received, because a member is
+ * overloaded or does not listen on all its client ports yet. Every member reports its own backlog
+ * to the leader. The leader suspends the timeouts of all sessions and leases meanwhile, since it
+ * cannot know whose heartbeats are waiting; {@link ExpiryQueue#suspend} limits that.
+ *
+ * <p>Thread-safe.
+ */
+public final class HeartbeatBacklog {
+  /** A request or task that waits this long for a CPU indicates overload. */
+  public static final long OVERLOAD_DELAY_MS = 500;
+
+  /** How long a sign of overload, or another member's report, stays valid. */
+  public static final long VALIDITY_MS = 2_000;
+
+  /** Interval between the reports of a member that has a backlog. */
+  public static final long REPORT_INTERVAL_MS = VALIDITY_MS / 4;
+
+  private final LongSupplier monotonicMs;
+  private final Set<Startup> startups = ConcurrentHashMap.newKeySet();
+  private volatile long overloadedUntilMs = Long.MIN_VALUE;
+  private volatile long reportedUntilMs = Long.MIN_VALUE;
+
+  public HeartbeatBacklog(LongSupplier monotonicMs) {
+    this.monotonicMs = monotonicMs;
+  }
+
+  /** The time during which a client port is not served yet. Closing it is idempotent. */
+  public final class Startup implements AutoCloseable {
+    private Startup() {}
+
+    @Override
+    public void close() {
+      startups.remove(this);
+    }
+  }
+
+  /** Declares a backlog until the result is closed. */
+  public Startup beginStartup() {
+    var startup = new Startup();
+    startups.add(startup);
+    return startup;
+  }
+
+  /** Records that this member has delayed or rejected a client for lack of capacity. */
+  public void onOverload() {
+    overloadedUntilMs = monotonicMs.getAsLong() + VALIDITY_MS;
+  }
+
+  /** On the leader: records another member's report of a backlog. */
+  public void onReported() {
+    reportedUntilMs = monotonicMs.getAsLong() + VALIDITY_MS;
+  }
+
+  public boolean existsLocally() {
+    return !startups.isEmpty() || monotonicMs.getAsLong() < overloadedUntilMs;
+  }
+
+  /** On the leader: returns whether any member has a backlog. */
+  public boolean existsInCluster() {
+    return existsLocally() || monotonicMs.getAsLong() < reportedUntilMs;
+  }
+}
