@@ -32,6 +32,9 @@ class LimitsPageTest {
       `Content-Type` | protocol/http/exchange/ContentTypes MAX_LENGTH
       time to send the request line | protocol/http/connection/LimitedHttpProtocol MAX_HEADERS_TIMEOUT_SECONDS
       suspension of a session | server/expiry/ExpiryQueue MAX_SUSPENSION_SECONDS
+      HTTP connections | protocol/http/connection/ConnectionBudget CONNECTIONS_HEAP_PERCENT CONNECTION_BYTES TLS_CONNECTION_BYTES
+      HTTP requests in flight | protocol/http/connection/ConnectionBudget TOTAL_HEAP_PERCENT REQUEST_BYTES HEARTBEAT_RESERVE_DIVISOR
+      wait of an HTTP request | protocol/http/connection/RequestScheduler MIN_OVERLOAD_REQUESTS MAX_WAIT_MS
       URI in `Location` | protocol/http/exchange/Response MAX_URI_CHARS
       WebSocket message | protocol/http/watch/WatchSocket MAX_MESSAGE_CHARS
       page of children | protocol/http/znode/ZnodeViews MAX_PAGE_SIZE MAX_PAGE_BYTES

@@ -7,6 +7,8 @@ import io.quorate.protocol.http.connection.LimitedHttpProtocol;
 import io.quorate.protocol.http.exchange.RawResponseValve;
 import io.quorate.protocol.http.exchange.ResponseWriter;
 import io.quorate.protocol.http.handler.Responder;
+import io.quorate.server.Coordinator;
+import io.quorate.server.expiry.HeartbeatBacklog;
 import io.quorate.server.limit.ConnectionLimiter;
 import java.util.List;
 import org.apache.catalina.Engine;
@@ -76,7 +78,7 @@ class WebConfiguration implements WebMvcConfigurer {
 
   @Bean
   static WebServerFactoryCustomizer<TomcatServletWebServerFactory> tomcatCustomizer(
-      ObjectProvider<AdmissionControl> admissionControl) {
+      ObjectProvider<AdmissionControl> admissionControl, ObjectProvider<Coordinator> coordinator) {
     return tomcat -> {
       tomcat.setProtocol(LimitedHttpProtocol.class.getName());
       tomcat.addEngineValves(new DisconnectedClientValve(), new RawResponseValve());
@@ -94,7 +96,10 @@ class WebConfiguration implements WebMvcConfigurer {
             if (context.getParent() instanceof StandardHost host) {
               host.setErrorReportValveClass("");
               host.getPipeline().addValve(new ErrorPages.ProblemReportValve());
-              limitConnections(host, admissionControl.getObject().connections());
+              limitConnections(
+                  host,
+                  admissionControl.getObject().connections(),
+                  coordinator.getObject().heartbeatBacklog());
             }
           });
       tomcat.addConnectorCustomizers(ConnectorSettings::apply);
@@ -103,13 +108,15 @@ class WebConfiguration implements WebMvcConfigurer {
 
   /**
    * Applies one per-client connection limit across all connectors, including a plaintext port next
-   * to HTTPS.
+   * to HTTPS, and has them report overload.
    */
-  private static void limitConnections(StandardHost host, ConnectionLimiter limiter) {
+  private static void limitConnections(
+      StandardHost host, ConnectionLimiter limiter, HeartbeatBacklog backlog) {
     if (host.getParent() instanceof Engine engine) {
       for (Connector connector : engine.getService().findConnectors()) {
         if (connector.getProtocolHandler() instanceof LimitedHttpProtocol http) {
           http.setConnectionLimiter(limiter);
+          http.setOverloadListener(backlog::onOverload);
         }
       }
     }

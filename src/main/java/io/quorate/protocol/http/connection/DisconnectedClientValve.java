@@ -8,9 +8,8 @@ import org.apache.catalina.valves.ValveBase;
 import org.apache.coyote.ActionCode;
 
 /**
- * Drops requests whose client has already disconnected, while the port is near its connection
- * limit. Many clients time out while they wait to be accepted, and serving their watch or long poll
- * would tie up a connection that others need.
+ * Drops requests whose client has already disconnected, while the port is near its limit or
+ * overloaded. Many clients time out while they wait, and serving them would delay the others.
  */
 public final class DisconnectedClientValve extends ValveBase {
   public DisconnectedClientValve() {

@@ -6,38 +6,35 @@ import io.quorate.server.limit.ConnectionLimiter;
 import io.quorate.server.limit.RateLimiter;
 import io.quorate.storage.files.FileDescriptorBudget;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpUpgradeHandler;
+import jakarta.servlet.http.WebConnection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.channels.SocketChannel;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.apache.catalina.connector.Request;
+import org.apache.coyote.ActionCode;
 import org.apache.coyote.Processor;
+import org.apache.coyote.UpgradeToken;
 import org.apache.coyote.http11.Http11NioProtocol;
 import org.apache.coyote.http11.Http11Processor;
+import org.apache.tomcat.util.http.MimeHeaders;
 import org.apache.tomcat.util.net.AbstractEndpoint.Handler.SocketState;
 import org.apache.tomcat.util.net.NioChannel;
 import org.apache.tomcat.util.net.NioEndpoint;
+import org.apache.tomcat.util.net.SocketEvent;
 import org.apache.tomcat.util.net.SocketWrapperBase;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tomcat's HTTP/1.1 protocol handler with connection limits. Even idle connections use heap, so
- * their number is capped to fit in 1/4 of the heap. One address may hold up to twice as many
- * connections as remain free, so that a few clients cannot starve the others. Tomcat instantiates
- * this class by name.
+ * Tomcat's HTTP/1.1 protocol handler, with the limits of a {@link ConnectionBudget} and an {@link
+ * AdmissionHandler} ahead of each request. Tomcat instantiates this class by name.
  */
 public final class LimitedHttpProtocol extends Http11NioProtocol {
-  /**
-   * Measured heap usage of a connection that waits for a response or streams events: Tomcat's
-   * buffers, the socket's buffers and the thread's stack.
-   */
-  private static final long CONNECTION_BYTES = 90 << 10;
-
-  /** Measured heap usage of a TLS connection. */
-  private static final long TLS_CONNECTION_BYTES = 150 << 10;
-
   /** Time to send the request line and headers, unless the keep-alive timeout is shorter. */
   private static final int MAX_HEADERS_TIMEOUT_SECONDS = 60;
 
@@ -49,23 +46,38 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
    */
   private static final int PROCESSOR_NOTE = 20;
 
+  private final Endpoint endpoint;
+
   /** Number of ports that share the connection budget. */
   private int ports = 1;
 
   public LimitedHttpProtocol() {
-    super(new Endpoint());
+    this(new Endpoint());
   }
 
-  /** Whether more than 75 % of the port's connection limit is in use. */
+  private LimitedHttpProtocol(Endpoint endpoint) {
+    super(endpoint);
+    this.endpoint = endpoint;
+    endpoint.setHandler(
+        new AdmissionHandler(endpoint.getHandler(), endpoint.open::get, endpoint::onOverload));
+  }
+
+  /** Whether more than 75 % of the port's connections or memory budget are in use. */
   public static boolean isNearLimit(HttpServletRequest request) {
-    return nearLimitCheck(request).getAsBoolean();
+    return request.getAttribute(PROCESSOR_ATTRIBUTE) instanceof TimedProcessor processor
+        && processor.protocol.isNearLimit();
   }
 
-  /** Like {@link #isNearLimit(HttpServletRequest)}, but usable after the request has completed. */
-  public static BooleanSupplier nearLimitCheck(HttpServletRequest request) {
+  /**
+   * Takes over the body of a response without a length, whose headers have been flushed. The caller
+   * must then return from the request, and write the body on another thread.
+   *
+   * @return empty if Tomcat must encode the body, as with HTTP/2 or compression
+   */
+  public static Optional<DetachedResponse> detachResponse(HttpServletRequest request) {
     return request.getAttribute(PROCESSOR_ATTRIBUTE) instanceof TimedProcessor processor
-        ? processor.protocol::isNearLimit
-        : () -> false;
+        ? processor.detachResponse()
+        : Optional.empty();
   }
 
   /**
@@ -79,40 +91,39 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
   }
 
   private boolean isNearLimit() {
-    return ((Endpoint) getEndpoint()).isNearLimit();
+    return endpoint.budget.isNearLimit();
   }
 
   /**
    * Called at the start of every request. Throttles the thread, since a client may pipeline many
    * requests.
    *
-   * @return false if the port is near its connection limit and the client has disconnected
+   * @return false if the client has disconnected, and the port is near its limit or overloaded
    */
   static boolean onRequestStart(Request request) {
     if (request.getCoyoteRequest().getNote(PROCESSOR_NOTE) instanceof TimedProcessor processor) {
       processor.timeSlice.throttle();
       request.setAttribute(PROCESSOR_ATTRIBUTE, processor);
-      return !processor.protocol.isNearLimit() || !processor.isDisconnected();
+      return !(processor.isLate() || processor.protocol.isNearLimit())
+          || !processor.isDisconnected();
     }
     return true;
   }
 
+  /** Derives the limits, now that all settings are known. */
   @Override
-  public void setMaxConnections(int requested) {
-    long heapBytes = Runtime.getRuntime().maxMemory();
-    long limit =
-        Math.min(
-            connectionLimit(heapBytes, isSSLEnabled(), ports),
-            FileDescriptorBudget.maxConnectionsPerProtocol() / ports);
-    super.setMaxConnections((int) Math.min(requested, limit));
-  }
-
-  /**
-   * Returns the connection limit of each of {@code ports} ports. Data may take another 1/2 of the
-   * heap.
-   */
-  static long connectionLimit(long heapBytes, boolean tls, int ports) {
-    return heapBytes / 4 / (tls ? TLS_CONNECTION_BYTES : CONNECTION_BYTES) / ports;
+  public void init() throws Exception {
+    int maxConnections =
+        Math.min(getMaxConnections(), FileDescriptorBudget.maxConnectionsPerProtocol() / ports);
+    endpoint.budget =
+        new ConnectionBudget(
+            Runtime.getRuntime().maxMemory() / ports,
+            isSSLEnabled(),
+            getMaxHttpRequestHeaderSize(),
+            maxConnections);
+    // At its own limit, Tomcat would leave new connections waiting, without a response.
+    setMaxConnections(endpoint.budget.maxConnections() + 1);
+    super.init();
   }
 
   /**
@@ -122,12 +133,21 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
    */
   public void setPortCount(int count) {
     ports = count;
-    setMaxConnections(getMaxConnections());
   }
 
   /** Sets the per-client connection limiter, which is keyed by servlet connection ID. */
   public void setConnectionLimiter(ConnectionLimiter connectionLimiter) {
-    ((Endpoint) getEndpoint()).connectionLimiter = connectionLimiter;
+    endpoint.connectionLimiter = connectionLimiter;
+  }
+
+  /** Sets a listener for each client that is delayed or rejected because the port is overloaded. */
+  public void setOverloadListener(Runnable listener) {
+    endpoint.overloadListener = listener;
+  }
+
+  /** Returns the number of requests that hold buffers. */
+  public int requestCount() {
+    return endpoint.budget.requestCount();
   }
 
   /** A keep-alive timeout of -1 is infinite. */
@@ -146,6 +166,9 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
    * wait forever for a client that trickles bytes (Slowloris).
    */
   private static final class TimedProcessor extends Http11Processor {
+    private static final UpgradeToken DETACHED =
+        new UpgradeToken(new NoUpgrade(), null, null, "detached");
+
     private final LimitedHttpProtocol protocol;
     private final TimeSlice timeSlice = new TimeSlice();
 
@@ -165,6 +188,9 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
     public SocketState service(SocketWrapperBase<?> socket) throws IOException {
       timeSlice.bindToCurrentThread();
       SocketState state = super.service(socket);
+      if (state == SocketState.UPGRADING && DETACHED.equals(getUpgradeToken())) {
+        state = releaseDetached(socket);
+      }
       if (state != SocketState.LONG || isAsync()) {
         incompleteHeadersSocket = null;
       } else if (incompleteHeadersSocket
@@ -180,6 +206,45 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       return state;
     }
 
+    /** An upgrade is the only way to make Tomcat stop reading requests without ending the body. */
+    private Optional<DetachedResponse> detachResponse() {
+      HttpConnection connection = connection();
+      MimeHeaders headers = response.getMimeHeaders();
+      if (connection == null
+          || headers.getHeader("Content-Encoding") != null
+          || !(getSocketWrapper() instanceof NioEndpoint.NioSocketWrapper socket)) {
+        return Optional.empty();
+      }
+      boolean isChunked = headers.getHeader("Transfer-Encoding") != null;
+      boolean isReusable = isChunked && !"close".equals(headers.getHeader("Connection"));
+      var detached =
+          new DetachedResponse(
+              socket, connection, isChunked, isReusable, protocol.getKeepAliveTimeout());
+      connection.detached = detached;
+      action(ActionCode.UPGRADE, DETACHED);
+      return Optional.of(detached);
+    }
+
+    /** Makes Tomcat treat the connection as idle, so that it recycles this processor. */
+    private SocketState releaseDetached(SocketWrapperBase<?> socket) {
+      HttpConnection connection = connection();
+      DetachedResponse detached = connection == null ? null : connection.detached;
+      if (detached != null && getLeftoverInput() != null) {
+        detached.onPipelinedInput();
+      }
+      socket.setReadTimeout(-1);
+      return SocketState.OPEN;
+    }
+
+    private @Nullable HttpConnection connection() {
+      return protocol.endpoint.open.get(getSocketWrapper());
+    }
+
+    private boolean isLate() {
+      HttpConnection connection = connection();
+      return connection != null && connection.isLate;
+    }
+
     private boolean isDisconnected() {
       try {
         getSocketWrapper().isReadyForRead();
@@ -190,24 +255,47 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
     }
   }
 
+  /** Tomcat destroys this handler if the connection fails while its response is being detached. */
+  private static final class NoUpgrade implements HttpUpgradeHandler {
+    @Override
+    public void init(WebConnection connection) {}
+
+    @Override
+    public void destroy() {}
+  }
+
   private static final class Endpoint extends NioEndpoint {
-    private ConnectionLimiter connectionLimiter = RateLimiter.NONE.newConnectionLimiter();
-    private final ConcurrentHashMap<String, Integer> countsByNetwork = new ConcurrentHashMap<>();
+    private final Map<SocketWrapperBase<?>, HttpConnection> open = new ConcurrentHashMap<>();
     private final RejectionLog rejectionLog = new RejectionLog();
+
+    // Set before the port opens.
+    private ConnectionBudget budget = new ConnectionBudget(0, false, 0, 0);
+    private ConnectionLimiter connectionLimiter = RateLimiter.NONE.newConnectionLimiter();
+    private Runnable overloadListener = () -> {};
 
     Endpoint() {
       connections = new Connections();
     }
 
-    boolean isNearLimit() {
-      return connections.size() > getMaxConnections() / 4 * 3;
+    void onOverload() {
+      overloadListener.run();
+    }
+
+    @Override
+    public boolean processSocket(
+        SocketWrapperBase<NioChannel> socket, SocketEvent event, boolean dispatch) {
+      HttpConnection connection = socket == null ? null : open.get(socket);
+      if (connection != null) {
+        connection.readyNanos = System.nanoTime();
+      }
+      return super.processSocket(socket, event, dispatch);
     }
 
     /** Accepts a new connection, or closes it if it exceeds a limit. */
     @Override
     protected boolean setSocketOptions(SocketChannel socket) {
       String network = network(socket);
-      if (network.isEmpty() || shouldReject(network)) {
+      if (network.isEmpty() || !admit(socket, network)) {
         destroySocket(socket);
         return false;
       }
@@ -222,29 +310,45 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       return address == null ? "" : ClientName.network(address.getHostAddress());
     }
 
-    /** Whether a new connection from {@code network} exceeds a limit. Logs the reason if so. */
-    private boolean shouldReject(String network) {
-      // Source: Choudhury and Hahne, "Dynamic queue length thresholds", 1998.
-      int free = getMaxConnections() - connections.size() - 1;
-      int clientConnections = countsByNetwork.getOrDefault(network, 0);
-      if (clientConnections > 0 && clientConnections >= 2 * free) {
-        rejectionLog.log(
-            "Rejected HTTP connection, client has used its share of the connection limit:"
-                + " client={}, connections={}, limit={}. To allow more, raise the heap size, ulimit"
-                + " -n and server.tomcat.max-connections.",
-            network,
-            clientConnections,
-            getMaxConnections());
-        return true;
-      }
+    /**
+     * Whether a new connection from {@code network} is within the limits. Logs the reason if not.
+     */
+    private boolean admit(SocketChannel socket, String network) {
       if (!connectionLimiter.hasCapacityFor(network)) {
         rejectionLog.log(
             "Rejected HTTP connection, per-client connection limit reached: client={}. See"
                 + " quorate.limits.connections.",
             network);
+        return false;
+      }
+      ConnectionBudget.Admission admission = budget.admitConnection(network);
+      if (admission == ConnectionBudget.Admission.ADMITTED) {
         return true;
       }
+      boolean isFull = admission == ConnectionBudget.Admission.FULL;
+      if (isFull) {
+        onOverload();
+      }
+      rejectionLog.log(
+          "Rejected HTTP connection, {}: client={}, limit={}. To allow more, raise the heap size,"
+              + " ulimit -n and server.tomcat.max-connections.",
+          isFull ? "the port is full" : "client has used its share of the connection limit",
+          network,
+          budget.maxConnections());
+      if (!isSSLEnabled()) { // a TLS handshake would cost the memory that is lacking
+        sendRejection(socket);
+      }
       return false;
+    }
+
+    private static void sendRejection(SocketChannel socket) {
+      try {
+        socket.configureBlocking(false);
+        socket.write(Rejection.TOO_MANY_CONNECTIONS.bytes());
+        socket.shutdownOutput(); // ahead of the reset that an unread request causes
+      } catch (IOException disconnected) {
+        // The connection is closed in any case.
+      }
     }
 
     private static String id(SocketWrapperBase<NioChannel> wrapper) {
@@ -253,7 +357,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
           .getConnectionId(); // the ID that requests report
     }
 
-    /** Tomcat's map of open connections, extended to count them by client address. */
+    /** Tomcat's map of open connections, extended to charge them to their clients. */
     private final class Connections
         extends ConcurrentHashMap<SocketChannel, SocketWrapperBase<NioChannel>> {
       private static final long serialVersionUID = 1L;
@@ -262,7 +366,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       public SocketWrapperBase<NioChannel> put(
           SocketChannel socket, SocketWrapperBase<NioChannel> wrapper) {
         String network = network(socket);
-        countsByNetwork.merge(network, 1, Integer::sum);
+        open.put(wrapper, new HttpConnection(network, budget));
         connectionLimiter.register(id(wrapper), network);
         return super.put(socket, wrapper);
       }
@@ -270,10 +374,10 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       @Override
       public @Nullable SocketWrapperBase<NioChannel> remove(Object socket) {
         SocketWrapperBase<NioChannel> wrapper = super.remove(socket);
-        if (wrapper != null && socket instanceof SocketChannel channel) {
+        HttpConnection connection = wrapper == null ? null : open.remove(wrapper);
+        if (wrapper != null && connection != null) {
           connectionLimiter.unregister(id(wrapper));
-          countsByNetwork.computeIfPresent(
-              network(channel), (network, count) -> count == 1 ? null : count - 1);
+          connection.onClosed();
         }
         return wrapper;
       }

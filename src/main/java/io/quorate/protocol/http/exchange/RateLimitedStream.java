@@ -8,13 +8,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** Charges response bytes to the client's rate limit, and throttles a response that exceeds it. */
-final class RateLimitedStream extends FilterOutputStream {
+public final class RateLimitedStream extends FilterOutputStream {
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RateLimiter rateLimiter;
   private final String client;
 
-  RateLimitedStream(OutputStream out, RateLimiter rateLimiter, String client) {
+  public RateLimitedStream(OutputStream out, RateLimiter rateLimiter, String client) {
     super(out);
     this.rateLimiter = rateLimiter;
     this.client = client;

@@ -3,15 +3,19 @@ package io.quorate.protocol.http.watch;
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.DetachedResponse;
 import io.quorate.protocol.http.connection.LimitedHttpProtocol;
 import io.quorate.protocol.http.connection.TimeSlice;
+import io.quorate.protocol.http.connection.VirtualThreadExecutor;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.exchange.RateLimitedStream;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.SessionTokens;
 import io.quorate.protocol.http.watch.WatchMessages.Detail;
+import io.quorate.server.limit.RateLimiter;
 import io.quorate.server.watch.stream.ZnodeWatchStream;
 import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.TreeEvent;
@@ -25,23 +29,36 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.stereotype.Controller;
 
-/** Serves watches as server-sent events. The request's virtual thread writes the events. */
+/**
+ * Serves watches as server-sent events. Each stream continues as a {@link DetachedResponse}, on a
+ * virtual thread of its own.
+ */
 @Controller
 class WatchController implements WatchApi {
+  private static final Logger LOG = LoggerFactory.getLogger(WatchController.class);
 
   private final HttpAuthenticator httpAuthenticator;
   private final SessionTokens sessionTokens;
   private final WatchStreams streams;
+  private final RateLimiter rateLimiter;
+  private final VirtualThreadExecutor executor;
 
   WatchController(
-      HttpAuthenticator httpAuthenticator, SessionTokens sessionTokens, WatchStreams streams) {
+      HttpAuthenticator httpAuthenticator,
+      SessionTokens sessionTokens,
+      WatchStreams streams,
+      RateLimiter rateLimiter,
+      VirtualThreadExecutor executor) {
     this.httpAuthenticator = httpAuthenticator;
     this.sessionTokens = sessionTokens;
     this.streams = streams;
+    this.rateLimiter = rateLimiter;
+    this.executor = executor;
   }
 
   @Override
@@ -65,11 +82,7 @@ class WatchController implements WatchApi {
     if (stream.isEmpty() && interest.snapshot() && WatchRequest.isReconnect(request)) {
       stream = await(streams.open(sink.resetToSnapshot(interest), null, caller, sink));
     }
-    return response(
-        stream.orElseThrow(this::gone),
-        sink,
-        duration,
-        LimitedHttpProtocol.nearLimitCheck(request));
+    return response(stream.orElseThrow(this::gone), sink, duration, request);
   }
 
   private Problem gone() {
@@ -90,10 +103,7 @@ class WatchController implements WatchApi {
   }
 
   private Response response(
-      ZnodeWatchStream stream,
-      Sink sink,
-      Optional<Duration> duration,
-      BooleanSupplier isNearLimit) {
+      ZnodeWatchStream stream, Sink sink, Optional<Duration> duration, HttpServletRequest request) {
     return Response.of(200)
         .zxid(streams.firedZxid())
         .header("Cache-Control", "no-store")
@@ -102,21 +112,49 @@ class WatchController implements WatchApi {
         .stream(
             "text/event-stream",
             out -> {
-              sink.out = out;
-              var timer = new CompletableFuture<Boolean>();
-              duration.ifPresent(
-                  time ->
-                      timer
-                          .completeOnTimeout(true, time.toMillis(), TimeUnit.MILLISECONDS)
-                          .thenRun(() -> sink.endAtNextBookmark(stream)));
-              try {
-                streams.run(stream, isNearLimit);
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              } finally {
-                timer.cancel(false);
+              out.flush();
+              DetachedResponse detached = LimitedHttpProtocol.detachResponse(request).orElse(null);
+              if (detached == null) {
+                run(stream, sink, duration, out);
+              } else {
+                detached.whenInputEnds(() -> streams.probe(stream));
+                executor.execute(() -> runDetached(stream, sink, duration, detached));
               }
             });
+  }
+
+  private void runDetached(
+      ZnodeWatchStream stream, Sink sink, Optional<Duration> duration, DetachedResponse out) {
+    try (out) {
+      run(
+          stream,
+          sink,
+          duration,
+          rateLimiter.isEnabled()
+              ? new RateLimitedStream(out, rateLimiter, sink.caller.client())
+              : out);
+    } catch (IOException e) {
+      LOG.debug("Event stream client disconnected", e);
+    }
+  }
+
+  private void run(
+      ZnodeWatchStream stream, Sink sink, Optional<Duration> duration, OutputStream out)
+      throws IOException {
+    sink.out = out;
+    var timer = new CompletableFuture<Boolean>();
+    duration.ifPresent(
+        time ->
+            timer
+                .completeOnTimeout(true, time.toMillis(), TimeUnit.MILLISECONDS)
+                .thenRun(() -> sink.endAtNextBookmark(stream)));
+    try {
+      streams.run(stream);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      timer.cancel(false);
+    }
   }
 
   /**

@@ -20,8 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
@@ -33,7 +31,8 @@ import org.springframework.stereotype.Component;
  */
 @Component
 final class WatchStreams implements SmartLifecycle {
-  private static final long PROBE_PERIOD_MS = 1_000;
+  /** Time for the reset of a disconnected client to arrive. */
+  private static final long PROBE_DELAY_MS = 1_000;
 
   /** Longer than an election, so that only a partitioned or lagging member reports staleness. */
   private static final long MAX_STALENESS_MS = 10_000;
@@ -43,8 +42,6 @@ final class WatchStreams implements SmartLifecycle {
   private final ZnodeWatchStream.Sources sources;
   private final VirtualThreadExecutor executor;
   private final Set<Runnable> shutdownHooks = ConcurrentHashMap.newKeySet();
-  private final Set<SseStream> sseStreams = ConcurrentHashMap.newKeySet();
-  private final AtomicBoolean probeScheduled = new AtomicBoolean();
   private final Executor probeExecutor;
   private volatile boolean running;
 
@@ -59,16 +56,10 @@ final class WatchStreams implements SmartLifecycle {
     this.sources = new ZnodeWatchStream.Sources(watches, pinnedStates, memoryBudget);
     this.executor = executor;
     this.probeExecutor =
-        CompletableFuture.delayedExecutor(PROBE_PERIOD_MS, TimeUnit.MILLISECONDS, executor);
+        CompletableFuture.delayedExecutor(PROBE_DELAY_MS, TimeUnit.MILLISECONDS, executor);
     // Closing a socket can block, so each gets its own thread.
     coordinator.stallDetector().addListener(() -> shutdownHooks.forEach(executor::execute));
   }
-
-  /**
-   * A server-sent event stream. Its connection is not read until the response ends, so only a write
-   * detects a disconnect.
-   */
-  private record SseStream(ZnodeWatchStream stream, BooleanSupplier isNearLimit) {}
 
   /**
    * Opens a stream, which the caller must run. If the client has seen newer events on another
@@ -161,39 +152,21 @@ final class WatchStreams implements SmartLifecycle {
     shutdownHooks.remove(hook);
   }
 
-  /**
-   * Runs a server-sent event stream until the client disconnects or the member stops.
-   *
-   * @param isNearLimit whether the port is near its connection limit; disconnects are then detected
-   *     after 2 s instead of 20 s
-   */
-  void run(ZnodeWatchStream stream, BooleanSupplier isNearLimit)
-      throws IOException, InterruptedException {
+  /** Runs a server-sent event stream until the client disconnects or the member stops. */
+  void run(ZnodeWatchStream stream) throws IOException, InterruptedException {
     Runnable hook = stream::close;
-    var sseStream = new SseStream(stream, isNearLimit);
     addShutdownHook(hook);
-    sseStreams.add(sseStream);
-    if (probeScheduled.compareAndSet(false, true)) {
-      probeExecutor.execute(this::probe);
-    }
     try {
       stream.run();
     } finally {
-      sseStreams.remove(sseStream);
       removeShutdownHook(hook);
     }
   }
 
-  private void probe() {
-    for (SseStream sseStream : sseStreams) {
-      if (sseStream.isNearLimit.getAsBoolean()) {
-        sseStream.stream.requestBookmark();
-      }
-    }
-    probeScheduled.set(false);
-    if (!sseStreams.isEmpty() && probeScheduled.compareAndSet(false, true)) {
-      probeExecutor.execute(this::probe);
-    }
+  /** Ends the stream if its client has disconnected, because the second write then fails. */
+  void probe(ZnodeWatchStream stream) {
+    stream.requestBookmark();
+    probeExecutor.execute(stream::requestBookmark);
   }
 
   @Override

@@ -176,14 +176,6 @@ class LimitedHttpProtocolTest {
     }
   }
 
-  @Test
-  void connectionLimitIsDerivedFromQuarterOfHeap() {
-    long heapBytes = 512L << 20;
-
-    assertThat(LimitedHttpProtocol.connectionLimit(heapBytes, false, 1)).isEqualTo(1456);
-    assertThat(LimitedHttpProtocol.connectionLimit(heapBytes, true, 2)).isEqualTo(436);
-  }
-
   private static Socket connect(WebServer server, int lastOctet) throws IOException {
     Prerequisite.LINUX.assume(); // elsewhere, only 127.0.0.1 is configured
     InetAddress address = InetAddress.getByName("127.0.0." + lastOctet);
@@ -197,7 +189,8 @@ class LimitedHttpProtocolTest {
   private static boolean isOpen(Socket socket, int waitMs) throws IOException {
     socket.setSoTimeout(waitMs);
     try {
-      return socket.getInputStream().read() >= 0;
+      socket.getInputStream().readAllBytes(); // a rejection
+      return false;
     } catch (SocketTimeoutException e) {
       return true;
     } catch (SocketException e) {

@@ -1,0 +1,138 @@
+package io.quorate.protocol.http.connection;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Limits the heap that the connections of one HTTP port use. A connection is charged what it costs
+ * while it is idle, streams events or carries a WebSocket. A request in flight costs several times
+ * as much, and is charged on top. Connections may take only a part of the budget, so admitted
+ * clients can always send requests.
+ *
+ * <p>A client may hold up to twice as many connections, and requests, as remain free, so that a few
+ * clients cannot starve the others. Source: Choudhury and Hahne, "Dynamic queue length thresholds",
+ * 1998.
+ *
+ * <p>Thread-safe.
+ */
+final class ConnectionBudget {
+  /** Measured: the socket's buffers, and the state of a stream or WebSocket. */
+  private static final long CONNECTION_BYTES = 24 << 10;
+
+  private static final long TLS_CONNECTION_BYTES = 96 << 10;
+
+  /** Measured: Tomcat's buffers except that for the request's headers, and the thread's stack. */
+  private static final long REQUEST_BYTES = 96 << 10;
+
+  private static final int CONNECTIONS_HEAP_PERCENT = 25;
+  private static final int TOTAL_HEAP_PERCENT = 40;
+
+  /** Only heartbeats may use the last 1/16 of the budget. */
+  private static final int HEARTBEAT_RESERVE_DIVISOR = 16;
+
+  private final long connectionBytes;
+  private final long requestBytes;
+  private final long maxBytes;
+  private final int maxConnections;
+
+  // Guarded by this.
+  private final Map<String, Usage> usageByClient = new HashMap<>();
+  private int connections;
+  private int requests;
+
+  enum Admission {
+    ADMITTED,
+    /** The client has used its fair share. */
+    CLIENT_LIMIT,
+    /** No client would be admitted. */
+    FULL
+  }
+
+  private static final class Usage {
+    int connections;
+    int requests;
+  }
+
+  /**
+   * @param heapBytes the part of the heap that this port's limits derive from
+   * @param headerBytes the maximum size of a request's headers
+   * @param maxConnections lowers the limit that follows from the heap
+   */
+  ConnectionBudget(long heapBytes, boolean tls, int headerBytes, int maxConnections) {
+    this.connectionBytes = tls ? TLS_CONNECTION_BYTES : CONNECTION_BYTES;
+    this.requestBytes = REQUEST_BYTES + headerBytes;
+    this.maxBytes = heapBytes * TOTAL_HEAP_PERCENT / 100;
+    this.maxConnections =
+        (int)
+            Math.min(maxConnections, heapBytes * CONNECTIONS_HEAP_PERCENT / 100 / connectionBytes);
+  }
+
+  int maxConnections() {
+    return maxConnections;
+  }
+
+  /** Returns whether over 75 % of the connections or of the memory are in use. */
+  synchronized boolean isNearLimit() {
+    return connections > maxConnections / 4 * 3 || freeBytes() < maxBytes / 4;
+  }
+
+  /** Returns whether {@code client} may open a connection. */
+  synchronized Admission admitConnection(String client) {
+    long free = Math.min(maxConnections - connections, freeBytes() / connectionBytes);
+    Usage usage = usageByClient.get(client);
+    return admission(usage == null ? 0 : usage.connections, free);
+  }
+
+  synchronized void addConnection(String client) {
+    connections++;
+    update(client, 1, 0);
+  }
+
+  synchronized void removeConnection(String client) {
+    connections--;
+    update(client, -1, 0);
+  }
+
+  /** Charges a request if it is admitted. The caller must then call {@link #removeRequest}. */
+  synchronized Admission tryAddRequest(String client, RequestPriority priority) {
+    long reserveBytes =
+        priority == RequestPriority.HEARTBEAT ? 0 : maxBytes / HEARTBEAT_RESERVE_DIVISOR;
+    Usage usage = usageByClient.get(client);
+    Admission admission =
+        admission(usage == null ? 0 : usage.requests, (freeBytes() - reserveBytes) / requestBytes);
+    if (admission == Admission.ADMITTED) {
+      requests++;
+      update(client, 0, 1);
+    }
+    return admission;
+  }
+
+  synchronized void removeRequest(String client) {
+    requests--;
+    update(client, 0, -1);
+  }
+
+  synchronized int requestCount() {
+    return requests;
+  }
+
+  private long freeBytes() {
+    return maxBytes - connections * connectionBytes - requests * requestBytes;
+  }
+
+  private static Admission admission(int held, long free) {
+    if (free <= 0) {
+      return Admission.FULL;
+    }
+    return held > 0 && held >= 2 * (free - 1) ? Admission.CLIENT_LIMIT : Admission.ADMITTED;
+  }
+
+  private void update(String client, int addedConnections, int addedRequests) {
+    Usage usage = usageByClient.computeIfAbsent(client, name -> new Usage());
+    usage.connections += addedConnections;
+    usage.requests += addedRequests;
+    if (usage.connections == 0 && usage.requests == 0) {
+      usageByClient.remove(client);
+    }
+  }
+}

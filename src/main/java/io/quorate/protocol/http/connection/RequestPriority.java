@@ -1,0 +1,45 @@
+package io.quorate.protocol.http.connection;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The order in which an overloaded port serves requests. It is estimated from a request's first
+ * bytes, before they are parsed. A client can claim any priority, so a lower one is only delayed,
+ * and never starved.
+ */
+enum RequestPriority {
+  /** Renews or closes a session. */
+  HEARTBEAT(0),
+  /** Continues a session or a watch. A WebSocket may do both. */
+  RESUMPTION(2),
+  OTHER(3);
+
+  private static final int MAX_INSPECTED_BYTES = 1_024;
+
+  /** A request yields to heartbeats that arrive up to this much later. */
+  final long yieldNanos;
+
+  RequestPriority(int yieldSeconds) {
+    this.yieldNanos = TimeUnit.SECONDS.toNanos(yieldSeconds);
+  }
+
+  /** Does not consume {@code input}. */
+  static RequestPriority of(ByteBuffer input) {
+    var bytes = new byte[Math.min(input.remaining(), MAX_INSPECTED_BYTES)];
+    input.get(input.position(), bytes);
+    String head = new String(bytes, StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
+    String line = head.substring(0, Math.max(0, head.indexOf('\n')));
+    if ((line.startsWith("put ") || line.startsWith("delete ")) && line.contains("/sessions/0x")) {
+      return HEARTBEAT;
+    }
+    return line.contains("since=")
+            || head.contains("\nlast-event-id:")
+            || head.contains("\nquorate-session:")
+            || head.contains("\nupgrade: websocket")
+        ? RESUMPTION
+        : OTHER;
+  }
+}

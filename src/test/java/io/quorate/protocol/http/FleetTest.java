@@ -1,0 +1,186 @@
+package io.quorate.protocol.http;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import io.quorate.protocol.http.connection.LimitedHttpProtocol;
+import io.quorate.testing.Prerequisite;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Many clients, each with a session and an event stream, on a port that they fill. */
+class FleetTest {
+  private static final int CLIENTS = 200;
+  private static final int SERVICES = 20;
+
+  private static WebServer server;
+  private final List<Connection> connections = new ArrayList<>();
+
+  @BeforeAll
+  static void start() {
+    server = WebServer.start(WebServer.SETTINGS, "--server.tomcat.max-connections=" + 2 * CLIENTS);
+    server.member.pauseClock();
+  }
+
+  @AfterAll
+  static void stop() {
+    server.close();
+  }
+
+  @AfterEach
+  void disconnect() throws IOException {
+    for (Connection connection : connections) {
+      connection.socket.close();
+    }
+    await().until(() -> server.member.watches().count() == 0);
+    await().until(() -> port().getConnectionCount() == 1); // the acceptor counts ahead
+    await().until(() -> port().requestCount() == 0);
+  }
+
+  @Test
+  void admittedClientsKeepTheirSessionsAndExcessClientsAreRejected() throws IOException {
+    Prerequisite.LINUX.assume(); // elsewhere, only 127.0.0.1 is configured
+    var fleet = new ArrayList<Client>();
+    for (int i = 0; i < CLIENTS; i++) {
+      fleet.add(new Client(i));
+    }
+    await().until(() -> port().requestCount() == 0); // streams hold no request
+    assertThat(server.member.coordinator().heartbeatBacklog().existsLocally()).isFalse();
+
+    for (int i = 0; i < CLIENTS; i++) {
+      RawResponse rejected = new Connection("127.0.2." + (1 + i)).call("POST /sessions", "", "");
+      assertThat(rejected.status()).isEqualTo(503);
+      assertThat(rejected.code()).isEqualTo("THROTTLEDOP");
+      assertThat(rejected.header("Retry-After")).isEqualTo("1");
+    }
+    assertThat(server.member.coordinator().heartbeatBacklog().existsLocally()).isTrue();
+
+    List<Client> survivors = fleet.subList(0, CLIENTS / 2);
+    for (int round = 0; round < 3; round++) {
+      server.member.elapse(Duration.ofSeconds(5));
+      for (Client client : survivors) {
+        assertThat(client.heartbeat()).isEqualTo(204);
+      }
+    }
+    for (Client client : survivors) {
+      for (int i = 0; i < CLIENTS / SERVICES / 2; i++) {
+        client.stream.readUntil("event: deleted");
+      }
+    }
+    await().until(() -> server.member.coordinator().state().sessions().size() == CLIENTS / 2);
+  }
+
+  @Test
+  void connectionServesRequestsAfterItsStreamHasEnded() throws IOException {
+    var connection = new Connection("127.0.0.1");
+
+    for (int i = 0; i < 2; i++) {
+      connection.send("GET /watch?duration=0s", "", "");
+      assertThat(RawResponse.read(connection.in, false).text()).contains("bookmark");
+      assertThat(RawResponse.readLine(connection.in)).as("end of the last chunk").isEmpty();
+    }
+
+    assertThat(connection.call("GET /znodes", "", "").status()).isEqualTo(200);
+  }
+
+  @Test
+  void streamContinuesAfterItsClientStopsSending() throws IOException {
+    var connection = new Connection("127.0.0.1");
+    connection.send("GET /watch?path=/lamp", "", "");
+    connection.socket.shutdownOutput();
+    connection.readUntil("event: bookmark");
+
+    server.http().put("/znodes/lamp", "on");
+
+    connection.readUntil("event: created");
+  }
+
+  @Test
+  void incompleteHeadersAreChargedUntilTheConnectionCloses() throws IOException {
+    var connection = new Connection("127.0.0.1");
+
+    connection.socket.getOutputStream().write("GET / HTTP/1.1\r\nX: ".getBytes(US_ASCII));
+
+    await().until(() -> port().requestCount() == 1);
+  }
+
+  private static LimitedHttpProtocol port() {
+    return (LimitedHttpProtocol) server.tomcat().getConnector().getProtocolHandler();
+  }
+
+  private final class Client {
+    final Connection requests;
+    final Connection stream;
+    final String id;
+    final String tokenHeader;
+
+    Client(int n) throws IOException {
+      String service = "/services/s" + n % SERVICES;
+      requests = new Connection("127.0.1." + (1 + n));
+      var session =
+          requests
+              .call("POST /sessions", "Content-Type: application/json\r\n", "{\"timeout\":\"10s\"}")
+              .json();
+      id = session.path("id").asString();
+      tokenHeader = "Quorate-Session: " + session.path("token").asString() + "\r\n";
+      String put = "PUT /znodes" + service + "/i" + n + "?parents=true&mode=ephemeral";
+      assertThat(requests.call(put, tokenHeader, "10.0.0.1:80").status()).isEqualTo(201);
+      stream = new Connection("127.0.3." + (1 + n));
+      stream.send("GET /watch?depth=1&initial=snapshot&path=" + service, "", "");
+      stream.readUntil("event: bookmark");
+    }
+
+    int heartbeat() throws IOException {
+      return requests.call("PUT /sessions/" + id, tokenHeader, "").status();
+    }
+  }
+
+  private final class Connection {
+    final Socket socket;
+    final InputStream in;
+
+    Connection(String from) throws IOException {
+      socket =
+          new Socket(
+              InetAddress.getByName("127.0.0.1"), server.port, InetAddress.getByName(from), 0);
+      socket.setSoTimeout(90_000);
+      in = new BufferedInputStream(socket.getInputStream());
+      connections.add(this);
+    }
+
+    void send(String line, String headers, String body) throws IOException {
+      String request =
+          "%s HTTP/1.1\r\nHost: localhost\r\n%sContent-Length: %d\r\n\r\n%s"
+              .formatted(line, headers, body.length(), body);
+      socket.getOutputStream().write(request.getBytes(US_ASCII));
+    }
+
+    RawResponse call(String line, String headers, String body) throws IOException {
+      send(line, headers, body);
+      RawResponse head = RawResponse.read(in, true);
+      int length = head.has("Content-Length") ? Integer.parseInt(head.header("Content-Length")) : 0;
+      return new RawResponse(head.status(), head.headers(), in.readNBytes(length));
+    }
+
+    void readUntil(String text) throws IOException {
+      var received = new StringBuilder();
+      while (received.indexOf(text, received.length() - text.length()) < 0) {
+        int next = in.read();
+        assertThat(next).as("after %s", received).isNotNegative();
+        received.append((char) next);
+      }
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.quorate.protocol.http.connection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.protocol.http.connection.ConnectionBudget.Admission;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ConnectionBudgetTest {
+  private final ConnectionBudget budget = budget(614, false);
+
+  /** The table in limits.md. */
+  @ParameterizedTest
+  @CsvSource({"256, 2730, 682", "614, 6549, 1637", "2048, 21845, 5461"})
+  void connectionLimitFollowsFromTheHeap(long heapMb, int plain, int tls) {
+    assertThat(budget(heapMb, false).maxConnections()).isEqualTo(plain);
+    assertThat(budget(heapMb, true).maxConnections()).isEqualTo(tls);
+  }
+
+  @Test
+  void fullPortServesRequestsAndThenStillHeartbeats() {
+    for (int i = 0; budget.admitConnection("c" + i) == Admission.ADMITTED; i++) {
+      budget.addConnection("c" + i);
+    }
+
+    assertThat(budget.admitConnection("new")).isEqualTo(Admission.FULL);
+    assertThat(fill(i -> "c" + i, RequestPriority.OTHER)).isEqualTo(614);
+    assertThat(fill(i -> "h" + i, RequestPriority.HEARTBEAT)).isEqualTo(122);
+    assertThat(budget.tryAddRequest("c0", RequestPriority.HEARTBEAT)).isEqualTo(Admission.FULL);
+    budget.removeRequest("c0");
+    assertThat(budget.tryAddRequest("c0", RequestPriority.HEARTBEAT)).isEqualTo(Admission.ADMITTED);
+  }
+
+  @Test
+  void oneClientCannotTakeAllRequests() {
+    fill(i -> "greedy", RequestPriority.HEARTBEAT);
+
+    assertThat(budget.tryAddRequest("greedy", RequestPriority.HEARTBEAT))
+        .isEqualTo(Admission.CLIENT_LIMIT);
+    assertThat(budget.tryAddRequest("other", RequestPriority.OTHER)).isEqualTo(Admission.ADMITTED);
+  }
+
+  @Test
+  void requestsInFlightCountTowardsTheLimit() {
+    assertThat(budget.isNearLimit()).isFalse();
+
+    fill(i -> "c" + i, RequestPriority.OTHER);
+
+    assertThat(budget.isNearLimit()).isTrue();
+    assertThat(budget.admitConnection("heartbeat")).isEqualTo(Admission.ADMITTED);
+  }
+
+  private int fill(IntFunction<String> client, RequestPriority priority) {
+    int count = 0;
+    while (budget.tryAddRequest(client.apply(count), priority) == Admission.ADMITTED) {
+      count++;
+    }
+    return count;
+  }
+
+  private static ConnectionBudget budget(long heapMb, boolean tls) {
+    return new ConnectionBudget(heapMb << 20, tls, 32 << 10, Integer.MAX_VALUE);
+  }
+}

@@ -1,0 +1,105 @@
+package io.quorate.protocol.http.connection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.protocol.http.connection.RequestScheduler.Start;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RequestSchedulerTest {
+  private long nowMs;
+  private final Queue<Runnable> tasks = new ArrayDeque<>();
+  private final RequestScheduler scheduler = new RequestScheduler(this::nanos, tasks::add, 4);
+  private final List<String> started = new ArrayList<>();
+
+  @Test
+  void heartbeatsStartFirstAndThenResumptions() {
+    enqueue("snapshot", RequestPriority.OTHER);
+    nowMs += 500;
+    enqueue("resumption", RequestPriority.RESUMPTION);
+    nowMs += 500;
+    enqueue("heartbeat", RequestPriority.HEARTBEAT);
+
+    tasks.remove().run();
+
+    assertThat(started).containsExactly("heartbeat", "resumption", "snapshot");
+    assertThat(tasks).isEmpty();
+  }
+
+  @Test
+  void heartbeatsDoNotStarveOtherRequests() {
+    enqueue("snapshot", RequestPriority.OTHER);
+    nowMs += 3_001;
+    enqueue("heartbeat", RequestPriority.HEARTBEAT);
+
+    tasks.remove().run();
+
+    assertThat(started).containsExactly("snapshot", "heartbeat");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"32, 499, PROMPT", "32, 500, LATE", "32, 5000, TIMED_OUT", "31, 60000, PROMPT"})
+  void longQueueMakesRequestsLate(int count, long waitMs, Start expected) {
+    var first = scheduler.enqueue(nanos(), RequestPriority.HEARTBEAT);
+    for (int i = 1; i < count; i++) {
+      enqueue("other", RequestPriority.OTHER);
+    }
+    nowMs += waitMs;
+
+    tasks.remove().run();
+
+    assertThat(first).isCompletedWithValue(expected);
+  }
+
+  @Test
+  void newRequestsQueueOnlyWhileOthersAreDelayed() {
+    assertThat(scheduler.isCongested(nanos())).isFalse();
+    var congested = new ArrayList<Boolean>();
+    long arrivalNanos = nanos();
+    for (int i = 0; i < 5; i++) {
+      scheduler
+          .enqueue(arrivalNanos, RequestPriority.OTHER)
+          .thenRun(() -> congested.add(scheduler.isCongested(nanos())));
+    }
+    nowMs += 100;
+    assertThat(scheduler.isCongested(arrivalNanos)).isTrue();
+
+    tasks.remove().run();
+
+    assertThat(congested).containsExactly(true, true, true, true, false);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "PUT /prefix/sessions/0x1 HTTP/1.1, Host: a, HEARTBEAT",
+    "DELETE /sessions/0x1 HTTP/1.1, Host: a, HEARTBEAT",
+    "GET /watch?since=0x5 HTTP/1.1, Host: a, RESUMPTION",
+    "GET /watch HTTP/1.1, Last-Event-ID: 0x5, RESUMPTION",
+    "GET /watch HTTP/1.1, Upgrade: websocket, RESUMPTION",
+    "PUT /znodes/a HTTP/1.1, Quorate-Session: token, RESUMPTION",
+    "POST /sessions HTTP/1.1, Host: a, OTHER",
+    "GET /watch?initial=snapshot HTTP/1.1, Host: a, OTHER"
+  })
+  void priorityFollowsFromTheFirstBytes(String line, String header, RequestPriority expected) {
+    var input = ByteBuffer.wrap((line + "\r\n" + header).getBytes(StandardCharsets.US_ASCII));
+
+    assertThat(RequestPriority.of(input)).isEqualTo(expected);
+    assertThat(input.position()).isZero();
+  }
+
+  private void enqueue(String name, RequestPriority priority) {
+    scheduler.enqueue(nanos(), priority).thenRun(() -> started.add(name));
+  }
+
+  private long nanos() {
+    return TimeUnit.MILLISECONDS.toNanos(nowMs);
+  }
+}
