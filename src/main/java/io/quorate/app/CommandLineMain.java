@@ -30,6 +30,7 @@ import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -38,18 +39,25 @@ final class CommandLineMain implements OfflineCommands {
   private static final int BUFFER_BYTES = 1 << 20;
 
   private final Encryption encryption;
+  private final OptionalLong revisionBump;
 
   CommandLineMain() {
-    this(Encryption.NONE);
+    this(Encryption.NONE, OptionalLong.empty());
   }
 
-  private CommandLineMain(Encryption encryption) {
+  private CommandLineMain(Encryption encryption, OptionalLong revisionBump) {
+    this.revisionBump = revisionBump;
     this.encryption = encryption;
   }
 
   @Override
   public OfflineCommands withEncryption(Encryption keys) {
-    return new CommandLineMain(keys);
+    return new CommandLineMain(keys, revisionBump);
+  }
+
+  @Override
+  public OfflineCommands withRevisionBump(long revisions) {
+    return new CommandLineMain(encryption, OptionalLong.of(revisions));
   }
 
   /**
@@ -119,7 +127,11 @@ final class CommandLineMain implements OfflineCommands {
   }
 
   private String restoreFromEtcd(EtcdImport imported, Path dataDir, int id) throws IOException {
-    NewClusterDirectory.createKeepingRevisions(dataDir, id, imported.state(), encryption);
+    if (revisionBump.isPresent()) {
+      NewClusterDirectory.create(dataDir, id, imported.state(), encryption, revisionBump);
+    } else {
+      NewClusterDirectory.createKeepingRevisions(dataDir, id, imported.state(), encryption);
+    }
     for (String warning : imported.warnings()) {
       System.err.println("quorate: " + ControlCharacters.escapeLine(warning));
     }
@@ -178,14 +190,17 @@ final class CommandLineMain implements OfflineCommands {
   }
 
   private String createDataDirectory(Path dataDir, int id, State state) throws IOException {
-    NewClusterDirectory.create(dataDir, id, state, encryption);
-    return "%s holds %d znodes and %d sessions, up to zxid 0x%x (%s). Start a member on it: "
+    NewClusterDirectory.create(dataDir, id, state, encryption, revisionBump);
+    return ("%s holds %d znodes and %d sessions, up to zxid 0x%x (%s), and %d keys, up to revision"
+                + " %d. Start a member on it: ")
             .formatted(
                 dataDir,
                 state.tree().size(),
                 state.sessions().size(),
                 state.zxid(),
-                Instant.ofEpochMilli(state.timeMs()))
+                Instant.ofEpochMilli(state.timeMs()),
+                state.keys().keys().size(),
+                state.keys().revision())
         + startInstructions(dataDir, id);
   }
 
@@ -208,7 +223,7 @@ final class CommandLineMain implements OfflineCommands {
     } catch (NoSuchFileException | NotDirectoryException e) {
       throw new IOException(e.getFile() + " is not a ZooKeeper data directory", e);
     }
-    NewClusterDirectory.create(dataDir, id, state, encryption);
+    NewClusterDirectory.create(dataDir, id, state, encryption, OptionalLong.empty());
     return "%s holds %d znodes and %d sessions of the ZooKeeper server. Start a member on it: "
             .formatted(dataDir, state.tree().size(), state.sessions().size())
         + startInstructions(dataDir, id);
@@ -216,6 +231,6 @@ final class CommandLineMain implements OfflineCommands {
 
   @Override
   public String recover(Path dataDir, Predicate<String> confirmed) throws IOException {
-    return new QuorumLossRecovery(dataDir, encryption).run(confirmed);
+    return new QuorumLossRecovery(dataDir, encryption, revisionBump).run(confirmed);
   }
 }

@@ -11,6 +11,9 @@ public interface OfflineCommands {
   /** Returns these commands with the keys to read encrypted files and to encrypt new ones. */
   OfflineCommands withEncryption(Encryption encryption);
 
+  /** Returns these commands, set to add {@code revisions} to the revision of a new cluster. */
+  OfflineCommands withRevisionBump(long revisions);
+
   /**
    * Creates the data directory of a new single-member cluster from a backup or an etcd snapshot.
    *

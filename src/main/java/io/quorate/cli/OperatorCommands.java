@@ -3,6 +3,7 @@ package io.quorate.cli;
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
+import io.quorate.cli.client.ProcessArguments;
 import io.quorate.config.BucketUrl;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -86,18 +87,45 @@ final class OperatorCommands {
     }
   }
 
-  @Command(name = "backup", description = "Download a backup and verify it.")
+  @Command(
+      name = "backup",
+      description = {
+        "Download a backup and verify it.",
+        "With --verify, read an existing backup or a whole archive instead, and print the spans"
+            + " that can be restored."
+      },
+      footer = {
+        "Examples:",
+        "quorate backup quorate.backup",
+        "quorate backup --verify /mnt/archive"
+      })
   static final class Backup extends CliCommand {
     private static final int BUFFER_BYTES = 1 << 20;
 
     @Parameters(
         paramLabel = "FILE",
         description =
-            "Backup file to write. An existing file is replaced once the download is verified.")
-    Path file;
+            "Backup file to write. An existing file is replaced once the download is verified."
+                + " With --verify: a backup file, or an archive directory or bucket.")
+    String location = "";
+
+    @Option(
+        names = "--verify",
+        description = "Verify without a server. Exits with 1 if a file is corrupt or missing.")
+    boolean shouldVerify;
+
+    @Mixin KeyFileOption keyFile = new KeyFileOption();
 
     @Override
     public Integer call() {
+      if (shouldVerify) {
+        BackupVerification.run(this, location, keyFile.load());
+        return Cli.EXIT_OK;
+      }
+      if (keyFile.file != null) {
+        throw CliException.failed("a download needs no key file; omit it, or add --verify");
+      }
+      Path file = ProcessArguments.path(location);
       var download = new FileDownload(file);
       try {
         CliClient.Response response = client().stream(Request.of("GET", "/backup"));
@@ -182,6 +210,8 @@ final class OperatorCommands {
 
     @Mixin RevealOption reveal = new RevealOption();
 
+    @Mixin BumpRevisionOption bump = new BumpRevisionOption();
+
     @Option(
         names = {"--quorate.data-dir", "--data-dir"},
         paramLabel = "DIRECTORY",
@@ -198,8 +228,12 @@ final class OperatorCommands {
 
     @Override
     public Integer call() {
+      if (directory == null && (bump.revisions != null || to != null)) {
+        throw CliException.failed(
+            "--to and --bump-revision apply only to a new cluster; add --quorate.data-dir");
+      }
       if (prefix != null || isAllKeys) {
-        if (!source.isEmpty() || directory != null || to != null || prefix != null && isAllKeys) {
+        if (!source.isEmpty() || directory != null || prefix != null && isAllKeys) {
           throw CliException.failed(
               "a path, --prefix, --all-keys and a backup are mutually exclusive; run restore once"
                   + " for each");
@@ -263,14 +297,14 @@ final class OperatorCommands {
 
     private String restoreDataDirectory(Path dataDir) throws IOException {
       if (BucketUrl.isBucketUrl(source) || Files.isDirectory(Path.of(source))) {
-        return offline().restoreFromArchive(source, to, dataDir, id);
+        return bump.applyTo(offline()).restoreFromArchive(source, to, dataDir, id);
       }
       Path from = Path.of(source);
       if (to != null) {
         throw CliException.failed(
             "--to requires an archive directory, but " + from + " is not a directory");
       }
-      return offline().restore(from, dataDir, id);
+      return bump.applyTo(offline()).restore(from, dataDir, id);
     }
 
     private JsonNode sendRestore(boolean isDryRun) {
@@ -581,12 +615,14 @@ final class OperatorCommands {
     @Option(names = "--yes", description = "Skip the confirmation prompt.")
     boolean yes;
 
+    @Mixin BumpRevisionOption bump = new BumpRevisionOption();
+
     @Override
     public Integer call() {
       try {
         printer()
             .line(
-                offline()
+                bump.applyTo(offline())
                     .recover(
                         directory.toAbsolutePath().normalize(),
                         summary -> {

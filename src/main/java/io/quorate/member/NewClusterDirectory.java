@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -84,20 +85,25 @@ public final class NewClusterDirectory {
    * @throws IOException with a user-facing message, if the directory is not empty or not writable
    */
   public static void create(Path dataDir, int id, State source) throws IOException {
-    create(dataDir, id, source, Encryption.NONE);
+    create(dataDir, id, source, Encryption.NONE, OptionalLong.empty());
   }
 
-  /** Like {@link #create(Path, int, State)}, and encrypts the new files. */
-  public static void create(Path dataDir, int id, State source, Encryption encryption)
+  /**
+   * Like {@link #create(Path, int, State)}, and encrypts the new files.
+   *
+   * @param revisionBump the number to add to the revision; if empty, it is derived from the clock
+   */
+  public static void create(
+      Path dataDir, int id, State source, Encryption encryption, OptionalLong revisionBump)
       throws IOException {
-    initialize(dataDir, id, initialState(source, Clock.SYSTEM.wallMs()), encryption, Origin.BACKUP);
+    initialize(dataDir, id, initialState(source, revisionBump), encryption, Origin.BACKUP);
   }
 
   /** Like {@link #create}, for a member whose peers the operator has confirmed to be lost. */
-  static void createForSurvivor(Path dataDir, int id, State source, Encryption encryption)
+  static void createForSurvivor(
+      Path dataDir, int id, State source, Encryption encryption, OptionalLong revisionBump)
       throws IOException {
-    initialize(
-        dataDir, id, initialState(source, Clock.SYSTEM.wallMs()), encryption, Origin.SURVIVOR);
+    initialize(dataDir, id, initialState(source, revisionBump), encryption, Origin.SURVIVOR);
   }
 
   /**
@@ -182,12 +188,28 @@ public final class NewClusterDirectory {
    * gap is only the fallback for a clock that is behind the backup.
    */
   static State initialState(State source, long wallMs) {
+    return initialState(source, wallMs, revisionAfterLoss(source.keys().revision(), wallMs));
+  }
+
+  private static State initialState(State source, OptionalLong revisionBump) throws IOException {
+    if (revisionBump.isEmpty()) {
+      return initialState(source, Clock.SYSTEM.wallMs());
+    }
+    if (source.level() < FormatLevel.KEYS) {
+      throw new IOException(
+          "this data is from before etcd keys were supported and has no revision; omit --bump-revision");
+    }
+    return initialState(
+        source, Clock.SYSTEM.wallMs(), source.keys().revision() + revisionBump.getAsLong());
+  }
+
+  private static State initialState(State source, long wallMs, long revision) {
     long zxid = zxidAfterLoss(source.zxid(), wallMs);
     KeySpace keys = source.keys();
     if (source.level() >= FormatLevel.KEYS) { // even if empty: keys may postdate the backup
       keys =
           keys.forRestoredCluster(
-              revisionAfterLoss(keys.revision(), wallMs),
+              revision,
               source.level() >= FormatLevel.KEY_STEPS
                   ? ApplyContext.at(zxid, source.timeMs())
                   : ApplyContext.LEVEL_4);

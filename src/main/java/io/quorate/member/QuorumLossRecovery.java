@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -38,15 +39,18 @@ public final class QuorumLossRecovery {
 
   private final Path dataDir;
   private final Encryption encryption;
+  private final OptionalLong revisionBump;
 
   public QuorumLossRecovery(Path dataDir) {
-    this(dataDir, Encryption.NONE);
+    this(dataDir, Encryption.NONE, OptionalLong.empty());
   }
 
   /**
    * @param encryption reads the old files and encrypts the new ones
+   * @param revisionBump the number to add to the revision; if empty, it is derived from the clock
    */
-  public QuorumLossRecovery(Path dataDir, Encryption encryption) {
+  public QuorumLossRecovery(Path dataDir, Encryption encryption, OptionalLong revisionBump) {
+    this.revisionBump = revisionBump;
     this.encryption = encryption;
     this.dataDir = dataDir;
   }
@@ -82,7 +86,8 @@ public final class QuorumLossRecovery {
             + " old data: otherwise 2 clusters may accept writes.")) {
       throw new IOException("nothing was changed");
     }
-    NewClusterDirectory.createForSurvivor(dataDir.resolve(RECOVERED_DIR), id, state, encryption);
+    NewClusterDirectory.createForSurvivor(
+        dataDir.resolve(RECOVERED_DIR), id, state, encryption, revisionBump);
     swapDirectories();
     return summary
         + " It is now a new single-member cluster: start it, then start the other members with"

@@ -33,6 +33,20 @@ class EtcdRestoreTest {
   }
 
   @Test
+  void revisionBumpCompactsTheSnapshotsHistory() throws Exception {
+    Path snapshot = RecordedSnapshots.copy(RecordedSnapshots.WITH_AUTH, dir.resolve("snapshot.db"));
+    long revision =
+        RecordedSnapshots.responses(RecordedSnapshots.WITH_AUTH).path("revision").asLong();
+
+    new CommandLineMain().withRevisionBump(1_000).restore(snapshot, dir.resolve("new"), 1);
+
+    try (CheckpointStore store = Member.openStore(dir.resolve("new"))) {
+      KeySpace keys = RestoredState.load(store).state().keys();
+      assertThat(keys.revision()).isEqualTo(revision + 1_000).isEqualTo(keys.compactRevision());
+    }
+  }
+
+  @Test
   void gzippedSnapshotIsRestoredIntoAnExistingDirectory() throws Exception {
     Path snapshot = RecordedSnapshots.copy(RecordedSnapshots.WITH_AUTH, dir.resolve("snapshot.db"));
     try (var out = new GZIPOutputStream(Files.newOutputStream(dir.resolve("snapshot.gz")))) {

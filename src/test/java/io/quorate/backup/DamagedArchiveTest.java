@@ -59,6 +59,10 @@ class DamagedArchiveTest {
     Files.write(file, bytes);
   }
 
+  private static ArchiveVerifier.Report verify(ArchivedMember member) throws IOException {
+    return ArchiveVerifier.verify(member.archive, member.encryption);
+  }
+
   private static RecoveryTarget time(long timeMs) {
     return new RecoveryTarget(Long.MAX_VALUE, timeMs);
   }
@@ -146,8 +150,13 @@ class DamagedArchiveTest {
       assertFailsAt(member, new RecoveryTarget(beforeGap + 50, Long.MAX_VALUE), beforeGap);
       assertFailsAt(member, time(member.clock.nowMs + 1), member.state().zxid());
       assertThat(member.restore(RecoveryTarget.NEWEST).zxid()).isEqualTo(member.state().zxid());
+      assertThat(verify(member).spans())
+          .map(ArchiveVerifier.Span::toZxid)
+          .containsExactly(beforeGap, member.state().zxid());
+      assertThat(verify(member).problems()).isEmpty();
 
       Files.delete(files(member, ".backup").getLast());
+      assertThat(verify(member).problems()).singleElement().asString().contains("newest changes");
       assertFailsAt(member, RecoveryTarget.NEWEST, beforeGap);
     }
   }
@@ -161,6 +170,7 @@ class DamagedArchiveTest {
       member.flushTwice();
 
       Files.delete(files(member, ".changes").getLast());
+      assertThat(verify(member).problems()).singleElement().asString().contains("are missing");
       flipBit(files(member, ".backup").getLast(), 0.5);
 
       assertFailsAt(member, RecoveryTarget.NEWEST, first);

@@ -31,6 +31,11 @@ public abstract class CliTestBase {
     }
 
     @Override
+    public OfflineCommands withRevisionBump(long revisions) {
+      return this;
+    }
+
+    @Override
     public String restore(Path backup, Path dataDir, int id) throws IOException {
       throw new IOException("not supported in this test");
     }
