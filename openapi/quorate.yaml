@@ -1308,6 +1308,18 @@ paths:
           pages are read at the same zxid.
         schema:
           type: string
+      - name: If-None-Match
+        in: header
+        description: ETags that the client has cached. Returns 304 if one of them
+          is current.
+        schema:
+          type: string
+      - name: Prefer
+        in: header
+        description: "Long polling, with If-None-Match: wait=30 waits up to 30 seconds\
+          \ for a change. The maximum is 60."
+        schema:
+          type: string
       - name: at
         in: query
         description: "Reads the state as of this zxid, which must be within the retained\
@@ -1347,6 +1359,10 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
             Link:
               $ref: "#/components/headers/Link"
           content:
@@ -1375,6 +1391,21 @@ paths:
                         dataLength: 5
                         numChildren: 0
                         pzxid: 41
+        "304":
+          description: "Not modified: the ETag matches If-None-Match."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
+            Link:
+              $ref: "#/components/headers/Link"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -1410,6 +1441,18 @@ paths:
           \ Default: the value is returned as for any other znode."
         schema:
           type: boolean
+      - name: If-None-Match
+        in: header
+        description: ETags that the client has cached. Returns 304 if one of them
+          is current.
+        schema:
+          type: string
+      - name: Prefer
+        in: header
+        description: "Long polling, with If-None-Match: wait=30 waits up to 30 seconds\
+          \ for a change. The maximum is 60."
+        schema:
+          type: string
       - name: at
         in: query
         description: "Reads the state as of this zxid, which must be within the retained\
@@ -1449,6 +1492,10 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
           content:
             application/json:
               schema:
@@ -1472,6 +1519,19 @@ paths:
                       dataLength: 5
                       numChildren: 0
                       pzxid: 41
+        "304":
+          description: "Not modified: the ETag matches If-None-Match."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -1501,6 +1561,18 @@ paths:
         schema:
           type: string
         example: /app
+      - name: If-None-Match
+        in: header
+        description: ETags that the client has cached. Returns 304 if one of them
+          is current.
+        schema:
+          type: string
+      - name: Prefer
+        in: header
+        description: "Long polling, with If-None-Match: wait=30 waits up to 30 seconds\
+          \ for a change. The maximum is 60."
+        schema:
+          type: string
       - name: at
         in: query
         description: "Reads the state as of this zxid, which must be within the retained\
@@ -1540,6 +1612,10 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
           content:
             application/json:
               schema:
@@ -1559,6 +1635,19 @@ paths:
                     dataLength: 5
                     numChildren: 0
                     pzxid: 41
+        "304":
+          description: "Not modified: the ETag matches If-None-Match."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -1605,6 +1694,18 @@ paths:
           \ are masked."
         schema:
           type: boolean
+      - name: If-None-Match
+        in: header
+        description: ETags that the client has cached. Returns 304 if one of them
+          is current.
+        schema:
+          type: string
+      - name: Prefer
+        in: header
+        description: "Long polling, with If-None-Match: wait=30 waits up to 30 seconds\
+          \ for a change. The maximum is 60."
+        schema:
+          type: string
       - name: at
         in: query
         description: "Reads the state as of this zxid, which must be within the retained\
@@ -1644,6 +1745,10 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
           content:
             application/json:
               schema:
@@ -1684,6 +1789,19 @@ paths:
                         numChildren: 0
                         pzxid: 41
                       children: []
+        "304":
+          description: "Not modified: the ETag matches If-None-Match."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -2063,6 +2181,18 @@ paths:
           \ as 2s. Returns 503 if this member's data may be older."
         schema:
           type: string
+      - name: If-None-Match
+        in: header
+        description: ETags that the client has cached. Returns 304 if one of them
+          is current.
+        schema:
+          type: string
+      - name: Prefer
+        in: header
+        description: "Long polling, with If-None-Match: wait=30 waits up to 30 seconds\
+          \ for a change. The maximum is 60."
+        schema:
+          type: string
       responses:
         "200":
           description: "The changes in the retained history, newest first."
@@ -2073,12 +2203,29 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
           content:
             application/json:
               schema:
                 type: array
                 items:
                   $ref: "#/components/schemas/PastChange"
+        "304":
+          description: "Not modified: the ETag matches If-None-Match."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -5587,6 +5734,18 @@ paths:
           \ as 2s. Returns 503 if this member's data may be older."
         schema:
           type: string
+      - name: If-None-Match
+        in: header
+        description: ETags that the client has cached. Returns 304 if one of them
+          is current.
+        schema:
+          type: string
+      - name: Prefer
+        in: header
+        description: "Long polling, with If-None-Match: wait=30 waits up to 30 seconds\
+          \ for a change. The maximum is 60."
+        schema:
+          type: string
       responses:
         "200":
           description: The rules.
@@ -5599,6 +5758,8 @@ paths:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             ETag:
               $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
           content:
             application/json:
               schema:
@@ -5618,6 +5779,19 @@ paths:
                           - pool
                         secret: false
                         keepVersions: 20
+        "304":
+          description: "Not modified: the ETag matches If-None-Match."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":

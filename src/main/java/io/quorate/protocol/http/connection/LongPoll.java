@@ -3,8 +3,10 @@ package io.quorate.protocol.http.connection;
 import io.quorate.server.Coordinator;
 import io.quorate.server.StallDetector;
 import io.quorate.server.watch.WatchTable;
+import io.quorate.state.Policies;
 import io.quorate.state.State;
 import io.quorate.state.history.TreeEvent;
+import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.Collections;
@@ -29,8 +31,8 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.stereotype.Component;
 
 /**
- * Implements long polling: parks a request's thread until a znode changes or the wait times out.
- * Thread-safe. Stopping it wakes all waiting requests.
+ * Implements long polling: parks a request's thread until its response changes or the wait times
+ * out. Thread-safe. Stopping it wakes all waiting requests.
  */
 @Component
 public final class LongPoll implements SmartLifecycle {
@@ -43,6 +45,20 @@ public final class LongPoll implements SmartLifecycle {
   private static final int MAX_WAIT_NEAR_LIMIT_SECONDS = 2;
 
   private static final long POLL_INTERVAL_MS = 20;
+
+  /** The depth of a response that depends on all descendants. */
+  public static final int ANY_DEPTH = Integer.MAX_VALUE;
+
+  /**
+   * A request that was woken in vain pauses for this multiple of the time that its check took, so
+   * that the check of a large subtree does not run after every write below it.
+   */
+  private static final int PAUSE_FACTOR = 20;
+
+  private static final ZPath QUOTAS = ZPath.of("/zookeeper/quota");
+
+  private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(POLL_INTERVAL_MS);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Number of requests that are woken before the waking thread pauses. */
   private static final int WAKE_BATCH_SIZE = 64;
@@ -66,21 +82,18 @@ public final class LongPoll implements SmartLifecycle {
 
   private final AtomicBoolean wakeScheduled = new AtomicBoolean();
 
-  /** Requests that wait for any state change. One task polls for all of them. */
-  private final Set<StatePoller> pollers = ConcurrentHashMap.newKeySet();
+  /** Requests whose response can include the usage of a quota, which changes without an event. */
+  private final Set<Waiter> quotaWaiters = ConcurrentHashMap.newKeySet();
+
+  /** The policies and rules at the latest {@link #pollSilentChanges}. */
+  private volatile @Nullable Policies polledPolicies;
+
+  private volatile @Nullable Rules polledRules;
 
   private final AtomicBoolean pollScheduled = new AtomicBoolean();
   private final Executor pollExecutor;
 
   private volatile boolean running;
-
-  /** What makes a waiting request recheck its znode. */
-  public enum Signal {
-    /** A watch event on the znode. */
-    EVENT,
-    /** Any state change. Used for ACLs, whose changes fire no events. */
-    ANY_CHANGE
-  }
 
   LongPoll(Coordinator coordinator, WatchTable watches, VirtualThreadExecutor executor) {
     this.coordinator = coordinator;
@@ -94,22 +107,27 @@ public final class LongPoll implements SmartLifecycle {
   /** A waiting request and the semaphore that wakes it. */
   private static final class Waiter implements WatchTable.Subscriber {
     private final Semaphore wakeup = new Semaphore(0);
+    private final long maxDepth;
     private final Consumer<Waiter> onEvent;
 
     /** The zxid to wait for before the next check. Written under the watch table's lock. */
     private volatile long zxid;
 
     /**
+     * @param maxDepth events at deeper paths are ignored
      * @param onEvent called on the apply thread when the watch fires
      */
-    Waiter(Consumer<Waiter> onEvent) {
+    Waiter(long maxDepth, Consumer<Waiter> onEvent) {
+      this.maxDepth = maxDepth;
       this.onEvent = onEvent;
     }
 
     @Override
     public void onEvent(TreeEvent event, State after) {
-      zxid = after.zxid();
-      onEvent.accept(this);
+      if (event.path().depth() <= maxDepth) {
+        zxid = after.zxid();
+        onEvent.accept(this);
+      }
     }
 
     @Override
@@ -119,10 +137,14 @@ public final class LongPoll implements SmartLifecycle {
     }
   }
 
-  private record StatePoller(Predicate<State> condition, Waiter waiter) {}
-
-  /** Returns the seconds in {@code Prefer: wait=}, capped at the maximum; empty if absent. */
+  /**
+   * Returns the seconds in {@code Prefer: wait=}, capped at the maximum; empty if the request is no
+   * long poll.
+   */
   public static Optional<Integer> requestedWaitSeconds(HttpServletRequest request) {
+    if (request.getHeader("If-None-Match") == null) {
+      return Optional.empty();
+    }
     List<String> preferences = Collections.list(request.getHeaders("Prefer"));
     Matcher matcher = WAIT_PREFERENCE.matcher(String.join(",", preferences));
     int maxSeconds =
@@ -136,27 +158,48 @@ public final class LongPoll implements SmartLifecycle {
    * Waits for a state that satisfies {@code condition}. The caller must not hold another state
    * while it waits, or thousands of requests would each pin an old tree.
    *
-   * @return the matching state, or the latest state if the deadline passes first
+   * @param depth the condition depends on the znodes up to this many levels below {@code path}, on
+   *     their ACLs unless it is 0, and on policies and rules
+   * @return the matching state, or the latest state after {@code seconds}
    */
-  public State awaitState(
-      ZPath path, Predicate<State> condition, Signal signal, long deadlineNanos) {
-    var waiter = new Waiter(this::enqueueWakeup);
-    Runnable unregister =
-        signal == Signal.EVENT ? watch(path, waiter) : addPoller(condition, waiter);
+  public State awaitState(ZPath path, int depth, Predicate<State> condition, int seconds) {
+    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    var waiter = new Waiter((long) path.depth() + depth, this::enqueueWakeup);
+    WatchTable.Subscription subscription = watch(path, depth, waiter);
     waiters.add(waiter);
+    if (path.isWithin(QUOTAS) || depth > 1 && QUOTAS.isWithin(path)) {
+      quotaWaiters.add(waiter);
+    }
+    if (pollScheduled.compareAndSet(false, true)) {
+      pollExecutor.execute(this::pollSilentChanges);
+    }
     try {
       State result = poll(waiter, condition, deadlineNanos);
       while (result == null) {
         waiter.wakeup.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         waiter.wakeup.drainPermits();
+        long startNanos = System.nanoTime();
         result = poll(waiter, condition, deadlineNanos);
+        if (result == null) {
+          pauseAfterCheck(startNanos, deadlineNanos);
+        }
       }
       return result;
     } catch (InterruptedException e) {
       throw RequestThread.interrupted();
     } finally {
-      unregister.run();
+      subscription.cancel();
+      quotaWaiters.remove(waiter);
       waiters.remove(waiter);
+    }
+  }
+
+  private static void pauseAfterCheck(long startNanos, long deadlineNanos)
+      throws InterruptedException {
+    long nowNanos = System.nanoTime();
+    long pauseNanos = Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (nowNanos - startNanos));
+    if (pauseNanos >= MIN_PAUSE_NANOS) {
+      TimeUnit.NANOSECONDS.sleep(Math.min(pauseNanos, deadlineNanos - nowNanos));
     }
   }
 
@@ -176,11 +219,12 @@ public final class LongPoll implements SmartLifecycle {
     return isDone || condition.test(state) ? state : null;
   }
 
-  private Runnable watch(ZPath path, Waiter waiter) {
+  private WatchTable.Subscription watch(ZPath path, int depth, Waiter waiter) {
+    var scope = depth == 0 ? WatchTable.Scope.NODE : WatchTable.Scope.SUBTREE_WITH_ACLS;
     return watches.atomically(
         fired -> {
           waiter.zxid = fired.zxid();
-          return watches.subscribe(path, WatchTable.Scope.NODE, waiter)::cancel;
+          return watches.subscribe(path, scope, waiter);
         });
   }
 
@@ -218,35 +262,28 @@ public final class LongPoll implements SmartLifecycle {
     } while (!wakeQueue.isEmpty() && wakeScheduled.compareAndSet(false, true));
   }
 
-  private Runnable addPoller(Predicate<State> condition, Waiter waiter) {
-    var poller = new StatePoller(condition, waiter);
-    pollers.add(poller);
-    if (pollScheduled.compareAndSet(false, true)) {
-      pollExecutor.execute(this::poll);
-    }
-    return () -> pollers.remove(poller);
-  }
-
   /**
-   * Checks all state pollers against the latest state. Runs at most every 20 ms while there are
-   * any.
+   * Wakes requests after the changes that fire no event. Runs at most every 20 ms while requests
+   * wait and the state changes.
    */
-  private void poll() {
+  private void pollSilentChanges() {
     State state = coordinator.state();
-    for (StatePoller poller : pollers) {
-      if (poller.condition.test(state)) {
-        poller.waiter.wakeup.release();
-      }
+    if (state.policies() != polledPolicies || state.rules() != polledRules) {
+      polledPolicies = state.policies();
+      polledRules = state.rules();
+      waiters.forEach(this::enqueueWakeup);
+    } else {
+      quotaWaiters.forEach(this::enqueueWakeup);
     }
-    if (pollers.isEmpty()) {
+    if (waiters.isEmpty()) {
       pollScheduled.set(false);
-      if (pollers.isEmpty() || !pollScheduled.compareAndSet(false, true)) {
+      if (waiters.isEmpty() || !pollScheduled.compareAndSet(false, true)) {
         return;
       }
     }
     coordinator
         .whenZxid(state.zxid() + 1)
-        .whenComplete((newer, failure) -> pollExecutor.execute(this::poll));
+        .whenComplete((newer, failure) -> pollExecutor.execute(this::pollSilentChanges));
   }
 
   @Override

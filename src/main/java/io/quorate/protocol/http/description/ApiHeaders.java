@@ -145,7 +145,6 @@ final class ApiHeaders {
     switch (id) {
       case "listChildren", "listChildDetails" -> add(response, "Link");
       case "watch" -> add(response, "Quorate-Access");
-      case "rules" -> add(response, "ETag");
       case "addOrTake" -> add(response, "Quorate-Item");
       case "backup" -> add(response, "Quorate-Backup-Bytes");
       case "export", "leave" ->

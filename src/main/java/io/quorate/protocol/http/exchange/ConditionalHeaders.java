@@ -18,6 +18,9 @@ public final class ConditionalHeaders {
   private static final Pattern QUOTED = Pattern.compile("(?:W/)?\"(.*)\"");
   private static final Pattern CODING_SUFFIX = Pattern.compile("--?(gzip|br|zstd|deflate)$");
 
+  /** Separates the ETag of a znode's data from a suffix that covers the rest of a view. */
+  public static final char VIEW_SEPARATOR = '.';
+
   private ConditionalHeaders() {}
 
   /**
@@ -43,7 +46,8 @@ public final class ConditionalHeaders {
     if (match.isPresent()) {
       return match.get().equals("*")
           ? Precondition.PRESENT
-          : new Precondition.OneOf(parseEtags(match.get()));
+          : new Precondition.OneOf(
+              parseEtags(match.get()).stream().map(ConditionalHeaders::withoutViewSuffix).toList());
     }
     return version.<Precondition>map(Precondition.Version::new).orElse(Precondition.NONE);
   }
@@ -158,7 +162,12 @@ public final class ConditionalHeaders {
   /** Parses an entity tag from a JSON field, where it may be bare or quoted as in a header. */
   public static String parseEtag(String value) {
     Matcher quoted = QUOTED.matcher(value);
-    return withoutCoding(quoted.matches() ? quoted.group(1) : value);
+    return withoutViewSuffix(withoutCoding(quoted.matches() ? quoted.group(1) : value));
+  }
+
+  private static String withoutViewSuffix(String tag) {
+    int separator = tag.indexOf(VIEW_SEPARATOR);
+    return separator < 0 ? tag : tag.substring(0, separator);
   }
 
   private static String withoutCoding(String tag) {

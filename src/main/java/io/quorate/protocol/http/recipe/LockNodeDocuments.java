@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.recipe;
 
+import io.quorate.protocol.http.exchange.EtagHash;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.recipe.RecipeSchemas.Group;
@@ -77,7 +78,9 @@ final class LockNodeDocuments {
 
   LockRequests.View<Lock> lock(AcquisitionTimes acquisitionTimes) {
     List<LockNode> lockNodes = waitQueue.lockNodes(MAX_LISTED_NODES);
-    return view(lockNodes, () -> lock(lockNodes, acquisitionTimes));
+    var own = new EtagHash().add(mayRelease()).add(String.valueOf(lastGrantDocument()));
+    LockRequests.View<Lock> view = view(lockNodes, () -> lock(lockNodes, acquisitionTimes));
+    return new LockRequests.View<>(view.etag() + "-" + own, view.dataBytes(), view.document());
   }
 
   /**

@@ -301,21 +301,17 @@ final class LockRequests {
   Response read(
       HttpServletRequest request, RequestTarget target, ZPath path, Function<State, View<?>> view) {
     HttpCaller caller = httpAuthenticator.authenticate(request);
-    Optional<Integer> seconds =
-        ConditionalHeaders.hasHeader(request, "If-None-Match")
-            ? LongPoll.requestedWaitSeconds(request)
-            : Optional.empty();
+    Optional<Integer> seconds = LongPoll.requestedWaitSeconds(request);
     if (seconds.isEmpty()) {
       return respond(request, caller, path, stateReader.state(request, target), view);
     }
     stateReader.state(request, target);
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds.get());
     // A denied read returns immediately; otherwise its timing would reveal when the znode changes.
     Predicate<State> shouldRespond =
         state ->
             !mayRead(caller, path, state)
                 || !ConditionalHeaders.isCached(request, buildView(path, state, view).etag);
-    State state = longPoll.awaitState(path, shouldRespond, LongPoll.Signal.EVENT, deadline);
+    State state = longPoll.awaitState(path, LongPoll.ANY_DEPTH, shouldRespond, seconds.get());
     return respond(request, caller, path, state, view)
         .header("Preference-Applied", "wait=" + seconds.get());
   }

@@ -82,6 +82,7 @@ interface RuleApi {
   @Api.Variant(name = "prefix")
   @Api.Variant(name = "prefixBase64")
   @Api.ConsistencyParams
+  @Api.LongPollParams
   @Api.Returns(description = "The rules.", json = RuleSchemas.RuleList.class)
   Response rules(HttpServletRequest request);
 

@@ -3,8 +3,10 @@ package io.quorate.protocol.http.rules;
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.ContentTypes;
+import io.quorate.protocol.http.exchange.EtagHash;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.Problem;
@@ -44,7 +46,11 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
 
@@ -65,13 +71,16 @@ class RuleController implements RuleApi {
   private final StateReader stateReader;
   private final CommandSubmitter submitter;
   private final ValueValidator validator;
+  private final LongPoll longPoll;
 
   RuleController(
       HttpAuthenticator httpAuthenticator,
       BodyReader bodyReader,
       StateReader stateReader,
       CommandSubmitter submitter,
-      Coordinator coordinator) {
+      Coordinator coordinator,
+      LongPoll longPoll) {
+    this.longPoll = longPoll;
     this.httpAuthenticator = httpAuthenticator;
     this.bodyReader = bodyReader;
     this.stateReader = stateReader;
@@ -185,28 +194,68 @@ class RuleController implements RuleApi {
   public Response rules(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
-    State state = stateReader.state(request, target);
-    var access = new RuleAccess(state, caller.identities());
-    Response response = Response.of(200).zxid(state.zxid());
-    if (SCOPE.stream().allMatch(name -> target.parameter(name) == null)) {
-      return response.json(
-          state.rules().sizeBytes(),
-          () ->
-              new RuleSchemas.RuleList(
-                  state.rules().all().stream()
-                      .filter(set -> access.maySee(set.scope()))
-                      .map(RuleDocuments::write)
-                      .toList()));
-    }
-    RuleScope scope = scope(target);
-    if (!access.maySee(scope)) {
+    Optional<Integer> seconds = LongPoll.requestedWaitSeconds(request);
+    RuleScope scope =
+        SCOPE.stream().allMatch(name -> target.parameter(name) == null) ? null : scope(target);
+    return seconds.isEmpty()
+        ? readRules(request, scope, caller, stateReader.state(request, target))
+        : awaitRules(request, target, scope, seconds.get());
+  }
+
+  private Response awaitRules(
+      HttpServletRequest request, RequestTarget target, @Nullable RuleScope scope, int seconds) {
+    HttpCaller caller = httpAuthenticator.authenticate(request);
+    stateReader.state(request, target);
+    Predicate<State> hasChanged =
+        state -> {
+          List<RuleSet> sets = visibleSets(scope, caller, state);
+          return scope != null && sets.isEmpty()
+              || !ConditionalHeaders.isCached(request, etag(scope, sets));
+        };
+    // The ACL of any znode can decide whether the caller sees a rule.
+    State state = longPoll.awaitState(ZPath.ROOT, LongPoll.ANY_DEPTH, hasChanged, seconds);
+    return readRules(request, scope, caller, state).header("Preference-Applied", "wait=" + seconds);
+  }
+
+  /** Returns the rules at {@code scope}, or all that the caller may see if it is null. */
+  private static Response readRules(
+      HttpServletRequest request, @Nullable RuleScope scope, HttpCaller caller, State state) {
+    if (scope != null && !new RuleAccess(state, caller.identities()).maySee(scope)) {
       throw Problems.noAuth("not allowed to read or write " + scope, caller).atZxid(state.zxid());
     }
-    RuleSet set = state.rules().at(scope);
-    if (set == null) {
+    List<RuleSet> sets = visibleSets(scope, caller, state);
+    if (scope != null && sets.isEmpty()) {
       throw new Problem(404, "NONODE", "there are no rules at " + scope).atZxid(state.zxid());
     }
-    return response.header("ETag", '"' + set.etag() + '"').json(RuleDocuments.write(set));
+    String etag = etag(scope, sets);
+    if (ConditionalHeaders.isCached(request, etag)) {
+      return Response.of(304).zxid(state.zxid()).etag(etag);
+    }
+    Response response = Response.of(200).zxid(state.zxid()).etag(etag);
+    return scope != null
+        ? response.json(RuleDocuments.write(sets.getFirst()))
+        : response.json(
+            state.rules().sizeBytes(),
+            () -> new RuleSchemas.RuleList(sets.stream().map(RuleDocuments::write).toList()));
+  }
+
+  private static List<RuleSet> visibleSets(
+      @Nullable RuleScope scope, HttpCaller caller, State state) {
+    var access = new RuleAccess(state, caller.identities());
+    return (scope == null
+            ? state.rules().all().stream()
+            : Stream.ofNullable(state.rules().at(scope)))
+        .filter(set -> access.maySee(set.scope()))
+        .toList();
+  }
+
+  private static String etag(@Nullable RuleScope scope, List<RuleSet> sets) {
+    if (scope != null) {
+      return sets.getFirst().etag();
+    }
+    var hash = new EtagHash();
+    sets.forEach(set -> hash.add(set.version()));
+    return "r" + hash;
   }
 
   @Override

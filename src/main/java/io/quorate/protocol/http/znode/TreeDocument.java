@@ -65,9 +65,14 @@ final class TreeDocument extends StreamedDocument {
     super(states, view);
     this.root = root;
     this.depth = depth;
-    this.include = include.contains("acl") ? Set.of("data", "stat", "acl") : Set.of("data", "stat");
+    this.include = parts(include);
     this.caller = caller;
     this.mask = mask;
+  }
+
+  /** Returns the parts of each znode that the document shows. */
+  static Set<String> parts(Set<String> include) {
+    return include.contains("acl") ? Set.of("data", "stat", "acl") : Set.of("data", "stat");
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.quorate.protocol.http.znode;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
-import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Author;
 import io.quorate.protocol.http.znode.ZnodeSchemas.PastChange;
 import io.quorate.server.history.KeptTrees;
@@ -23,6 +22,7 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
@@ -39,7 +39,7 @@ final class VersionHistory {
   private VersionHistory() {}
 
   /** Returns the changes of a znode, newest first, omitting those that the caller may not read. */
-  static Response of(State state, ZPath path, int limit, HttpCaller caller) {
+  static Collection<PastChange> of(State state, ZPath path, int limit, HttpCaller caller) {
     Deque<PastChange> changes = new ArrayDeque<>();
     History history = state.history();
     try (History.Pin pin = pinHistory(state)) {
@@ -58,7 +58,7 @@ final class VersionHistory {
       }
     }
     addKeptVersions(changes, state, path, limit, caller);
-    return Response.of(200).zxid(state.zxid()).json(changes);
+    return changes;
   }
 
   /** Appends the kept versions that are older than the history, up to {@code limit} changes. */

@@ -222,6 +222,7 @@ interface ZnodeApi {
       description = "Comma-separated list of stat, data and acl. Default: stat,data.")
   @Reveal
   @Page
+  @Api.LongPollParams
   @Read
   @Api.Returns(
       description = "One page of children, sorted by the UTF-8 bytes of their names.",
@@ -236,12 +237,14 @@ interface ZnodeApi {
           "For a secret: false masks the value, and true audits the read. Default: the value is"
               + " returned as for any other znode.",
       type = "boolean")
+  @Api.LongPollParams
   @Read
   @Api.Returns(description = "The znode.", json = ZnodeSchemas.Node.class)
   Response node(HttpServletRequest request);
 
   @GetMapping("/stat")
   @Operation(operationId = "readStat", summary = "Read the metadata of a znode")
+  @Api.LongPollParams
   @Read
   @Api.Returns(description = "The metadata.", json = ZnodeSchemas.StatDocument.class)
   Response stat(HttpServletRequest request);
@@ -257,6 +260,7 @@ interface ZnodeApi {
       name = "include",
       description = "acl adds the ACL, mode, ttl and sequence of each znode.")
   @Reveal
+  @Api.LongPollParams
   @Read
   @Api.Returns(description = "The subtree.", json = ZnodeSchemas.Tree.class)
   Response tree(HttpServletRequest request);
@@ -288,6 +292,7 @@ interface ZnodeApi {
       min = 1)
   @Api.ZnodePath
   @Api.ConsistencyParams
+  @Api.LongPollParams
   @Api.Returns(
       description = "The changes in the retained history, newest first.",
       content =

@@ -4,12 +4,14 @@ import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.SecretMasks;
 import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
+import io.quorate.protocol.http.exchange.EtagHash;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.LargeResponseLimiter;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.protocol.http.znode.ZnodeSchemas.PastChange;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.server.Coordinator;
 import io.quorate.server.history.PinnedStates;
@@ -22,11 +24,10 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
@@ -37,6 +38,11 @@ import org.springframework.stereotype.Component;
 @Component
 final class ZnodeReads {
   private static final Set<String> INCLUDE_VALUES = Set.of("stat", "data", "acl");
+
+  /** Sizes the work of hashing a tree for the {@link LargeResponseLimiter}. */
+  private static final int HASHED_BYTES_PER_ZNODE = 100;
+
+  private static final int MAX_COUNTED_ZNODES = 1_000;
 
   /** The mtime of a response that has no Last-Modified header. */
   private static final long NO_MTIME = -1;
@@ -74,8 +80,8 @@ final class ZnodeReads {
       read.recordActivity();
       return response;
     }
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds.get());
-    State state = longPoll.awaitState(read.path, read::hasChanged, read.signal(), deadline);
+    State state =
+        longPoll.awaitState(read.path, read.watchDepth(), read::hasChanged, seconds.get());
     return read.respondAfterWait(state).header("Preference-Applied", "wait=" + seconds.get());
   }
 
@@ -120,32 +126,78 @@ final class ZnodeReads {
 
     /** Returns the long-poll timeout in seconds; empty if the request is served immediately. */
     Optional<Integer> waitSeconds() {
-      return etagFunction() != null && ConditionalHeaders.hasHeader(request, "If-None-Match")
-          ? LongPoll.requestedWaitSeconds(request)
-          : Optional.empty();
+      // A past state and the snapshot of a paged listing do not change.
+      return at.isPresent() || target.parameter("page") != null
+          ? Optional.empty()
+          : LongPoll.requestedWaitSeconds(request);
     }
 
-    LongPoll.Signal signal() {
-      return view.equals("acl") ? LongPoll.Signal.ANY_CHANGE : LongPoll.Signal.EVENT;
-    }
-
-    private @Nullable Function<Znode, String> etagFunction() {
-      boolean page = target.parameter("page") != null;
-      return at.isPresent()
-          ? null
-          : switch (view) {
-            case "data", "text" -> Etags::data;
-            case "acl" -> Etags::acl;
-            case "children" -> include.isEmpty() && !page ? Etags::children : null;
-            default -> null;
-          };
+    /** A stat counts children, so it depends on one more level than the view shows. */
+    int watchDepth() {
+      return switch (view) {
+        case "data", "text" -> 0;
+        case "children" -> include.isEmpty() ? 0 : 2;
+        case "tree" -> Math.min(depth(), LongPoll.ANY_DEPTH - 1) + 1;
+        default -> 1;
+      };
     }
 
     boolean hasChanged(State state) {
-      Function<Znode, String> etagOf = etagFunction();
+      return isDenied(state) || !ConditionalHeaders.isCached(request, currentEtag(state));
+    }
+
+    private String currentEtag(State state) {
+      if (view.equals("history")) {
+        return historyEtag(history(state));
+      }
       Znode node = state.find(path);
-      String current = node == null || etagOf == null ? ReadViews.ABSENT_ETAG : etagOf.apply(node);
-      return !ConditionalHeaders.isCached(request, current);
+      return node == null ? ReadViews.ABSENT_ETAG : etag(ReadView.of(state), node);
+    }
+
+    private String etag(ReadView readView, Znode node) {
+      return switch (view) {
+        case "acl" -> Etags.acl(node);
+        case "stat" -> etags(readView, SecretMask.NONE, Set.of("stat")).znode(path, node);
+        case "node" ->
+            etags(readView, masks.forPlainRead(target, caller), Set.of("stat", "data"))
+                .znode(path, node);
+        case "tree" -> {
+          ViewEtags etags =
+              etags(readView, masks.forListing(target, caller), TreeDocument.parts(include));
+          long znodes = depth() == 0 ? 1 : readView.tree().countBelow(path, MAX_COUNTED_ZNODES);
+          yield LargeResponseLimiter.runLimited(
+              znodes * HASHED_BYTES_PER_ZNODE, () -> etags.tree(path, node, depth()));
+        }
+        case "children" ->
+            include.isEmpty()
+                ? Etags.children(node)
+                : pageEtag(
+                    readView,
+                    node,
+                    page(readView, node, target.parameter("after"), SecretMask.ALL));
+        default -> ViewEtags.data(path, node);
+      };
+    }
+
+    private String pageEtag(ReadView readView, Znode node, ZnodeViews.Page page) {
+      return include.isEmpty()
+          ? Etags.children(node)
+          : etags(readView, masks.forListing(target, caller), include).page(path, node, page);
+    }
+
+    private ViewEtags etags(ReadView readView, SecretMask mask, Set<String> parts) {
+      return new ViewEtags(readView, caller, mask, parts);
+    }
+
+    private Collection<PastChange> history(State state) {
+      return LargeResponseLimiter.runLimited(
+          state.history().weightBytes(), () -> VersionHistory.of(state, path, limit(), caller));
+    }
+
+    private static String historyEtag(Collection<PastChange> changes) {
+      var hash = new EtagHash();
+      changes.forEach(change -> hash.add(change.toString()));
+      return "h" + hash;
     }
 
     /**
@@ -154,7 +206,9 @@ final class ZnodeReads {
      */
     boolean isDenied(State state) {
       Znode node = state.find(path);
-      return node != null && !state.isAllowed(Acl.READ, caller.identities(), path, node);
+      return node != null
+          && !state.isAllowed(Acl.READ, caller.identities(), path, node)
+          && !(view.equals("acl") && state.isAllowed(Acl.ADMIN, caller.identities(), path, node));
     }
 
     void recordActivity() {
@@ -164,7 +218,7 @@ final class ZnodeReads {
 
     /** Like {@link #respond}, but returns 304 for a znode that still does not exist. */
     Response respondAfterWait(State state) {
-      return state.find(path) == null && !hasChanged(state)
+      return state.find(path) == null && !view.equals("history") && !hasChanged(state)
           ? Response.of(304).etag(ReadViews.ABSENT_ETAG).zxid(state.zxid())
           : respond(state);
     }
@@ -175,8 +229,9 @@ final class ZnodeReads {
         return subsequentPage(page);
       }
       if (view.equals("history")) {
-        return LargeResponseLimiter.runLimited(
-            state.history().weightBytes(), () -> VersionHistory.of(state, path, limit(), caller));
+        Collection<PastChange> changes = history(state);
+        return conditional(
+            Response.of(200).zxid(state.zxid()).etag(historyEtag(changes)).json(changes), NO_MTIME);
       }
       ReadViews.Extent extent =
           view.equals("tree") || view.equals("children")
@@ -192,26 +247,29 @@ final class ZnodeReads {
       if (!isAdmin) {
         ReadViews.requireRead(readView, caller, path, node);
       }
-      return switch (view) {
-        case "stat" -> ZnodeViews.stat(readView, node);
-        case "acl" -> conditional(ZnodeViews.acl(readView, node, isAdmin), NO_MTIME);
-        case "node" -> ZnodeViews.node(readView, path, node, masks.forPlainRead(target, caller));
-        case "tree" ->
-            ZnodeViews.tree(
-                pinnedStates,
-                readView,
-                path,
-                depth(),
-                include,
-                caller,
-                listingMask(readView, depth()));
-        case "children" -> conditional(firstPage(readView, node), NO_MTIME);
-        case "text" ->
-            conditional(
-                ZnodeViews.text(readView, path, requireUnmasked(readView, node)), node.mtime());
-        default ->
-            conditional(ZnodeViews.data(readView, requireUnmasked(readView, node)), node.mtime());
-      };
+      if (view.equals("children")) {
+        return conditional(firstPage(readView, node), NO_MTIME);
+      }
+      Response response =
+          switch (view) {
+            case "stat" -> ZnodeViews.stat(readView, node);
+            case "acl" -> ZnodeViews.acl(readView, node, isAdmin);
+            case "node" ->
+                ZnodeViews.node(readView, path, node, masks.forPlainRead(target, caller));
+            case "tree" ->
+                ZnodeViews.tree(
+                    pinnedStates,
+                    readView,
+                    path,
+                    depth(),
+                    include,
+                    caller,
+                    listingMask(readView, depth()));
+            case "text" -> ZnodeViews.text(readView, path, requireUnmasked(readView, node));
+            default -> ZnodeViews.data(readView, requireUnmasked(readView, node));
+          };
+      boolean isValue = view.equals("data") || view.equals("text");
+      return conditional(response.etag(etag(readView, node)), isValue ? node.mtime() : NO_MTIME);
     }
 
     /** Returns {@code node} for a response whose body is the value, which cannot be masked. */
@@ -280,17 +338,18 @@ final class ZnodeReads {
     }
 
     private Response firstPage(ReadView readView, Znode node) {
-      String after = target.parameter("after");
       ZnodeViews.Page page =
-          ZnodeViews.page(
-              readView, path, node, after, limit(), include, caller, listingMask(readView, 1));
+          page(readView, node, target.parameter("after"), listingMask(readView, 1));
       String token =
           page.lastName() == null
               ? null
               : PagedListings.token(listings.open(readView, path), page.lastName());
-      Response response = pageResponse(readView, page, token);
-      Function<Znode, String> etagOf = etagFunction();
-      return etagOf == null ? response : response.etag(etagOf.apply(node));
+      return pageResponse(readView, page, token).etag(pageEtag(readView, node, page));
+    }
+
+    private ZnodeViews.Page page(
+        ReadView readView, Znode node, @Nullable String after, SecretMask mask) {
+      return ZnodeViews.page(readView, path, node, after, limit(), include, caller, mask);
     }
 
     private Response subsequentPage(String token) {
@@ -301,16 +360,7 @@ final class ZnodeReads {
       ReadView readView = cursor.view();
       Znode node = ReadViews.require(readView, path);
       ReadViews.requireRead(readView, caller, path, node);
-      ZnodeViews.Page page =
-          ZnodeViews.page(
-              readView,
-              path,
-              node,
-              cursor.after(),
-              limit(),
-              include,
-              caller,
-              listingMask(readView, 1));
+      ZnodeViews.Page page = page(readView, node, cursor.after(), listingMask(readView, 1));
       return pageResponse(
           readView,
           page,

@@ -133,9 +133,13 @@ final class ZnodeViews {
    * @param document builds the JSON document on demand, given the token of the next page
    * @param lastName the last name on this page; null if this is the last page
    */
-  record Page(long bytes, Function<@Nullable String, Record> document, @Nullable String lastName) {}
+  record Page(
+      List<Entry> entries,
+      long bytes,
+      Function<@Nullable String, Record> document,
+      @Nullable String lastName) {}
 
-  private record Entry(String name, Znode node) {}
+  record Entry(String name, Znode node) {}
 
   /**
    * Reads one page of children.
@@ -166,6 +170,7 @@ final class ZnodeViews {
       hasMore = children.next();
     }
     return new Page(
+        entries,
         bytes,
         next -> {
           String zxid = Json.hex(view.zxid());

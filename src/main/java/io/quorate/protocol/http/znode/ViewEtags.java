@@ -1,0 +1,112 @@
+package io.quorate.protocol.http.znode;
+
+import io.quorate.protocol.http.exchange.ConditionalHeaders;
+import io.quorate.protocol.http.exchange.EtagHash;
+import io.quorate.protocol.http.exchange.HttpCaller;
+import io.quorate.security.auth.SecretMask;
+import io.quorate.server.history.ReadView;
+import io.quorate.state.Precondition.Etags;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
+import io.quorate.state.tree.ZnodeTree;
+import java.util.Set;
+
+/**
+ * Computes the ETag of one view of a znode without building its body. The hash covers what the
+ * caller is shown and nothing else, so a long poll reveals no change to a hidden znode. It omits
+ * the body's zxid and page token, which differ between reads of the same content. Not thread-safe.
+ */
+final class ViewEtags {
+  /** The usage of a quota changes without a new zxid or version. */
+  private static final ZPath QUOTAS = ZPath.of("/zookeeper/quota");
+
+  private final EtagHash hash = new EtagHash();
+  private final ReadView view;
+  private final HttpCaller caller;
+  private final SecretMask mask;
+  private final boolean hasData;
+  private final boolean hasStat;
+  private final boolean hasAcl;
+  private int znodeCount;
+
+  /**
+   * @param include the parts of each znode that the view shows: data, stat and acl
+   */
+  ViewEtags(ReadView view, HttpCaller caller, SecretMask mask, Set<String> include) {
+    this.view = view;
+    this.caller = caller;
+    // A revealing mask audits each secret, but computing an ETag shows none.
+    this.mask = mask == SecretMask.ALL ? mask : SecretMask.NONE;
+    this.hasData = include.contains("data");
+    this.hasStat = include.contains("stat");
+    this.hasAcl = include.contains("acl");
+  }
+
+  /** Returns the ETag of the raw data. */
+  static String data(ZPath path, Znode node) {
+    return path.isWithin(QUOTAS)
+        ? extend(node, new EtagHash().add(node.data().orElse(Bytes.EMPTY)))
+        : Etags.data(node);
+  }
+
+  /** Returns the ETag of one znode. Like that of its data, it can be a write's precondition. */
+  String znode(ZPath path, Znode node) {
+    add(path, node);
+    return extend(node, hash);
+  }
+
+  private static String extend(Znode node, EtagHash hash) {
+    return Etags.data(node) + ConditionalHeaders.VIEW_SEPARATOR + hash;
+  }
+
+  String page(ZPath path, Znode node, ZnodeViews.Page page) {
+    hash.add(node.numChildren()).add(page.lastName() != null);
+    page.entries().forEach(entry -> add(path.child(entry.name()), entry.node()));
+    return "c" + hash;
+  }
+
+  /** Stops just beyond the limits of a tree response, which is then rejected anyway. */
+  String tree(ZPath root, Znode node, int depth) {
+    addTree(root, node, Math.min(depth, ZnodeViews.MAX_TREE_LEVELS + 1));
+    return "t" + hash;
+  }
+
+  private void addTree(ZPath path, Znode node, int depth) {
+    if (add(path, node) && depth > 0 && node.numChildren() > 0) {
+      ZnodeTree.ChildCursor children = view.tree().children(path);
+      while (znodeCount <= ZnodeViews.MAX_TREE_ZNODES && children.next()) {
+        addTree(path.child(children.name()), children.node(), depth - 1);
+      }
+    }
+  }
+
+  /** Returns whether the caller may read the znode. */
+  private boolean add(ZPath path, Znode node) {
+    znodeCount++;
+    boolean isReadable = view.canRead(caller.identities(), path, node);
+    hash.add(path.name()).add(isReadable);
+    if (!isReadable) {
+      return false;
+    }
+    if (hasStat) {
+      hash.add(node.czxid()).add(node.mzxid()).add(node.pzxid());
+      hash.add(node.cversion()).add(node.aversion()).add(node.dataLength());
+    }
+    if (hasData) {
+      boolean isMasked = mask.hides(view.currentState(), path, node);
+      hash.add(isMasked).add(node.contentType().orElse(""));
+      // With a stat, mzxid stands for the data.
+      if (!isMasked && (!hasStat || path.isWithin(QUOTAS))) {
+        hash.add(node.data().isPresent()).add(node.data().orElse(Bytes.EMPTY));
+      }
+    }
+    if (hasAcl) {
+      hash.add(node.czxid()).add(node.aversion()).add(node.childCreations());
+      hash.add(view.isPermitted(Acl.ADMIN, caller.identities(), path, node));
+      hash.add(node.isReapable() ? node.lifetime().toString() : "");
+    }
+    return true;
+  }
+}
