@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +42,11 @@ final class Subscriptions {
   private final Supplier<HttpCaller> caller;
   private final Map<String, Subscription> active = new ConcurrentHashMap<>();
   private volatile boolean closed;
+
+  /** Completes when every subscribe request so far has its response. One thread writes it. */
+  private volatile CompletableFuture<?> opening = CompletableFuture.completedFuture(null);
+
+  private final AtomicInteger openingCount = new AtomicInteger();
 
   private final Object syncLock = new Object();
 
@@ -79,7 +85,7 @@ final class Subscriptions {
     if (active.containsKey(id)) {
       throw Problem.badArguments("a subscription with this id already exists");
     }
-    if (active.size() >= MAX_SUBSCRIPTIONS) {
+    if (active.size() + openingCount.get() >= MAX_SUBSCRIPTIONS) {
       throw Problem.tooLarge("too many subscriptions on one socket", MAX_SUBSCRIPTIONS);
     }
     Detail detail = detail(message.path("include"));
@@ -95,10 +101,12 @@ final class Subscriptions {
   void subscribe(String id, WatchRequest watch) {
     HttpCaller reader = caller.get();
     var sink = new Sink(id, watch.detail(), reader);
-    streams
-        .open(watch.interest(), watch.clusterId(), reader, sink)
-        .whenComplete(
+    var stream = streams.open(watch.interest(), watch.clusterId(), reader, sink);
+    openingCount.incrementAndGet();
+    CompletableFuture<?> responded =
+        stream.whenComplete(
             (opened, failure) -> {
+              openingCount.decrementAndGet();
               if (failure != null) {
                 respondError(id, failure);
               } else if (opened.isEmpty()) {
@@ -107,6 +115,7 @@ final class Subscriptions {
                 start(id, new Subscription(opened.get(), sink));
               }
             });
+    opening = CompletableFuture.allOf(opening, responded.exceptionally(failure -> null));
   }
 
   private void start(String id, Subscription subscription) {
@@ -146,6 +155,7 @@ final class Subscriptions {
   }
 
   void unsubscribe(@Nullable String id) {
+    opening.join(); // must not overtake its subscribe request
     Subscription subscription = id == null ? null : active.remove(id);
     if (subscription == null) {
       throw new Problem(404, "NOWATCHER", "no such subscription");
@@ -160,6 +170,10 @@ final class Subscriptions {
    * is in flight at a time; calls that arrive during it are batched into the next.
    */
   CompletableFuture<Void> sync() {
+    return opening.thenCompose(opened -> syncStreams());
+  }
+
+  private CompletableFuture<Void> syncStreams() {
     synchronized (syncLock) {
       if (syncInFlight) {
         syncRequested = true;

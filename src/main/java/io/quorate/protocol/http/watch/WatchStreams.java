@@ -93,11 +93,11 @@ final class WatchStreams implements SmartLifecycle {
             minZxid <= state.zxid()
                 ? ZnodeWatchStream.open(sources, interest, reader, sink)
                 : Optional.empty();
+    // A new snapshot replaces whatever the client has seen, so it is as fresh as a default read.
+    boolean needsQuorum =
+        since == null ? interest.snapshot() : minZxid > coordinator.state().zxid();
     CompletableFuture<State> ready =
-        coordinator.read(
-            minZxid <= coordinator.state().zxid()
-                ? new Consistency.Session(minZxid)
-                : Consistency.LINEARIZABLE);
+        coordinator.read(needsQuorum ? Consistency.LINEARIZABLE : new Consistency.Session(minZxid));
     // Open on this thread if possible, so that a subsequent ping covers this stream.
     return ready.isDone()
         ? ready.thenApply(openStream)
