@@ -108,11 +108,13 @@ final class AuditFiles {
   private void rewrite(Path file, Encryption encryption, @Nullable EncryptionKey key)
       throws IOException {
     Path tempFile = directory.resolve(TEMP_FILE);
-    try (var in = new BufferedReader(new InputStreamReader(Files.newInputStream(file), UTF_8))) {
-      AtomicFiles.replace(
-          file,
-          tempFile,
-          channel -> {
+    AtomicFiles.replace(
+        file,
+        tempFile,
+        channel -> {
+          // Closed before the rename, because Windows cannot replace an open file.
+          try (var in =
+              new BufferedReader(new InputStreamReader(Files.newInputStream(file), UTF_8))) {
             Writer out = new BufferedWriter(Channels.newWriter(channel, UTF_8));
             for (String line = in.readLine(); line != null; line = in.readLine()) {
               try {
@@ -126,9 +128,9 @@ final class AuditFiles {
               }
             }
             out.flush();
-            Files.setLastModifiedTime(tempFile, Files.getLastModifiedTime(file));
-          });
-    }
+          }
+          Files.setLastModifiedTime(tempFile, Files.getLastModifiedTime(file));
+        });
   }
 
   private List<Path> list() throws IOException {

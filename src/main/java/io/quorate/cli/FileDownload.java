@@ -64,7 +64,7 @@ final class FileDownload {
     try {
       AtomicFiles.rename(partFile, file);
     } catch (IOException e) {
-      // Windows and some network file systems rename the file but cannot sync its directory.
+      // Some network file systems rename the file but cannot sync its directory.
       if (!Files.notExists(partFile) || e instanceof NoSuchFileException) {
         throw e;
       }

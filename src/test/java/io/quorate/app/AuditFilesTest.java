@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.quorate.storage.encryption.EncryptedLines;
 import io.quorate.storage.encryption.KeyException;
 import io.quorate.testing.TestKeys;
+import io.quorate.testing.WindowsFileSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +35,15 @@ class AuditFilesTest {
 
     assertThat(Files.readAllLines(plain)).containsExactly(LINE);
     assertThat(Files.readAllLines(torn)).containsExactly(LINE);
+  }
+
+  @Test
+  void fileIsRewrittenUnderWindowsRules() throws IOException {
+    Files.writeString(dir.resolve("audit-2026-01-01.0.jsonl"), LINE + "\n");
+
+    new AuditFiles(new WindowsFileSystem().wrap(dir)).reencrypt(TestKeys.create(dir).encryption());
+
+    assertThat(TestKeys.filesContaining(dir, "top-secret")).isEmpty();
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.quorate.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.testing.WindowsFileSystem;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -46,6 +47,29 @@ class EmbeddedMemberTest {
       assertThat(client.getSessionId()).isEqualTo(session);
       assertThat(client.exists("/a", false).getEphemeralOwner()).isEqualTo(session);
     }
+  }
+
+  /** The data fills several log segments. */
+  @Test
+  void memberKeepsItsDataUnderWindowsRules(@TempDir Path directory) throws Exception {
+    var windows = new WindowsFileSystem();
+    Path data = windows.wrap(directory).resolve("data");
+    try (EmbeddedMember member = EmbeddedMember.builder().directory(data).start();
+        ZooKeeper client =
+            new ZooKeeper(member.connectString(), 40_000, event -> states.add(event.getState()))) {
+      await(KeeperState.SyncConnected);
+      for (int i = 0; i < 5; i++) {
+        client.create(
+            "/" + i, new byte[600_000], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+      }
+
+      member.restart();
+      await(KeeperState.Disconnected);
+      await(KeeperState.SyncConnected);
+
+      assertThat(client.getChildren("/", false)).contains("0", "4");
+    }
+    assertThat(windows.openFiles()).isEmpty();
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.quorate.storage.files.LockedFile;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -208,8 +209,15 @@ public final class LoginStore {
   }
 
   private void write(List<Entry> entries) throws IOException {
-    AtomicFiles.replace(
-        file, directory.resolve("tokens.json.new"), CliJson.MAPPER.writeValueAsBytes(entries));
+    try {
+      AtomicFiles.replace(
+          file, directory.resolve("tokens.json.new"), CliJson.MAPPER.writeValueAsBytes(entries));
+    } catch (AccessDeniedException e) {
+      // If only the directory cannot be synced, a power failure costs at most another sign-in.
+      if (!directory.toAbsolutePath().toString().equals(e.getFile())) {
+        throw e;
+      }
+    }
   }
 
   private static List<String> normalize(List<URI> servers) {

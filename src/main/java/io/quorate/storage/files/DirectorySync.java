@@ -12,8 +12,14 @@ import java.nio.file.StandardOpenOption;
 public final class DirectorySync {
   private DirectorySync() {}
 
-  /** Blocks until all file creations, renames and deletions in {@code directory} are durable. */
+  /**
+   * Blocks until all file creations, renames and deletions in {@code directory} are durable. On
+   * Windows it does nothing, because Java cannot open a directory there.
+   */
   public static void force(Path directory) throws IOException {
+    if (!FileSystemRules.isPosix(directory)) {
+      return;
+    }
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
     }

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
@@ -24,8 +23,6 @@ public final class OwnerOnlyFiles {
   /** A directory at the root of many volumes, which only root can read or move. */
   public static final String LOST_AND_FOUND = "lost+found";
 
-  private static final boolean POSIX =
-      FileSystems.getDefault().supportedFileAttributeViews().contains("posix");
   private static final Set<PosixFilePermission> OTHERS =
       EnumSet.of(
           PosixFilePermission.OTHERS_READ,
@@ -36,12 +33,12 @@ public final class OwnerOnlyFiles {
 
   /** Opens a file. If this call creates it, its mode is 0600. */
   public static FileChannel open(Path file, OpenOption... options) throws IOException {
-    return FileChannel.open(file, Set.of(options), permissionAttributes("rw-------"));
+    return FileChannel.open(file, Set.of(options), permissionAttributes(file, "rw-------"));
   }
 
   /** Creates or truncates a file with mode 0600. A pipe or a device keeps its mode. */
   public static OutputStream overwrite(Path file) throws IOException {
-    if (POSIX && Files.isRegularFile(file)) {
+    if (FileSystemRules.isPosix(file) && Files.isRegularFile(file)) {
       Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
     }
     return Channels.newOutputStream(
@@ -58,8 +55,8 @@ public final class OwnerOnlyFiles {
    */
   public static void ensureDirectory(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
-      Files.createDirectories(directory, permissionAttributes("rwx------"));
-    } else if (POSIX) {
+      Files.createDirectories(directory, permissionAttributes(directory, "rwx------"));
+    } else if (FileSystemRules.isPosix(directory)) {
       Set<PosixFilePermission> permissions =
           EnumSet.copyOf(Files.getPosixFilePermissions(directory));
       if (permissions.removeAll(OTHERS)) {
@@ -72,8 +69,8 @@ public final class OwnerOnlyFiles {
     }
   }
 
-  private static FileAttribute<?>[] permissionAttributes(String permissions) {
-    return POSIX
+  private static FileAttribute<?>[] permissionAttributes(Path path, String permissions) {
+    return FileSystemRules.isPosix(path)
         ? new FileAttribute<?>[] {
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
         }

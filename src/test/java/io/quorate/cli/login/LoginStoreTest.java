@@ -9,6 +9,7 @@ import io.quorate.cli.client.TokenSource.Token;
 import io.quorate.client.QuorateException;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
+import io.quorate.testing.WindowsFileSystem;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -74,6 +75,17 @@ class LoginStoreTest {
 
     assertThat(Files.getPosixFilePermissions(dir.resolve("tokens.json")))
         .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+  }
+
+  @Test
+  void tokenIsStoredAndRefreshedUnderWindowsRules() {
+    Path login = new WindowsFileSystem().wrap(dir).resolve("login");
+    var store = new LoginStore(login, old -> grant("refreshed"), nowMs::get);
+
+    store.put(List.of(A), grant("first"));
+    nowMs.set(300_000);
+
+    assertThat(token(store, A)).isEqualTo("refreshed");
   }
 
   @Test

@@ -3,8 +3,10 @@ package io.quorate.storage.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.quorate.testing.WindowsFileSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -21,6 +23,19 @@ class AtomicFilesTest {
 
     assertThat(file).hasContent("x");
     assertThat(tempFile).doesNotExist();
+  }
+
+  @Test
+  void replacementWaitsForReaderUnderWindowsRules(@TempDir Path directory) throws IOException {
+    var windows = new WindowsFileSystem();
+    Path file = Files.writeString(windows.wrap(directory).resolve("file"), "old");
+    FileChannel reader = FileChannel.open(file);
+    windows.closeAfterRejectedMove(reader);
+
+    AtomicFiles.replace(file, file.resolveSibling("temp"), new byte[] {'x'});
+
+    assertThat(reader.isOpen()).as("the first attempt was rejected").isFalse();
+    assertThat(file).hasContent("x");
   }
 
   @Test
