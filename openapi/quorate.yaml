@@ -7013,7 +7013,8 @@ paths:
         "200":
           description: "The standby is promoted. zxid: the source zxid up to which\
             \ everything was replicated. missing: the number of later zxids on the\
-            \ source; null if the source does not respond, or if keys is incomplete."
+            \ source; null if the source does not respond or no longer continues the\
+            \ mirrored data, or if phase is copying."
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
@@ -7030,6 +7031,7 @@ paths:
                   description: complete
                   value:
                     zxid: "0x2a"
+                    phase: following
                     keys: mirrored
                     revision: 17
                     missing: 0
@@ -7094,6 +7096,60 @@ paths:
           $ref: "#/components/responses/Forbidden"
         "404":
           $ref: "#/components/responses/NotFound"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+  /mirror/resync:
+    post:
+      tags:
+      - cluster
+      summary: Replace the standby's data with that of the current source
+      description: "A mirror stops if its source has another cluster ID or has lost\
+        \ writes. This accepts the cluster that is now at the source's address, and\
+        \ deletes or overwrites all mirrored data that differs from that cluster's.\
+        \ Operators only."
+      operationId: resyncMirror
+      responses:
+        "202":
+          description: The resync has started.
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Mirror"
+              examples:
+                following:
+                  description: following
+                  value:
+                    from: https://other:8080
+                    path: /
+                    into: /
+                    phase: following
+                    zxid: "0x2a"
+                    keys: mirrored
+                    revision: 17
+                    lagMs: 140
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
         "429":
           $ref: "#/components/responses/TooManyRequests"
         "503":
@@ -9343,6 +9399,13 @@ components:
       properties:
         zxid:
           type: string
+        phase:
+          type: string
+          description: "The last phase. After copying, the data mixes states of the\
+            \ source."
+          enum:
+          - copying
+          - following
         keys:
           type: string
           description: "Whether etcd keys, leases, users and roles are included."

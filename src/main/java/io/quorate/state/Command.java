@@ -314,10 +314,16 @@ public sealed interface Command {
   record Count(ZPath path, long amount, CountMode mode) implements Op {}
 
   /**
-   * Advances the counter that numbers sequential children by {@code creations}, the number of
-   * children that a source cluster created and that were not mirrored here.
+   * Adds {@code creations}, which may be negative, to the counter that numbers sequential children,
+   * so that it equals the counter on a source cluster.
    */
   record Advance(ZPath path, int creations) implements OfZnode {}
+
+  /**
+   * Changes a znode's lifetime in place, as on a source cluster. Neither lifetime may be ephemeral.
+   * Fires no watch. Proposed only by the cluster itself.
+   */
+  record SetLifetime(ZPath path, Lifetime lifetime) implements Op {}
 
   /**
    * Makes the next sequential child's number at least {@code next}. Used when copying znodes whose
@@ -602,6 +608,7 @@ public sealed interface Command {
         case Read read -> nonGrowing(FormatLevel.FIRST);
         case Count count -> growing(FormatLevel.RECIPES);
         case Advance advance -> nonGrowing(FormatLevel.MIRROR);
+        case SetLifetime set -> nonGrowing(FormatLevel.MIRRORED_LIFETIMES);
         case Sequence sequence -> nonGrowing(FormatLevel.SEQUENCES);
         case Multi multi -> ofAll(multi.ops());
         case Transaction transaction ->

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Receives a {@link KeyFeed} on the standby. A dedicated thread reads ahead up to a byte limit,
  * beyond which backpressure blocks the source.
  */
-final class KeyFeedReceiver implements AutoCloseable {
+final class KeyFeedReceiver implements Source.Stream<KeyFeed.Frame> {
   private static final int READ_AHEAD_BYTES = 1 << 20;
 
   /** Estimated heap overhead per message, in addition to its size on the wire. */
@@ -60,8 +60,8 @@ final class KeyFeedReceiver implements AutoCloseable {
     return Math.min(READ_AHEAD_BYTES, MESSAGE_OVERHEAD_BYTES + frame.sizeBytes());
   }
 
-  /** Returns the next frame, or null if none has arrived. */
-  KeyFeed.@Nullable Frame poll() throws IOException {
+  @Override
+  public KeyFeed.@Nullable Frame poll() throws IOException {
     IOException failed = failure;
     KeyFeed.Frame frame = received.poll();
     if (frame != null) {

@@ -2,6 +2,7 @@ package io.quorate.migration.mirror;
 
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.State;
 import io.quorate.state.history.EventPosition;
@@ -22,6 +23,7 @@ import tools.jackson.databind.JsonNode;
  * @param path the root of the mirrored subtree on the source
  * @param into the path of that subtree on this cluster
  * @param user {@code name:password} of an operator of the source, or empty
+ * @param origin the cluster that was replicated so far
  * @param position the position of the last replicated event; empty before the first
  * @param lastSnapshotPath the last znode replicated by the initial sync or resync in progress;
  *     otherwise empty
@@ -34,6 +36,7 @@ record Mirror(
     ZPath path,
     ZPath into,
     String user,
+    Origin origin,
     String position,
     String lastSnapshotPath,
     boolean initialSyncDone,
@@ -47,22 +50,34 @@ record Mirror(
    */
   enum KeyPhase {
     NOT_MIRRORED,
+    /** The keys may be partial, or at another zxid of the source than the znodes. */
     COPYING,
     FOLLOWING
   }
 
   static Mirror initial(URI from, ZPath path, ZPath into, String user) {
-    return new Mirror(from, path, into, user, "", "", false, KeyPhase.NOT_MIRRORED, 0, 0);
+    return new Mirror(
+        from, path, into, user, Origin.UNKNOWN, "", "", false, KeyPhase.NOT_MIRRORED, 0, 0);
   }
 
   static Optional<Mirror> of(State state) {
     Znode node = state.find(MirroredTree.MIRROR);
-    if (node == null || node.data().isEmpty() || MirroredTree.root(state).isEmpty()) {
-      return Optional.empty();
-    }
-    String text = StandardCharsets.UTF_8.decode(node.data().get().buffer()).toString();
+    return node == null || MirroredTree.root(node) == null
+        ? Optional.empty()
+        : node.data().map(Mirror::parse);
+  }
+
+  /** Returns the zxid that started the mirror or its last manual resync, or 0 if there is none. */
+  static long id(State state) {
+    Znode node = state.find(MirroredTree.MIRROR);
+    return node != null && MirroredTree.root(node) != null ? node.czxid() : 0;
+  }
+
+  /** Parses the data of the mirror znode. */
+  static Mirror parse(Bytes data) {
+    String text = StandardCharsets.UTF_8.decode(data.buffer()).toString();
     int firstLineEnd = text.indexOf('\n');
-    boolean hasKeys = MirroredTree.hasKeys(node);
+    boolean hasKeys = text.startsWith("/\n" + MirroredTree.KEYS_LINE);
     String json =
         text.substring(firstLineEnd + 1 + (hasKeys ? MirroredTree.KEYS_LINE.length() : 0));
     JsonNode fields = Json.parse(json.getBytes(StandardCharsets.UTF_8));
@@ -73,25 +88,29 @@ record Mirror(
     // Earlier releases stored no zxid, so derive a default from the position.
     long zxid =
         initialSyncDone ? EventPosition.parse(position).map(EventPosition::zxid).orElse(0L) : 0;
-    return Optional.of(
-        new Mirror(
-            URI.create(JsonFields.text(fields, "from", "")),
-            ZPath.of(JsonFields.text(fields, "path", "/")),
-            ZPath.of(text.substring(0, firstLineEnd)),
-            JsonFields.text(fields, "user", ""),
-            position,
-            JsonFields.text(fields, "newest", ""),
-            initialSyncDone,
-            hasKeys ? keys : KeyPhase.NOT_MIRRORED,
-            fields.path("zxid").asLong(zxid),
-            fields.path("purgeZxid").asLong(0)));
+    return new Mirror(
+        URI.create(JsonFields.text(fields, "from", "")),
+        ZPath.of(JsonFields.text(fields, "path", "/")),
+        ZPath.of(text.substring(0, firstLineEnd)),
+        JsonFields.text(fields, "user", ""),
+        Origin.read(fields),
+        position,
+        JsonFields.text(fields, "newest", ""),
+        initialSyncDone,
+        hasKeys ? keys : KeyPhase.NOT_MIRRORED,
+        fields.path("zxid").asLong(zxid),
+        fields.path("purgeZxid").asLong(0));
   }
 
-  Bytes serialize() {
+  /** Returns the data of the mirror znode at a format level. */
+  Bytes serialize(int level) {
     var fields = new LinkedHashMap<String, Object>();
     fields.put("from", from.toString());
     fields.put("path", path.toString());
     fields.put("user", user);
+    if (level >= FormatLevel.MIRROR_SOURCE_ID) {
+      origin.writeTo(fields);
+    }
     fields.put("position", position);
     fields.put("newest", lastSnapshotPath);
     fields.put("whole", initialSyncDone);
@@ -127,12 +146,12 @@ record Mirror(
   /** Returns this mirror advanced past one event of a snapshot. */
   Mirror withSnapshotProgress(String pos, String path) {
     return new Mirror(
-        from, this.path, into, user, pos, path, initialSyncDone, keys, zxid, purgeZxid);
+        from, this.path, into, user, origin, pos, path, initialSyncDone, keys, zxid, purgeZxid);
   }
 
   /** Returns this mirror with everything up to {@code pos} replicated. */
   Mirror withPosition(String pos) {
-    return new Mirror(from, path, into, user, pos, "", true, keys, zxid, purgeZxid);
+    return new Mirror(from, path, into, user, origin, pos, "", true, keys, zxid, purgeZxid);
   }
 
   /**
@@ -140,7 +159,23 @@ record Mirror(
    * history has been compacted past {@code position}.
    */
   Mirror resetForResync() {
-    return new Mirror(from, path, into, user, "", "", initialSyncDone, keys, zxid, purgeZxid);
+    return new Mirror(
+        from, path, into, user, origin, "", "", initialSyncDone, keys, zxid, purgeZxid);
+  }
+
+  Mirror withOrigin(Origin known) {
+    return new Mirror(
+        from,
+        path,
+        into,
+        user,
+        known,
+        position,
+        lastSnapshotPath,
+        initialSyncDone,
+        keys,
+        zxid,
+        purgeZxid);
   }
 
   Mirror withKeyPhase(KeyPhase phase) {
@@ -149,6 +184,7 @@ record Mirror(
         path,
         into,
         user,
+        origin,
         position,
         lastSnapshotPath,
         initialSyncDone,
@@ -163,6 +199,7 @@ record Mirror(
         path,
         into,
         user,
+        origin,
         position,
         lastSnapshotPath,
         initialSyncDone,
@@ -177,12 +214,24 @@ record Mirror(
         path,
         into,
         user,
+        origin,
         position,
         lastSnapshotPath,
         initialSyncDone,
         keys,
         zxid,
         sourceZxid);
+  }
+
+  /** Returns the zxid of the position, or 0 if there is none. */
+  long positionZxid() {
+    return EventPosition.parse(position).map(EventPosition::zxid).orElse(0L);
+  }
+
+  /** Returns whether a path of the source has a counterpart on this cluster. */
+  boolean replicates(ZPath source) {
+    return MirroredTree.isMirrored(path, source)
+        && MirroredTree.isMirrored(into, toLocalPath(source));
   }
 
   /** Maps a path in the mirrored subtree of the source to its path on this cluster. */

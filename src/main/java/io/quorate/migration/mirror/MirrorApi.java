@@ -39,6 +39,20 @@ interface MirrorApi {
       name = "caught up")
   Response status(HttpServletRequest request);
 
+  @PostMapping("/mirror/resync")
+  @Operation(
+      operationId = "resyncMirror",
+      summary = "Replace the standby's data with that of the current source",
+      description =
+          "A mirror stops if its source has another cluster ID or has lost writes. This accepts the"
+              + " cluster that is now at the source's address, and deletes or overwrites all"
+              + " mirrored data that differs from that cluster's. Operators only.")
+  @Api.Returns(
+      status = 202,
+      description = "The resync has started.",
+      json = MirrorSchemas.MirrorStatus.class)
+  Response resync(HttpServletRequest request);
+
   @PostMapping("/mirror/promote")
   @Operation(
       operationId = "promoteMirror",
@@ -56,7 +70,7 @@ interface MirrorApi {
       description =
           "The standby is promoted. zxid: the source zxid up to which everything was replicated."
               + " missing: the number of later zxids on the source; null if the source does not"
-              + " respond, or if keys is incomplete.",
+              + " respond or no longer continues the mirrored data, or if phase is copying.",
       json = MirrorSchemas.PromotedMirror.class)
   Response promote(HttpServletRequest request);
 

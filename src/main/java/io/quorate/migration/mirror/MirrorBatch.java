@@ -1,9 +1,6 @@
 package io.quorate.migration.mirror;
 
-import io.quorate.protocol.http.exchange.Json;
-import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
@@ -18,18 +15,10 @@ import io.quorate.state.tree.Znode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.JsonNode;
 
 /**
  * Collects znode and key changes from the source into one transaction on the standby. The
@@ -47,20 +36,7 @@ final class MirrorBatch {
   private static final int MAX_ATOMIC_OPERATIONS = 24_000;
 
   private final State state;
-  private final int expectedVersion;
-  private final List<Command.Op> ops = new ArrayList<>();
-
-  /** Whether a znode exists after {@link #ops}, for the paths that they create or delete. */
-  private final NavigableMap<String, Boolean> pendingExistence = new TreeMap<>();
-
-  /** The roots of the subtrees that {@link #ops} delete. */
-  private final Set<ZPath> deletedSubtrees = new HashSet<>();
-
-  /** The existing znodes that this batch has updated, and their new ACLs. */
-  private final Set<ZPath> updatedPaths = new HashSet<>();
-
-  private final Map<ZPath, Acl> pendingAcls = new HashMap<>();
-
+  private final TreeEdits edits;
   private final List<KeyStep> steps = new ArrayList<>();
   private boolean hasRevisions;
 
@@ -75,9 +51,7 @@ final class MirrorBatch {
     this.state = state;
     this.initialMirror = mirror;
     this.mirror = mirror;
-    Znode node = state.find(MirroredTree.MIRROR);
-    expectedVersion =
-        node == null ? -2 : node.version(); // matches no version, so the command is rejected
+    edits = new TreeEdits(state);
   }
 
   Mirror mirror() {
@@ -86,7 +60,7 @@ final class MirrorBatch {
 
   /** Returns whether the batch contains changes, rather than only a new position. */
   boolean hasChanges() {
-    return !ops.isEmpty()
+    return edits.count() > 0
         || !steps.isEmpty()
         || mirror.keys() != initialMirror.keys()
         || mirror.purgeZxid() != initialMirror.purgeZxid()
@@ -95,12 +69,12 @@ final class MirrorBatch {
   }
 
   boolean isFull() {
-    return ops.size() + steps.size() >= MAX_OPERATIONS || bytes >= MAX_BYTES;
+    return edits.count() + steps.size() >= MAX_OPERATIONS || bytes >= MAX_BYTES;
   }
 
   /** Returns whether the batch must be committed even in the middle of a source transaction. */
   boolean isOverLimit() {
-    return ops.size() >= MAX_ATOMIC_OPERATIONS
+    return edits.count() >= MAX_ATOMIC_OPERATIONS
         || bytes >= MAX_BYTES + KeyFeed.maxRevisionBytes(state.settings().maxDataBytes());
   }
 
@@ -113,11 +87,9 @@ final class MirrorBatch {
     mirror = mirror.withPurgeZxid(sourceZxid);
   }
 
-  /** Discards the batch's changes and requests a new snapshot of the znodes. */
-  void resetForResync() {
-    ops.clear();
-    steps.clear();
-    mirror = initialMirror.resetForResync();
+  /** Returns a batch that replaces this one, and only requests a new snapshot of the znodes. */
+  MirrorBatch resetForResync() {
+    return new MirrorBatch(state, initialMirror.resetForResync());
   }
 
   /** Adds a step from the source's key feed, unless the standby already reflects it. */
@@ -151,9 +123,8 @@ final class MirrorBatch {
     };
   }
 
-  /** Records that the key feed has caught up with the source. */
-  void markKeysCaughtUp() {
-    mirror = mirror.withKeyPhase(Mirror.KeyPhase.FOLLOWING);
+  void setKeyPhase(Mirror.KeyPhase phase) {
+    mirror = mirror.withKeyPhase(phase);
   }
 
   /** Starts mirroring keys. The command is rejected if this cluster already has any. */
@@ -166,15 +137,21 @@ final class MirrorBatch {
    * Builds the transaction. It is rejected if another writer has updated the mirror znode since.
    */
   Command toCommand() {
-    var allOps = new ArrayList<Command.Op>(ops.size() + 1);
+    var allOps = new ArrayList<Command.Op>();
     allOps.add(
         new Command.SetData(
             MirroredTree.MIRROR,
-            mirror.serialize(),
+            mirror.serialize(state.level()),
             MirroredTree.CONTENT_TYPE,
-            new Precondition.Version(expectedVersion)));
-    allOps.addAll(ops);
+            isUnchanged(state)));
+    allOps.addAll(edits.operations());
     return mirror.hasKeys() ? new Command.KeySteps(allOps, steps) : new Command.Multi(allOps);
+  }
+
+  /** Compares the ETag, since the versions of a new mirror znode start over. */
+  private static Precondition isUnchanged(State state) {
+    Znode node = Objects.requireNonNull(state.find(MirroredTree.MIRROR));
+    return new Precondition.OneOf(List.of(Precondition.Etags.data(node)));
   }
 
   /**
@@ -199,172 +176,115 @@ final class MirrorBatch {
    *
    * @return false if this batch must be committed first, and the call repeated on the next batch
    */
-  boolean add(JsonNode event) throws IOException {
-    ZPath source = ZPath.of(event.path("path").asString(""));
-    String pos = event.path("pos").asString("");
-    boolean initial = event.path("initial").asBoolean(false);
-    boolean isMirrored =
-        source.isWithin(mirror.path())
-            && MirroredTree.isMirrored(ZPath.ROOT, source)
-            && MirroredTree.isMirrored(mirror.into(), mirror.toLocalPath(source));
-    if (initial
-        ? isMirrored && !deleteStaleBefore(mirror.toLocalPath(source))
-        : !finishSnapshot()) {
+  boolean add(SourceEvent event) throws IOException {
+    if (event.isInitial()) {
+      return addFromSnapshot(event);
+    }
+    if (!finishSnapshot()) {
       return false;
     }
-    if (isMirrored) {
-      bytes += source.toString().length();
-      String kind = event.path("event").asString("");
-      if (kind.equals("deleted")) {
-        delete(mirror.toLocalPath(source));
-      } else {
-        put(mirror.toLocalPath(source), event, kind.equals("created"));
+    ZPath source = event.path();
+    if (mirror.replicates(source)) {
+      apply(mirror.toLocalPath(source), event);
+    }
+    if (event.isCreation() && !source.isRoot() && mirror.replicates(source.parent())) {
+      // Also for a child that is not mirrored, so that its sequence number is never assigned again.
+      ZPath parentPath = mirror.toLocalPath(source.parent());
+      Znode parent = edits.find(parentPath);
+      if (parent != null) {
+        edits.setCounter(parentPath, parent.childCreations() + 1);
       }
     }
-    mirror =
-        initial ? mirror.withSnapshotProgress(pos, source.toString()) : mirror.withPosition(pos);
+    mirror = mirror.withPosition(event.position());
     return true;
   }
 
-  private boolean exists(ZPath path) {
-    Boolean pending = pendingExistence.get(path.toString());
-    return pending != null ? pending : state.find(path) != null && !isInDeletedSubtree(path);
-  }
-
-  private boolean isInDeletedSubtree(ZPath path) {
-    for (ZPath ancestor = path; !ancestor.isRoot(); ancestor = ancestor.parent()) {
-      if (deletedSubtrees.contains(ancestor)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  private void put(ZPath path, JsonNode event, boolean created) throws IOException {
-    if (event.path("initial").asBoolean(false) && hasDifferentLifetime(path, event)) {
-      delete(path); // the snapshot delivers the descendants next
-    }
-    if (event.path("mode").asString("").equals("ephemeral")) {
-      if (created) {
-        // Ephemeral znodes belong to the source's sessions and are not mirrored. Only the parent's
-        // sequence counter advances.
-        ops.add(new Command.Advance(path.parent(), 1));
-      }
-      return;
-    }
-    Acl acl = acl(event);
-    Bytes data = data(event);
-    String type = event.path("contentType").asString(null);
-    bytes += data == null ? 0 : data.size();
-    if (exists(path)) {
-      Znode node = pendingExistence.containsKey(path.toString()) ? null : state.find(path);
-      boolean isRepeated = !updatedPaths.add(path); // if so, the state is stale for this znode
-      if (node == null || isRepeated || !hasSameContent(node, data, type)) {
-        ops.add(new Command.SetData(path, data, type, Precondition.NONE));
-      }
-      if (node == null || !acl.equals(pendingAcls.getOrDefault(path, node.acl()))) {
-        pendingAcls.put(path, acl);
-        ops.add(new Command.SetAcl(path, acl, Precondition.NONE));
-      }
-      int creations = event.path("creations").asInt(0);
-      if (node != null
-          && creations > node.childCreations()
-          && !event.path("initial").asBoolean(false)
-          && state.level() >= FormatLevel.SEQUENCES) {
-        ops.add(new Command.Sequence(path, creations));
-      }
-      return;
-    }
-    ops.add(
-        new Command.Create(
-            path.parent(),
-            path.name(),
-            Command.Naming.EXACT,
-            data,
-            type,
-            acl,
-            lifetime(event),
-            Command.Parents.REQUIRED));
-    pendingExistence.put(path.toString(), true);
-    int deletedChildren = event.path("creations").asInt(0) - event.path("children").asInt(0);
-    if (deletedChildren > 0) {
-      ops.add(new Command.Advance(path, deletedChildren));
-    }
-  }
-
-  /**
-   * Returns whether the source has recreated the znode with a different lifetime, which cannot be
-   * changed in place.
-   */
-  private boolean hasDifferentLifetime(ZPath path, JsonNode event) {
-    Znode node = state.find(path);
-    return node != null
-        && (event.path("mode").asString("").equals("ephemeral")
-            || !node.lifetime().equals(lifetime(event)));
-  }
-
-  private static boolean hasSameContent(Znode node, @Nullable Bytes data, @Nullable String type) {
-    return node.data().equals(Optional.ofNullable(data))
-        && node.contentType().equals(Optional.ofNullable(type));
-  }
-
-  private static Acl acl(JsonNode event) throws IOException {
-    Acl acl = Json.readStoredAcl(event.path("acl"));
-    for (Acl.Entry entry : acl.entries()) {
-      if (entry.scheme().equals("digest") && entry.id().endsWith(":x")) {
-        throw new IOException(
-            "the source redacts its ACLs: \"user\" must be an operator of the source");
-      }
-    }
-    return acl;
-  }
-
-  private static @Nullable Bytes data(JsonNode event) {
-    if (event.has("dataBase64")) {
-      return Bytes.wrap(Base64.getDecoder().decode(event.path("dataBase64").asString("")));
-    }
-    return event.has("data") ? Bytes.utf8(event.path("data").asString("")) : null;
-  }
-
-  private static Lifetime lifetime(JsonNode event) {
-    if (event.has("ttlMs")) {
-      return new Lifetime.Ttl(event.path("ttlMs").asLong());
-    }
-    return JsonFields.text(event, "mode", "").equals("container")
-        ? Lifetime.CONTAINER
-        : Lifetime.PERSISTENT;
-  }
-
-  private void delete(ZPath path) {
-    if (!path.equals(mirror.into()) && exists(path)) {
-      ops.add(new Command.DeleteTree(path, Precondition.NONE));
-      pendingExistence.subMap(path + "/", path + "0").clear(); // "0" sorts right after "/"
-      pendingExistence.put(path.toString(), false);
-      deletedSubtrees.add(path);
-    }
-  }
-
-  // A snapshot arrives in tree order, so a local znode that sorts between two consecutive snapshot
-  // events has been deleted on the source.
-
-  private boolean deleteStaleBefore(ZPath next) {
-    if (next.equals(mirror.into())) {
+  private boolean addFromSnapshot(SourceEvent event) throws IOException {
+    ZPath source = event.path();
+    if (!mirror.replicates(source)) {
+      // The last path stays, because the znodes up to this one have not been compared.
+      mirror = mirror.withSnapshotProgress(event.position(), lastSnapshotPath().toString());
       return true;
     }
-    boolean isFirst = mirror.lastSnapshotPath().isEmpty();
-    return deleteStaleBetween(
-        isFirst ? mirror.into() : mirror.toLocalPath(ZPath.of(mirror.lastSnapshotPath())), next);
+    ZPath path = mirror.toLocalPath(source);
+    if (!path.equals(mirror.into())
+        && !(deleteStaleBefore(path) && deleteIfReplaced(path, event))) {
+      return false;
+    }
+    apply(path, event);
+    mirror = mirror.withSnapshotProgress(event.position(), source.toString());
+    return true;
+  }
+
+  /** Gives the znode at {@code path} the fields that it has after {@code event} on the source. */
+  private void apply(ZPath path, SourceEvent event) throws IOException {
+    bytes += path.toString().length();
+    // Ephemeral znodes belong to the source's sessions and are not mirrored.
+    if (event.isDeletion() || event.isEphemeral()) {
+      delete(path);
+      return;
+    }
+    Acl acl = event.acl();
+    Bytes data = event.data();
+    String type = event.contentType();
+    bytes += data == null ? 0 : data.size();
+    if (edits.find(path) == null) {
+      edits.create(path, data, type, acl, event.lifetime());
+    } else {
+      if (!path.equals(mirror.into())) {
+        edits.trySetLifetime(path, event.lifetime());
+      }
+      // Writing the same data renews a TTL, and a snapshot does not show whether that happened.
+      boolean isRenewed =
+          event.isInitial() ? event.lifetime() instanceof Lifetime.Ttl : event.isDataChange();
+      if (isRenewed || !edits.hasData(path, data, type)) {
+        edits.setData(path, data, type);
+      }
+      edits.setAcl(path, acl);
+    }
+    edits.setCounter(path, event.childCreations());
+  }
+
+  /** The target is emptied instead. It keeps its ACL, so that no client gains a permission. */
+  private void delete(ZPath path) {
+    if (!path.equals(mirror.into())) {
+      edits.delete(path);
+      return;
+    }
+    if (!edits.hasData(path, Bytes.EMPTY, null)) {
+      edits.setData(path, Bytes.EMPTY, null);
+    }
+    edits.setCounter(path, 0);
+  }
+
+  // The following methods return false if there are more znodes to delete than fit in this batch.
+
+  /** Deletes a znode that the source has recreated with another lifetime. */
+  private boolean deleteIfReplaced(ZPath path, SourceEvent event) {
+    return edits.find(path) == null
+        || !event.isEphemeral() && edits.trySetLifetime(path, event.lifetime())
+        || edits.prune(path, MAX_OPERATIONS); // the snapshot delivers the descendants later
   }
 
   private boolean finishSnapshot() {
-    return mirror.followsZnodes()
-        || mirror.lastSnapshotPath().isEmpty()
-        || deleteStaleBetween(mirror.toLocalPath(ZPath.of(mirror.lastSnapshotPath())), null);
+    if (mirror.followsZnodes()) {
+      return true;
+    }
+    if (mirror.lastSnapshotPath().isEmpty() && mirror.replicates(mirror.path())) {
+      delete(mirror.into()); // the snapshot is empty: the source has no such subtree
+    }
+    return deleteStaleBefore(null);
   }
 
-  /** Returns false if there are more znodes to delete than fit in one batch. */
-  private boolean deleteStaleBetween(ZPath last, @Nullable ZPath next) {
-    var stalePaths = new ArrayList<ZPath>();
+  /**
+   * A snapshot arrives in tree order, so a local znode that sorts between two consecutive snapshot
+   * events has been deleted on the source.
+   *
+   * @param next null at the end of the snapshot
+   */
+  private boolean deleteStaleBefore(@Nullable ZPath next) {
+    ZPath last = mirror.toLocalPath(lastSnapshotPath());
+    var isComplete = new AtomicBoolean(true);
     state
         .tree()
         .forEachBelow(
@@ -374,12 +294,18 @@ final class MirrorBatch {
               if (next != null && Arrays.compareUnsigned(path.key(), next.key()) >= 0) {
                 return false;
               }
-              if (MirroredTree.isMirrored(mirror.into(), path) && exists(path)) {
-                stalePaths.add(path);
+              if (MirroredTree.isMirrored(mirror.into(), path)) {
+                isComplete.set(edits.prune(path, MAX_OPERATIONS));
               }
-              return stalePaths.size() < MAX_OPERATIONS;
+              return isComplete.get();
             });
-    stalePaths.forEach(this::delete);
-    return stalePaths.size() < MAX_OPERATIONS;
+    return isComplete.get();
+  }
+
+  /** Returns the source path up to which the snapshot has been compared with the local tree. */
+  private ZPath lastSnapshotPath() {
+    return mirror.lastSnapshotPath().isEmpty()
+        ? mirror.path()
+        : ZPath.of(mirror.lastSnapshotPath());
   }
 }

@@ -24,8 +24,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +41,7 @@ final class MirrorConnection implements AutoCloseable {
   private static final long LINGER_MS = 5;
 
   private static final long PING_INTERVAL_MS = 500;
-  private static final long READ_TIMEOUT_MS = 20_000;
+  static final long READ_TIMEOUT_MS = 20_000;
 
   /**
    * How often the position is committed when there are no changes to mirror, so that it stays
@@ -53,12 +51,13 @@ final class MirrorConnection implements AutoCloseable {
 
   private final Coordinator coordinator;
   private final Clock clock;
-  private final SourceCluster source;
+  private final Waiter waiter;
+  private final Source source;
   private final MirrorProgress progress;
-  private final StreamMerger merger = new StreamMerger();
-  private final Semaphore arrivals = new Semaphore(0);
-  private final SourceEventStream events;
-  private final @Nullable KeyFeedReceiver keys;
+  private final StreamMerger merger;
+  private final ArrivalSignal arrivals;
+  private final Source.Events events;
+  private final Source.@Nullable Stream<KeyFeed.Frame> keys;
   private MirrorBatch batch;
 
   // The head of each stream, held until the other stream has caught up.
@@ -109,7 +108,8 @@ final class MirrorConnection implements AutoCloseable {
   MirrorConnection(
       Coordinator coordinator,
       Clock clock,
-      SourceCluster source,
+      Waiter waiter,
+      Source source,
       MirrorProgress progress,
       State state,
       Mirror mirror,
@@ -117,16 +117,17 @@ final class MirrorConnection implements AutoCloseable {
       throws IOException {
     this.coordinator = coordinator;
     this.clock = clock;
+    this.waiter = waiter;
     this.source = source;
     this.progress = progress;
+    merger = new StreamMerger(mirror);
+    arrivals = new ArrivalSignal(waiter);
     batch = new MirrorBatch(state, mirror);
     int maxDataBytes = state.settings().maxDataBytes();
     // Open the key feed first: it may have to authenticate, and the znode stream reuses the token.
     keys = mirror.hasKeys() ? openKeyFeed(state.keys(), keyFeedStart, maxDataBytes) : null;
     try {
-      events =
-          source.subscribe(
-              mirror.path(), mirror.position(), 2L * maxDataBytes + (1 << 20), arrivals::release);
+      events = source.subscribe(mirror.path(), mirror.position(), maxDataBytes, arrivals::signal);
     } catch (IOException | RuntimeException e) {
       if (keys != null) {
         keys.close();
@@ -138,16 +139,16 @@ final class MirrorConnection implements AutoCloseable {
     lastKeyFrameMs = lastCommitMs;
   }
 
-  private KeyFeedReceiver openKeyFeed(KeySpace localKeys, KeyFeedStart start, int maxDataBytes)
-      throws IOException {
+  private Source.Stream<KeyFeed.Frame> openKeyFeed(
+      KeySpace localKeys, KeyFeedStart start, int maxDataBytes) throws IOException {
     for (ZooVector.Cursor<Long, Lease> leases = localKeys.leases().cursor(); leases.next(); ) {
       unconfirmedLeases.add(leases.key());
     }
-    return new KeyFeedReceiver(
-        source.openKeyFeed(
-            start == KeyFeedStart.SNAPSHOT ? 0 : localKeys.revision(), localKeys.digest()),
-        2 * KeyFeed.maxRevisionBytes(maxDataBytes),
-        arrivals::release);
+    return source.openKeyFeed(
+        start == KeyFeedStart.SNAPSHOT ? 0 : localKeys.revision(),
+        localKeys.digest(),
+        maxDataBytes,
+        arrivals::signal);
   }
 
   private long now() {
@@ -158,8 +159,7 @@ final class MirrorConnection implements AutoCloseable {
    * Processes the next message of each stream, or waits briefly for one. Returns false when the
    * znode stream has ended.
    */
-  boolean poll() throws IOException, InterruptedException {
-    arrivals.drainPermits();
+  boolean poll() throws IOException {
     fetchHeads();
     boolean consumed = false;
     JsonNode event = nextEvent;
@@ -184,8 +184,7 @@ final class MirrorConnection implements AutoCloseable {
           batch.hasChanges()
               || sourceZxidRequest != null
               || merger.znodeWatermark() < awaitedZxid();
-      boolean unused =
-          arrivals.tryAcquire(isBusy ? LINGER_MS : PING_INTERVAL_MS, TimeUnit.MILLISECONDS);
+      arrivals.await(isBusy ? LINGER_MS : PING_INTERVAL_MS);
     }
     return true;
   }
@@ -206,8 +205,7 @@ final class MirrorConnection implements AutoCloseable {
       }
       Optional<Command> command = MirroredPurges.toCommand(batch.mirror(), purge);
       if (command.isPresent()
-          && coordinator.submit(Submission.of(Author.CLUSTER, command.get())).join().outcome()
-              instanceof Outcome.Rejected rejected) {
+          && submit(command.get()).outcome() instanceof Outcome.Rejected rejected) {
         throw new IOException("failed to repeat a purge: " + rejected.detail());
       }
       batch.markPurged(zxid);
@@ -252,7 +250,7 @@ final class MirrorConnection implements AutoCloseable {
   }
 
   private boolean canConsume(JsonNode message) {
-    return merger.canConsumeZnodeChange(zxidOf(message), batch.mirror());
+    return merger.canConsumeZnodeChange(zxidOf(message));
   }
 
   private boolean canConsume(KeyFeed.Message message) {
@@ -260,27 +258,16 @@ final class MirrorConnection implements AutoCloseable {
   }
 
   private boolean consume(JsonNode message) throws IOException {
+    batch.mirror().origin().requireSameCluster(message.path("clusterId").asString(""));
     switch (message.path("op").asString("")) {
-      case "subscribed" -> isSubscribed = true;
+      case "subscribed" -> onSubscribed(message);
       case "event" -> {
         beforeChange(zxidOf(message));
-        while (!batch.add(message)) {
+        while (!batch.add(new SourceEvent(message))) {
           commit();
         }
       }
-      case "bookmark" -> {
-        String position = message.path("pos").asString("");
-        while (!batch.advanceTo(position)) {
-          commit();
-        }
-        if (batch.mirror().followsZnodes()) {
-          EventPosition.parse(position)
-              .ifPresent(
-                  bookmark ->
-                      merger.advanceZnodeWatermark(
-                          bookmark.zxid() - (bookmark.n() == EventPosition.END_OF_ZXID ? 0 : 1)));
-        }
-      }
+      case "bookmark" -> onBookmark(message.path("pos").asString(""));
       case "pong" -> {
         isPingInFlight = false;
         if (batch.mirror().followsZnodes()) {
@@ -291,8 +278,8 @@ final class MirrorConnection implements AutoCloseable {
       case "gone" -> {
         LOG.warn(
             "The source's history no longer covers the mirror's position; starting a full resync");
-        batch.resetForResync();
-        commit();
+        batch = batch.resetForResync();
+        submitBatch();
         return false;
       }
       case "lagging" -> {
@@ -311,6 +298,30 @@ final class MirrorConnection implements AutoCloseable {
     return true;
   }
 
+  /** A snapshot from a member that lags behind the standby would undo replicated writes. */
+  private void onSubscribed(JsonNode message) throws IOException {
+    long zxid = RequestTarget.zxid("zxid", message.path("zxid").asString(""));
+    if (batch.mirror().position().isEmpty() && zxid < batch.mirror().zxid()) {
+      throw new IOException("a member of the source lags behind this cluster");
+    }
+    isSubscribed = true;
+  }
+
+  private void onBookmark(String position) throws IOException {
+    boolean wasInSnapshot = !batch.mirror().followsZnodes();
+    while (!batch.advanceTo(position)) {
+      commit();
+    }
+    EventPosition bookmark = EventPosition.parse(position).orElse(null);
+    if (bookmark != null && batch.mirror().followsZnodes()) {
+      merger.advanceZnodeWatermark(
+          bookmark.zxid() - (bookmark.n() == EventPosition.END_OF_ZXID ? 0 : 1));
+      if (wasInSnapshot) {
+        merger.onConsumed(bookmark.zxid());
+      }
+    }
+  }
+
   private void consume(KeyFeed.Frame frame) throws IOException {
     switch (frame.message()) {
       case KeyFeed.Step(long zxid, KeyStep step) -> {
@@ -318,6 +329,9 @@ final class MirrorConnection implements AutoCloseable {
           leases.forEach(lease -> unconfirmedLeases.remove(lease.id()));
         }
         beforeChange(zxid);
+        if (step instanceof KeyStep.Load) {
+          merger.onKeySnapshot();
+        }
         batch.add(step, frame.sizeBytes());
       }
       case KeyFeed.Progress(long zxid) -> {
@@ -327,8 +341,7 @@ final class MirrorConnection implements AutoCloseable {
               Long.BYTES * unconfirmedLeases.size());
           unconfirmedLeases.clear();
         }
-        batch.markKeysCaughtUp();
-        merger.advanceKeyWatermark(zxid);
+        merger.onKeyProgress(zxid);
       }
     }
   }
@@ -345,6 +358,9 @@ final class MirrorConnection implements AutoCloseable {
   }
 
   private void commitIfDue() throws IOException {
+    if (merger.areKeysAligned(batch.mirror())) {
+      batch.setKeyPhase(Mirror.KeyPhase.FOLLOWING);
+    }
     long now = now();
     if (batchStartMs < 0 && batch.hasChanges()) {
       batchStartMs = now;
@@ -360,9 +376,19 @@ final class MirrorConnection implements AutoCloseable {
   }
 
   private void commit() throws IOException {
+    if (keys != null && !merger.areKeysAligned(batch.mirror())) {
+      batch.setKeyPhase(Mirror.KeyPhase.COPYING);
+    }
     batch.markComplete(merger.completedZxid(batch.mirror()));
-    WriteResult result =
-        coordinator.submit(Submission.of(Author.CLUSTER, batch.toCommand())).join();
+    submitBatch();
+  }
+
+  private WriteResult submit(Command command) {
+    return waiter.join(coordinator.submit(Submission.of(Author.CLUSTER, command)));
+  }
+
+  private void submitBatch() throws IOException {
+    WriteResult result = submit(batch.toCommand());
     if (result.outcome().isRejection()) {
       Outcome.Rejected rejected =
           result.outcome() instanceof Outcome.MultiRejected several
@@ -417,7 +443,7 @@ final class MirrorConnection implements AutoCloseable {
       }
     } else if (sourceZxidRequest.isCompletedExceptionally()) {
       sourceZxidRequest = null;
-      progress.setProblem("the source cluster cannot reach a majority of its members");
+      progress.setProblem(Source.NO_MAJORITY);
     } else if (sourceZxidRequest.isDone() && batch.mirror().isFollowing()) {
       if (progress.zxid() >= sourceZxidRequest.join()) {
         sourceZxidRequest = null;

@@ -4,23 +4,23 @@ import io.quorate.migration.FollowerLoop;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.Failures;
+import io.quorate.server.IndeterminateException;
 import io.quorate.server.LeaderRpc;
+import io.quorate.server.NotAppliedException;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.WriteResult;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.state.Command;
 import io.quorate.state.FormatLevel;
-import io.quorate.state.MirroredTree;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
-import io.quorate.state.tree.Znode;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.stereotype.Component;
 import tools.jackson.databind.JsonNode;
@@ -45,30 +45,30 @@ public final class MirrorFollower implements SmartLifecycle {
   private final Coordinator coordinator;
   private final ClusterAdmin cluster;
   private final QuorateServer server;
-  private final SourceHttpClient sourceClient;
+  private final Source.Connector sources;
+  private final Waiter waiter;
   private final FollowerLoop loop =
       new FollowerLoop(
           Thread.ofVirtual().name("quorate-mirror"), this::step, RETRY_BACKOFF_MS, this::onError);
-  private volatile MirrorProgress progress = new MirrorProgress();
+  private volatile MirrorProgress progress = new MirrorProgress(0);
 
   /** When this member was last seen not to run a mirror, on the monotonic clock. */
   private volatile long lastIdleMs;
 
   // Confined to the mirror thread.
-  /** Identifies the mirror that {@link #progress} belongs to, by the zxid that created it. */
-  private long currentMirrorId;
-
   private MirrorConnection.KeyFeedStart keyFeedStart = MirrorConnection.KeyFeedStart.REVISION;
 
-  MirrorFollower(
-      Coordinator coordinator,
-      ClusterAdmin cluster,
-      QuorateServer server,
-      SourceHttpClient sourceClient) {
-    this.coordinator = coordinator;
-    this.cluster = cluster;
+  @Autowired
+  MirrorFollower(QuorateServer server, Source.Connector sources) {
+    this(server, sources, Waiter.SYSTEM);
+  }
+
+  MirrorFollower(QuorateServer server, Source.Connector sources, Waiter waiter) {
+    this.coordinator = server.coordinator();
+    this.cluster = server.cluster();
     this.server = server;
-    this.sourceClient = sourceClient;
+    this.sources = sources;
+    this.waiter = waiter;
     lastIdleMs = now();
     server.registerRpcHandler(LeaderRpc.MIRROR_STATUS, request -> progress.toJson(now()));
   }
@@ -93,11 +93,11 @@ public final class MirrorFollower implements SmartLifecycle {
     return loop.isRunning();
   }
 
-  private long step() throws InterruptedException {
+  /** See {@link FollowerLoop.Step#run}. */
+  long step() {
     long id = activeMirrorId();
-    if (id != currentMirrorId) {
-      currentMirrorId = id;
-      progress = new MirrorProgress();
+    if (id != progress.mirrorId) {
+      progress = new MirrorProgress(id);
     }
     if (id == 0) {
       lastIdleMs = now();
@@ -107,6 +107,9 @@ public final class MirrorFollower implements SmartLifecycle {
       replicate();
       return 0;
     } catch (IOException | RuntimeException e) {
+      if (Thread.currentThread().isInterrupted()) {
+        return 0;
+      }
       String reason = String.valueOf(Failures.causeOf(e).getMessage());
       LOG.warn("Mirror replication failed and will be retried: reason={}", reason);
       progress.setProblem(reason);
@@ -124,18 +127,34 @@ public final class MirrorFollower implements SmartLifecycle {
    * leader.
    */
   private long activeMirrorId() {
-    Znode node = coordinator.state().find(MirroredTree.MIRROR);
-    return node != null && MirroredTree.root(node) != null && cluster.isLeader() ? node.czxid() : 0;
+    long id = Mirror.id(coordinator.state());
+    return id != 0 && cluster.isLeader() ? id : 0;
   }
 
-  private void replicate() throws IOException, InterruptedException {
+  private boolean isActive() {
+    return !Thread.currentThread().isInterrupted() && activeMirrorId() == progress.mirrorId;
+  }
+
+  private void replicate() throws IOException {
     // A previous leader's writes must be applied locally before events are compared with the state.
-    State state = coordinator.read(Consistency.LINEARIZABLE).join();
-    Mirror mirror = Mirror.of(state).orElse(null);
-    if (mirror == null) {
+    State state = waiter.join(coordinator.read(Consistency.LINEARIZABLE));
+    if (Mirror.id(state) != progress.mirrorId) {
       return;
     }
-    SourceCluster source = sourceClient.source(mirror);
+    Mirror stored = Mirror.of(state).orElseThrow();
+    Mirror mirror =
+        verifySource(stored.withOrigin(stored.origin().merge(progress.origin())), state);
+    if (!mirror.origin().equals(stored.origin()) && state.level() >= FormatLevel.MIRROR_SOURCE_ID) {
+      if (submit(new MirrorBatch(state, mirror).toCommand()).outcome().isRejection()) {
+        throw new IOException("failed to store the source's cluster ID");
+      }
+      return;
+    }
+    if (mirror.origin().isRolledBack()) {
+      throw new Origin.MismatchException(
+          "the source has lost writes that this cluster has, as after a rollback of its volumes");
+    }
+    Source source = sources.source(mirror);
     if (canAddKeys(mirror, state, source)) {
       addKeys(mirror, state);
       return;
@@ -143,12 +162,12 @@ public final class MirrorFollower implements SmartLifecycle {
     long lastKeysCheckMs = now();
     try (var connection =
         new MirrorConnection(
-            coordinator, server.clock(), source, progress, state, mirror, keyFeedStart)) {
+            coordinator, server.clock(), waiter, source, progress, state, mirror, keyFeedStart)) {
       keyFeedStart = MirrorConnection.KeyFeedStart.REVISION;
       state = null; // do not pin this state for the life of the connection, which can be months
       copyRules(mirror, source); // before any data, so that secrets are masked from the start
       long lastRulesCopyMs = now();
-      while (isRunning() && activeMirrorId() == currentMirrorId && connection.poll()) {
+      while (isActive() && connection.poll()) {
         if (now() - lastRulesCopyMs >= RULES_INTERVAL_MS) {
           lastRulesCopyMs = now();
           copyRules(mirror, source);
@@ -169,30 +188,41 @@ public final class MirrorFollower implements SmartLifecycle {
     }
   }
 
+  private Mirror verifySource(Mirror mirror, State state) throws IOException {
+    Mirror verified =
+        new SourceVerifier(sources.source(mirror), waiter, state, mirror)
+            .verify(Math.max(mirror.zxid(), progress.zxid()), keyFeedStart);
+    progress.setOrigin(verified.origin());
+    return verified;
+  }
+
+  private WriteResult submit(Command command) {
+    return waiter.join(coordinator.submit(Submission.of(Author.CLUSTER, command)));
+  }
+
   /** A rule that cannot be copied is logged, and does not stop the replication of data. */
-  private void copyRules(Mirror mirror, SourceCluster source) {
+  private void copyRules(Mirror mirror, Source source) {
     if (coordinator.state().level() < FormatLevel.RULES) {
       return;
     }
     try {
       Optional<JsonNode> rules = source.rules();
-      if (rules.isEmpty() || activeMirrorId() != currentMirrorId) {
+      if (rules.isEmpty() || !isActive()) {
         return;
       }
       for (Command change :
           MirroredRules.changes(mirror, rules.get(), coordinator.state().rules())) {
-        WriteResult result = coordinator.submit(Submission.of(Author.CLUSTER, change)).join();
-        if (result.outcome() instanceof Outcome.Rejected rejected) {
+        if (submit(change).outcome() instanceof Outcome.Rejected rejected) {
           LOG.warn("Mirroring a rule failed and will be retried: reason={}", rejected.detail());
         }
       }
-    } catch (IOException | CompletionException e) {
+    } catch (IOException | NotAppliedException | IndeterminateException e) {
       LOG.warn("Mirroring a rule failed and will be retried: reason={}", e.getMessage());
     }
   }
 
   /** Returns whether a mirror that started without keys can start mirroring them. */
-  private boolean canAddKeys(Mirror mirror, State state, SourceCluster source) throws IOException {
+  private boolean canAddKeys(Mirror mirror, State state, Source source) throws IOException {
     if (mirror.hasKeys()) {
       return false;
     }
@@ -207,10 +237,9 @@ public final class MirrorFollower implements SmartLifecycle {
   private void addKeys(Mirror mirror, State state) {
     var batch = new MirrorBatch(state, mirror);
     batch.startKeyMirroring();
-    progress = new MirrorProgress();
-    WriteResult result =
-        coordinator.submit(Submission.of(Author.CLUSTER, batch.toCommand())).join();
-    if (!result.outcome().isRejection()) {
+    progress = new MirrorProgress(progress.mirrorId);
+    progress.setOrigin(mirror.origin());
+    if (!submit(batch.toCommand()).outcome().isRejection()) {
       LOG.info("The mirror now includes keys, leases, users and roles: from={}", mirror.from());
     }
   }

@@ -8,13 +8,31 @@ import java.util.LinkedHashMap;
  * Thread-safe.
  */
 final class MirrorProgress {
+  /** Identifies the mirror by the zxid that created its znode; 0 if there is none. */
+  final long mirrorId;
+
   private long zxid;
+
+  /** Stands in for the stored origin until the format level allows storing it. */
+  private Origin origin = Origin.UNKNOWN;
 
   /** When the standby was last known to be caught up (monotonic clock), or -1 if never. */
   private long caughtUpAtMs = -1;
 
   private String problem = "";
   private String keysReason = "";
+
+  MirrorProgress(long mirrorId) {
+    this.mirrorId = mirrorId;
+  }
+
+  synchronized Origin origin() {
+    return origin;
+  }
+
+  synchronized void setOrigin(Origin verified) {
+    origin = verified;
+  }
 
   /** Returns the source zxid up to which everything is committed on the standby. */
   synchronized long zxid() {
@@ -48,6 +66,8 @@ final class MirrorProgress {
 
   synchronized byte[] toJson(long nowMs) {
     var status = new LinkedHashMap<String, Object>();
+    status.put("mirrorId", mirrorId);
+    origin.writeTo(status);
     status.put("zxid", zxid);
     if (caughtUpAtMs >= 0) {
       status.put("lagMs", nowMs - caughtUpAtMs);

@@ -59,10 +59,15 @@ final class MirrorSchemas {
 
   @Api.Sample(
       name = "complete",
-      value = "{\"zxid\":\"0x2a\",\"keys\":\"mirrored\",\"revision\":17,\"missing\":0}")
+      value =
+          "{\"zxid\":\"0x2a\",\"phase\":\"following\",\"keys\":\"mirrored\",\"revision\":17,\"missing\":0}")
   @Schema(name = "PromotedMirror")
   record PromotedMirror(
       String zxid,
+      @Schema(
+              allowableValues = {"copying", "following"},
+              description = "The last phase. After copying, the data mixes states of the source.")
+          String phase,
       @Schema(
               allowableValues = {"mirrored", "not mirrored", "incomplete"},
               description = "Whether etcd keys, leases, users and roles are included.")

@@ -3,6 +3,7 @@ package io.quorate.migration.mirror;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
+import io.quorate.protocol.http.exchange.Response;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.ZPath;
 import java.io.IOException;
@@ -33,8 +34,9 @@ import tools.jackson.databind.JsonNode;
  * connects to link-local addresses such as cloud metadata services, and reveals only numbers from a
  * response.
  */
-final class SourceCluster {
+final class SourceCluster implements Source {
   static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final String HEAD_RESOURCE = "/znodes?view=stat&path=/zookeeper";
   private static final int MAX_RESPONSE_BYTES = 1 << 20;
 
   /** Leaves space for JSON's field names and escapes. */
@@ -43,6 +45,7 @@ final class SourceCluster {
   private final HttpClient client;
   private final URI from;
   private final String user;
+  private final Origin origin;
 
   /** The etcd user's token, once the key feed has required one. All later requests send it. */
   private volatile String token = "";
@@ -50,10 +53,11 @@ final class SourceCluster {
   /**
    * @param user {@code name:password}, or empty for no authentication
    */
-  SourceCluster(HttpClient client, URI from, String user) {
+  SourceCluster(HttpClient client, URI from, String user, Origin origin) {
     this.client = client;
     this.from = from;
     this.user = user;
+    this.origin = origin;
   }
 
   /** Validates and normalizes a source URL that a client supplied. */
@@ -75,26 +79,45 @@ final class SourceCluster {
     throw Problem.badArguments("\"from\" must be the URL of a cluster, such as https://host:8080");
   }
 
-  /** Fetches the source's cluster ID. */
+  @Override
+  public Head head() throws IOException {
+    HttpResponse<InputStream> response = send(request(HEAD_RESOURCE).build());
+    if (isDenied(response) && response.headers().firstValue(Response.ZXID).isEmpty()) {
+      response = retryAsEtcdUser(HEAD_RESOURCE, response);
+    }
+    long zxid = readZxid(response);
+    String clusterId = clusterIdOf(response);
+    return new Head(clusterId.isEmpty() ? clusterId() : clusterId, zxid);
+  }
+
+  private static String clusterIdOf(HttpResponse<?> response) {
+    return response.headers().firstValue(Response.CLUSTER).orElse("");
+  }
+
+  /** Fetches the cluster ID, also from a release that has no header for it. */
   String clusterId() throws IOException {
     HttpResponse<InputStream> response = send(request("/cluster").build());
     try (InputStream body = response.body()) {
       if (response.statusCode() != 200) {
         throw new IOException("the source returned HTTP " + response.statusCode());
       }
-      return Json.parse(body.readNBytes(MAX_RESPONSE_BYTES)).path("clusterId").asString("");
+      String id = Json.parse(body.readNBytes(MAX_RESPONSE_BYTES)).path("clusterId").asString("");
+      if (id.isEmpty()) {
+        throw new IOException("the source belongs to no cluster");
+      }
+      return id;
     } catch (Problem e) {
       throw new IOException("the source's response is not a valid Quorate response", e);
     }
   }
 
-  /** Fetches the source's rules; empty if it predates rules or cannot serve them right now. */
-  Optional<JsonNode> rules() throws IOException {
+  @Override
+  public Optional<JsonNode> rules() throws IOException {
     return fetchList("/rules", "rules");
   }
 
-  /** Fetches the source's purges after a zxid; empty if it cannot or may not serve them. */
-  Optional<JsonNode> purges(long afterZxid) throws IOException {
+  @Override
+  public Optional<JsonNode> purges(long afterZxid) throws IOException {
     return fetchList("/mirror/purges?after=" + afterZxid, "purges")
         .map(document -> document.path("purges"));
   }
@@ -102,6 +125,10 @@ final class SourceCluster {
   private Optional<JsonNode> fetchList(String resource, String field) throws IOException {
     HttpResponse<InputStream> response = send(request(resource).build());
     try (InputStream body = response.body()) {
+      origin.requireSameCluster(clusterIdOf(response));
+      if (response.statusCode() == 429 || response.statusCode() == 503) {
+        throw new IOException("the source returned HTTP " + response.statusCode());
+      }
       return response.statusCode() == 200
           ? Optional.of(Json.parse(body.readNBytes(MAX_RULES_BYTES)))
               .filter(document -> document.path(field).isArray())
@@ -111,28 +138,36 @@ final class SourceCluster {
     }
   }
 
-  /** Fetches the source's latest zxid. Fails while the source has no majority. */
-  CompletableFuture<Long> latestZxid() {
+  @Override
+  public CompletableFuture<Long> latestZxid() {
     try {
       return client
-          .sendAsync(
-              request("/znodes?view=stat&path=/zookeeper").build(),
-              HttpResponse.BodyHandlers.ofInputStream())
-          .thenApply(SourceCluster::readZxid);
+          .sendAsync(request(HEAD_RESOURCE).build(), HttpResponse.BodyHandlers.ofInputStream())
+          .thenApply(
+              response -> {
+                try {
+                  long zxid = readZxid(response);
+                  origin.requireSameCluster(clusterIdOf(response));
+                  return zxid;
+                } catch (IOException e) {
+                  throw new CompletionException(e);
+                }
+              });
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  private static long readZxid(HttpResponse<InputStream> response) {
+  private static long readZxid(HttpResponse<InputStream> response) throws IOException {
     try (InputStream unread = response.body()) {
-      String zxid = response.headers().firstValue("Quorate-Zxid").orElse("");
-      if (response.statusCode() >= 500 || zxid.isEmpty()) {
-        throw new IOException("the source returned HTTP " + response.statusCode());
+      String zxid = response.headers().firstValue(Response.ZXID).orElse("");
+      int status = response.statusCode();
+      if (status >= 500 || zxid.isEmpty()) {
+        throw new IOException(status == 503 ? NO_MAJORITY : "the source returned HTTP " + status);
       }
-      return RequestTarget.zxid("Quorate-Zxid", zxid);
-    } catch (IOException e) {
-      throw new CompletionException(e);
+      return RequestTarget.zxid(Response.ZXID, zxid);
+    } catch (Problem e) {
+      throw new IOException("the source's response is not a valid Quorate response", e);
     }
   }
 
@@ -145,17 +180,24 @@ final class SourceCluster {
     }
   }
 
-  /**
-   * Opens the source's {@link KeyFeed}.
-   *
-   * @param revision this cluster's current revision, or 0 for a snapshot
-   */
-  InputStream openKeyFeed(long revision, long digest) throws IOException {
+  @Override
+  public Stream<KeyFeed.Frame> openKeyFeed(
+      long revision, long digest, int maxDataBytes, Runnable onArrival) throws IOException {
+    return new KeyFeedReceiver(
+        requestKeyFeed(revision, digest), 2 * KeyFeed.maxRevisionBytes(maxDataBytes), onArrival);
+  }
+
+  private InputStream requestKeyFeed(long revision, long digest) throws IOException {
     String path = "/mirror/keys?revision=" + revision + "&digest=" + digest;
     HttpResponse<InputStream> response = send(request(path).build());
-    if (List.of(401, 403).contains(response.statusCode()) && !user.isEmpty()) {
+    if (isDenied(response)) {
+      response = retryAsEtcdUser(path, response);
+    }
+    try {
+      origin.requireSameCluster(clusterIdOf(response));
+    } catch (Origin.MismatchException e) {
       response.body().close();
-      response = authenticateAsEtcdUser() ? send(request(path).build()) : response;
+      throw e;
     }
     int status = response.statusCode();
     if (status == 200
@@ -180,10 +222,20 @@ final class SourceCluster {
     };
   }
 
-  /** Returns why the source cannot provide keys, or empty if it can. */
-  Optional<String> keysUnavailableReason() throws IOException {
+  private static boolean isDenied(HttpResponse<?> response) {
+    return List.of(401, 403).contains(response.statusCode());
+  }
+
+  private HttpResponse<InputStream> retryAsEtcdUser(String path, HttpResponse<InputStream> denied)
+      throws IOException {
+    denied.body().close();
+    return authenticateAsEtcdUser() ? send(request(path).build()) : denied;
+  }
+
+  @Override
+  public Optional<String> keysUnavailableReason() throws IOException {
     try {
-      openKeyFeed(0, 0).close();
+      requestKeyFeed(0, 0).close();
       return Optional.empty();
     } catch (KeysUnavailableException e) {
       return Optional.of(String.valueOf(e.getMessage()));
@@ -263,16 +315,11 @@ final class SourceCluster {
         : "Basic " + Base64.getEncoder().encodeToString(user.getBytes(StandardCharsets.UTF_8));
   }
 
-  /**
-   * Subscribes to the source's znode events.
-   *
-   * @param since the position after which to resume, or empty to start with a snapshot
-   * @param maxMessageChars the maximum length of a message
-   */
-  SourceEventStream subscribe(ZPath path, String since, long maxMessageChars, Runnable onArrival)
+  @Override
+  public Events subscribe(ZPath path, String since, int maxDataBytes, Runnable onArrival)
       throws IOException {
     requireAllowedAddress();
-    var events = new SourceEventStream(maxMessageChars, onArrival);
+    var events = new SourceEventStream(2L * maxDataBytes + (1 << 20), onArrival);
     var builder = client.newWebSocketBuilder().connectTimeout(TIMEOUT);
     if (!user.isEmpty()) {
       builder.header("Authorization", authorization());

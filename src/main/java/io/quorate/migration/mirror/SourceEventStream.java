@@ -16,7 +16,7 @@ import tools.jackson.databind.JsonNode;
  * Receives znode events from the source's WebSocket. Messages are requested one at a time, so at
  * most one is in memory and backpressure blocks the source.
  */
-final class SourceEventStream implements WebSocket.Listener, AutoCloseable {
+final class SourceEventStream implements WebSocket.Listener, Source.Events {
   private final Queue<Object> received = new ConcurrentLinkedQueue<>();
   private final StringBuilder partialMessage = new StringBuilder();
   private final long maxMessageChars;
@@ -45,7 +45,8 @@ final class SourceEventStream implements WebSocket.Listener, AutoCloseable {
     return socket;
   }
 
-  void send(Map<String, Object> message) throws IOException {
+  @Override
+  public void send(Map<String, Object> message) throws IOException {
     try {
       socket().sendText(new String(Json.bytes(message), StandardCharsets.UTF_8), true).join();
     } catch (CompletionException e) {
@@ -53,8 +54,8 @@ final class SourceEventStream implements WebSocket.Listener, AutoCloseable {
     }
   }
 
-  /** Returns the next message, or null if none has arrived. */
-  @Nullable JsonNode poll() throws IOException {
+  @Override
+  public @Nullable JsonNode poll() throws IOException {
     if (!isRequested) {
       isRequested = true;
       socket().request(1);

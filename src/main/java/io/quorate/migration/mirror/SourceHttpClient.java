@@ -22,7 +22,7 @@ import org.springframework.stereotype.Component;
  * presents this member's certificate.
  */
 @Component
-final class SourceHttpClient {
+final class SourceHttpClient implements Source.Connector {
   private static final List<String> KEY_TYPES = List.of("EC", "RSA", "RSASSA-PSS", "EdDSA");
 
   // Object identifiers of extended key usages (RFC 5280).
@@ -36,8 +36,9 @@ final class SourceHttpClient {
     this.https = https;
   }
 
-  SourceCluster source(Mirror mirror) {
-    return new SourceCluster(client(), mirror.from(), mirror.user());
+  @Override
+  public SourceCluster source(Mirror mirror) {
+    return new SourceCluster(client(), mirror.from(), mirror.user(), mirror.origin());
   }
 
   /** Creates the client lazily, because most members never run a mirror. */

@@ -13,8 +13,36 @@ final class StreamMerger {
   private long znodeWatermark = -1;
   private long keyWatermark = -1;
 
-  /** The highest zxid from which a change has been consumed. */
+  /** The highest zxid from which a change or a snapshot has been consumed. */
   private long lastConsumedZxid = -1;
+
+  /** Whether keys are mirrored, and the key feed has caught up since its last snapshot. */
+  private boolean areKeysOrdered;
+
+  StreamMerger(Mirror mirror) {
+    areKeysOrdered = mirror.hasKeys() && mirror.isFollowing();
+    if (mirror.followsZnodes() && !mirror.isFollowing()) {
+      onConsumed(mirror.positionZxid());
+    }
+  }
+
+  void onKeySnapshot() {
+    areKeysOrdered = false;
+  }
+
+  /** Records that the key feed is complete up to {@code zxid}. */
+  void onKeyProgress(long zxid) {
+    advanceKeyWatermark(zxid);
+    if (!areKeysOrdered) {
+      areKeysOrdered = true;
+      onConsumed(zxid);
+    }
+  }
+
+  /** Returns whether the keys are complete, and not at another zxid than complete znodes. */
+  boolean areKeysAligned(Mirror mirror) {
+    return areKeysOrdered && isAtBoundary(mirror);
+  }
 
   void advanceZnodeWatermark(long zxid) {
     znodeWatermark = Math.max(znodeWatermark, zxid);
@@ -36,8 +64,8 @@ final class StreamMerger {
     lastConsumedZxid = Math.max(lastConsumedZxid, zxid);
   }
 
-  boolean canConsumeZnodeChange(long zxid, Mirror mirror) {
-    return hasKeysUpTo(zxid - 1, mirror);
+  boolean canConsumeZnodeChange(long zxid) {
+    return hasKeysUpTo(zxid - 1);
   }
 
   boolean canConsumeKeyChange(long zxid, Mirror mirror) {
@@ -46,7 +74,7 @@ final class StreamMerger {
 
   /** Returns whether no source transaction is partially consumed. */
   boolean isAtBoundary(Mirror mirror) {
-    return hasZnodesUpTo(lastConsumedZxid, mirror) && hasKeysUpTo(lastConsumedZxid, mirror);
+    return hasZnodesUpTo(lastConsumedZxid, mirror) && hasKeysUpTo(lastConsumedZxid);
   }
 
   /** Returns the zxid up to which both streams are consumed, or -1 during a snapshot. */
@@ -61,7 +89,7 @@ final class StreamMerger {
     return znodeWatermark >= zxid || !mirror.followsZnodes();
   }
 
-  private boolean hasKeysUpTo(long zxid, Mirror mirror) {
-    return keyWatermark >= zxid || mirror.keys() != Mirror.KeyPhase.FOLLOWING;
+  private boolean hasKeysUpTo(long zxid) {
+    return keyWatermark >= zxid || !areKeysOrdered;
   }
 }

@@ -10,6 +10,8 @@ import io.quorate.state.Submission.Author;
 import io.quorate.state.mvcc.KeyStep;
 import io.quorate.state.mvcc.KeyStepApplier;
 import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Lifetime;
+import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.List;
@@ -208,7 +210,33 @@ final class CommandDispatcher {
           invalid.contains(op) ? executeInvalid(znode) : znodes.apply(znode);
       case Command.Count count -> new CounterApplier(context, znodes).apply(count);
       case Command.Done done -> new QueueApplier(context, znodes).complete(done);
+      case Command.SetLifetime set -> execute(set);
     };
+  }
+
+  private Outcome execute(Command.SetLifetime set) {
+    ZPath path = set.path();
+    if (!context.author().equals(Author.CLUSTER)) {
+      return Rejections.noAuth(path, "change the lifetime of");
+    }
+    Znode node = context.find(path);
+    if (node == null) {
+      return Rejections.noNode(path);
+    }
+    if (node.isEphemeral() || set.lifetime() instanceof Lifetime.Ephemeral) {
+      return Rejected.of(ErrorCode.BADARGUMENTS, path, "an ephemeral znode keeps its lifetime");
+    }
+    context.replace(
+        path,
+        node,
+        Znode.restore(
+            node.data().orElse(null),
+            node.contentType().orElse(null),
+            node.acl(),
+            set.lifetime(),
+            node.stat(),
+            node.childCreations()));
+    return new Outcome.Updated(path, node.stat());
   }
 
   private Outcome executeInvalid(Command.OfZnode op) {

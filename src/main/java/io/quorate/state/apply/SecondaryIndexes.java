@@ -53,6 +53,9 @@ final class SecondaryIndexes {
   /** Reindexes a znode whose expiry time may have changed or been removed. */
   void replace(ZPath path, Znode before, Znode after) {
     if (!before.isReapable()) {
+      if (after.isReapable()) {
+        reapable = reapable.put(State.Reapable.of(path, after), path);
+      }
       return;
     }
     State.Reapable oldKey = State.Reapable.of(path, before);

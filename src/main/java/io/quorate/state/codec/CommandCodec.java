@@ -311,6 +311,10 @@ final class CommandCodec {
         out.writeSigned(check.version());
       }
       case Command.Read read -> ValueCodec.write(out.writeByte(8), read.path());
+      case Command.SetLifetime set -> {
+        ValueCodec.write(out.writeByte(19), set.path());
+        ValueCodec.write(out, set.lifetime());
+      }
       case Command.Done done -> {
         ValueCodec.write(out.writeByte(12), done.queue());
         out.writeString(done.item()).writeSigned(done.fencingToken());
@@ -501,6 +505,7 @@ final class CommandCodec {
               in.readBoolean() ? Command.CountMode.SET : Command.CountMode.ADD);
       case 14 -> new Command.Advance(ValueCodec.readPath(in), in.readSignedInt());
       case 15 -> new Command.Sequence(ValueCodec.readPath(in), in.readSignedInt());
+      case 19 -> new Command.SetLifetime(ValueCodec.readPath(in), ValueCodec.readLifetime(in));
       default -> throw new MalformedException("unknown command " + kind);
     };
   }

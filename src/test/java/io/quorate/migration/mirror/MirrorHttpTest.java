@@ -9,7 +9,9 @@ import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.security.tls.ReloadingCredentials;
 import io.quorate.server.Coordinator;
+import io.quorate.state.Command;
 import io.quorate.state.State;
+import io.quorate.state.Submission;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -214,6 +216,9 @@ class MirrorHttpTest {
     }
     source.http().put("/znodes/kept?ttl=1h", "1");
     source.http().put("/znodes/leader", "1");
+    for (int i = 0; i < 60; i++) { // more than one command may delete
+      source.http().put("/znodes/users/u" + i + "?parents=true", "1");
+    }
     assertThat(startMirror("/", "/").status()).isEqualTo(202);
     awaitFollowing();
 
@@ -221,6 +226,12 @@ class MirrorHttpTest {
     for (int i = 10; i < 40; i += 2) {
       source.http().delete("/znodes/app/n" + i + "?recursive=true");
     }
+    for (int i = 0; i < 60; i++) {
+      source.http().delete("/znodes/users/u" + i);
+    }
+    source.http().delete("/znodes/users"); // the last child of the root before /zookeeper
+    source.http().put("/znodes/app/brief", "1");
+    source.http().delete("/znodes/app/brief");
     source.http().delete("/znodes/kept");
     source.http().put("/znodes/kept", "2");
     source.http().delete("/znodes/leader");
@@ -249,6 +260,27 @@ class MirrorHttpTest {
     assertThat(standby.http().get("/znodes/leader").status())
         .as("ephemeral on the source")
         .isEqualTo(404);
+    assertThat(standby.http().get("/znodes/users").status()).isEqualTo(404);
+    assertThat(standbyState.find(ZPath.of("/app"))).extracting(Znode::childCreations).isEqualTo(31);
+  }
+
+  @Test
+  void configuredQueueIsNoContainerOnTheStandby() {
+    assertThat(startMirror("/", "/").status()).isEqualTo(202);
+    awaitFollowing();
+
+    source
+        .member
+        .coordinator()
+        .submit(
+            Submission.of(
+                Submission.Author.ANYONE, new Command.SetQueue(ZPath.of("/jobs"), 3, null, 0)))
+        .join();
+    standby.http().post("/mirror/promote", "");
+
+    assertThat(standby.bean(Coordinator.class).state().find(ZPath.of("/jobs")))
+        .extracting(Znode::lifetime)
+        .isEqualTo(Lifetime.PERSISTENT);
   }
 
   @Test

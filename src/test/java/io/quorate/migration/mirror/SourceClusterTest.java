@@ -24,7 +24,7 @@ class SourceClusterTest {
         HttpClient client = HttpClient.newHttpClient()) {
       URI address = SourceCluster.parseUrl("HTTP://127.0.0.1:" + server.port + "/quorate/");
 
-      String id = new SourceCluster(client, address, "").clusterId();
+      String id = new SourceCluster(client, address, "", Origin.UNKNOWN).clusterId();
 
       assertThat(id).isEqualTo(server.replicator().membership().clusterId());
     }

@@ -17,6 +17,7 @@ import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -67,6 +68,25 @@ class MirroredTreeTest {
     assertThat(
             applyAsCluster(new Command.Multi(List.of(create(MirroredTree.MIRROR, "/copy\nrest")))))
         .isInstanceOf(Outcome.MultiResult.class);
+  }
+
+  @Test
+  void onlyTheClusterChangesALifetimeInPlace() {
+    ZPath path = ZPath.of("/lease");
+    applyAsClient(create(path, ""));
+    var set = new Command.SetLifetime(path, new Lifetime.Ttl(5));
+
+    assertThat(applyAsClient(set).isRejection()).isTrue();
+    assertThat(
+            applyAsCluster(new Command.SetLifetime(path, new Lifetime.Ephemeral(1))).isRejection())
+        .isTrue();
+    assertThat(state.reapable().size()).isZero();
+    applyAsCluster(set);
+
+    assertThat(state.find(path)).extracting(Znode::lifetime).isEqualTo(set.lifetime());
+    assertThat(state.reapable().size()).isOne();
+    applyAsCluster(new Command.SetLifetime(path, Lifetime.PERSISTENT));
+    assertThat(state.reapable().size()).isZero();
   }
 
   private static void assertRejectedAsReadOnly(Outcome outcome) {

@@ -475,6 +475,7 @@ final class NaiveModel {
       }
       case Command.Done done -> throw new IllegalArgumentException(done.toString());
       case Command.Count count -> throw new IllegalArgumentException(count.toString());
+      case Command.SetLifetime set -> throw new IllegalArgumentException(set.toString());
       case Command.Advance advance -> throw new IllegalArgumentException(advance.toString());
       case Command.Sequence sequence -> {
         String path = sequence.path().toString();

@@ -1,0 +1,406 @@
+package io.quorate.migration.mirror;
+
+import io.quorate.member.NewClusterDirectory;
+import io.quorate.migration.mirror.MirrorSchemas.MirrorStatus;
+import io.quorate.migration.mirror.MirrorSchemas.PromotedMirror;
+import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.server.Clock;
+import io.quorate.server.Consistency;
+import io.quorate.server.Coordinator;
+import io.quorate.server.IndeterminateException;
+import io.quorate.server.LeaderRpc;
+import io.quorate.server.NotAppliedException;
+import io.quorate.server.QuorateServer;
+import io.quorate.server.WriteResult;
+import io.quorate.server.cluster.ClusterAdmin;
+import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
+import io.quorate.state.MirroredTree;
+import io.quorate.state.Outcome;
+import io.quorate.state.Precondition;
+import io.quorate.state.State;
+import io.quorate.state.Submission;
+import io.quorate.state.Submission.Author;
+import io.quorate.state.mvcc.KeyStep;
+import io.quorate.state.rules.Rules;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Lifetime;
+import io.quorate.state.tree.ZPath;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Starts, reports, resyncs, promotes and stops the mirror, on any member of the standby. The
+ * methods block, and throw a {@link Problem} for the operator. Thread-safe.
+ */
+final class MirrorService {
+  private static final long PROMOTION_WAIT_MS = 5_000;
+  private static final long PROMOTION_POLL_MS = 50;
+
+  /** The ACL of the mirror znode. It contains the source's password, so no client may read it. */
+  private static final Acl NO_ACCESS_ACL =
+      new Acl(List.of(new Acl.Entry(Acl.READ, "digest", "mirror:nobody")));
+
+  private static final Command.Op DELETE_MIRROR =
+      new Command.Delete(MirroredTree.MIRROR, Precondition.NONE);
+
+  private final Coordinator coordinator;
+  private final ClusterAdmin cluster;
+  private final Clock clock;
+  private final Source.Connector sources;
+  private final Waiter waiter;
+
+  /** The key revision at which a promoted standby continues. */
+  enum NextRevision {
+    CONSECUTIVE,
+    /** Above every revision that the source may have assigned. */
+    BUMPED
+  }
+
+  MirrorService(QuorateServer server, Source.Connector sources, Waiter waiter) {
+    this.coordinator = server.coordinator();
+    this.cluster = server.cluster();
+    this.clock = server.clock();
+    this.sources = sources;
+    this.waiter = waiter;
+  }
+
+  MirrorStatus start(Mirror unbound) {
+    Mirror requested = unbound.withOrigin(fetchOrigin(unbound));
+    State state = linearizableState();
+    if (MirroredTree.root(state).isPresent()) {
+      throw conflict("this cluster already has a mirror; promote or delete it first");
+    }
+    requireEmpty(state, requested.into());
+    Optional<String> keysReason = keysExcludedReason(requested, state);
+    Mirror mirror =
+        keysReason.isEmpty() ? requested.withKeyPhase(Mirror.KeyPhase.COPYING) : requested;
+    requireNoRuleLoss(mirror, state.rules());
+    var ops = new ArrayList<Command.Op>();
+    ops.add(creation(mirror, state));
+    if (state.find(mirror.into()) == null) {
+      ops.add(
+          new Command.Put(
+              mirror.into(),
+              Bytes.EMPTY,
+              null,
+              Precondition.ABSENT,
+              Acl.OPEN,
+              Lifetime.PERSISTENT,
+              Command.Parents.CREATED));
+    }
+    WriteResult result =
+        submit(
+            mirror.hasKeys()
+                ? new Command.KeySteps(ops, List.of(new KeyStep.RequireEmpty()))
+                : new Command.Multi(ops));
+    try {
+      // Check again: a client may have written there before the subtree became read-only.
+      requireEmpty(result.state(), mirror.into());
+    } catch (Problem e) {
+      submit(removal(mirror, List.of(new KeyStep.AbortLoad())));
+      throw e;
+    }
+    JsonNode status = Json.MAPPER.createObjectNode().put("keysReason", keysReason.orElse(""));
+    return statusDocument(mirror, result.state(), status);
+  }
+
+  private static Command.Op creation(Mirror mirror, State state) {
+    return new Command.Create(
+        MirroredTree.MIRROR.parent(),
+        MirroredTree.MIRROR.name(),
+        Command.Naming.EXACT,
+        mirror.serialize(state.level()),
+        MirroredTree.CONTENT_TYPE,
+        NO_ACCESS_ACL,
+        Lifetime.PERSISTENT,
+        Command.Parents.REQUIRED);
+  }
+
+  /** Returns why the new mirror cannot include keys, or empty if it can. */
+  private Optional<String> keysExcludedReason(Mirror mirror, State state) {
+    Optional<String> reason = KeyMirroringReasons.unsupportedReason(mirror, state);
+    try {
+      reason = reason.isPresent() ? reason : sources.source(mirror).keysUnavailableReason();
+    } catch (IOException e) {
+      throw new Problem(
+          502, "CONNECTIONLOSS", mirror.from() + " did not respond to the key feed request");
+    }
+    if (reason.isEmpty() && !state.keys().isEmpty()) {
+      throw conflict(KeyMirroringReasons.NOT_EMPTY);
+    }
+    return reason;
+  }
+
+  /** Rejects a mirror that would remove a rule of this cluster, and so might unmask a secret. */
+  private void requireNoRuleLoss(Mirror mirror, Rules local) {
+    try {
+      Optional<JsonNode> source =
+          local.isEmpty() ? Optional.empty() : sources.source(mirror).rules();
+      if (source.isEmpty()) {
+        return;
+      }
+      for (Command change : MirroredRules.changes(mirror, source.get(), local)) {
+        if (change instanceof Command.OfRules rules && local.at(rules.scope()) != null) {
+          throw conflict(
+              "the mirror would replace this cluster's rules on "
+                  + rules.scope()
+                  + ": set them on the source too, or delete them here");
+        }
+      }
+    } catch (IOException e) {
+      throw new Problem(502, "CONNECTIONLOSS", mirror.from() + " did not provide usable rules");
+    }
+  }
+
+  /** Returns the cluster that is now at the source's address. */
+  private Origin fetchOrigin(Mirror mirror) {
+    String clusterId;
+    try {
+      clusterId = sources.source(mirror).head().clusterId();
+    } catch (IOException e) {
+      throw new Problem(
+          502,
+          "CONNECTIONLOSS",
+          mirror.from() + " did not respond as a Quorate cluster that has a majority");
+    }
+    if (clusterId.equals(coordinator.clusterId())) {
+      throw Problem.badArguments("\"from\" must be a Quorate cluster other than this one");
+    }
+    return Origin.of(clusterId);
+  }
+
+  private static void requireEmpty(State state, ZPath into) {
+    state
+        .tree()
+        .forEachBelow(
+            into,
+            null,
+            (path, node) -> {
+              if (MirroredTree.isMirrored(into, path)) {
+                throw conflict("the target " + into + " is not empty: it contains " + path);
+              }
+              return true;
+            });
+  }
+
+  private static Problem conflict(String detail) {
+    return new Problem(409, "CONFLICT", detail);
+  }
+
+  MirrorStatus status() {
+    requireMirror(coordinator.state());
+    JsonNode status = leaderStatus();
+    State state = coordinator.state();
+    return statusDocument(requireMirror(state), state, status);
+  }
+
+  /**
+   * Starts over from the cluster that is now at the source's address, and writes the differences.
+   */
+  MirrorStatus resync() {
+    Mirror old = requireMirror(linearizableState());
+    Origin origin = fetchOrigin(old);
+    State state = linearizableState();
+    Mirror current = requireMirror(state);
+    if (!current.from().equals(old.from())) {
+      throw concurrentChange();
+    }
+    Mirror mirror =
+        Mirror.initial(current.from(), current.path(), current.into(), current.user())
+            .withOrigin(origin)
+            .withKeyPhase(current.hasKeys() ? Mirror.KeyPhase.COPYING : current.keys());
+    // A new znode is a new mirror to the leader, which therefore discards its progress.
+    WriteResult result = submit(new Command.Multi(List.of(DELETE_MIRROR, creation(mirror, state))));
+    return statusDocument(mirror, result.state(), Json.MAPPER.createObjectNode());
+  }
+
+  void stop() {
+    submit(removal(requireMirror(coordinator.state()), List.of(new KeyStep.AbortLoad())));
+  }
+
+  PromotedMirror promote(NextRevision nextRevision) {
+    State before = linearizableState();
+    Mirror mirror = requireMirror(before);
+    if (nextRevision == NextRevision.BUMPED && !mirror.hasKeys()) {
+      throw Problem.badArguments(
+          "this mirror does not include keys: omit " + MirrorApi.BUMP_REVISION);
+    }
+    OptionalLong sourceZxid = awaitCatchUp(mirror);
+    boolean hasRulesAndPurges = sourceZxid.isPresent() && tryCopyRulesAndPurges();
+    JsonNode status = leaderStatus();
+    State state = linearizableState();
+    mirror = requireMirror(state);
+    if (Mirror.id(state) != Mirror.id(before)) {
+      throw concurrentChange();
+    }
+    Command removal = removal(mirror, finalKeySteps(state, nextRevision));
+    WriteResult result =
+        submit(promotion(removal, Math.max(replicatedZxid(mirror, status), sourceZxid.orElse(0))));
+    Mirror last = removedMirror(result); // replication has continued until then
+    long replicatedZxid = replicatedZxid(last, status);
+    MirrorStatus document = statusDocument(last, result.state(), status);
+    boolean isLossKnown = hasRulesAndPurges && last.isFollowing();
+    return new PromotedMirror(
+        Json.hex(replicatedZxid),
+        document.phase(),
+        last.keys() == Mirror.KeyPhase.COPYING ? "incomplete" : document.keys(),
+        document.revision(),
+        document.keysReason(),
+        isLossKnown ? Math.max(0, sourceZxid.getAsLong() - replicatedZxid) : null);
+  }
+
+  /**
+   * Waits briefly for the mirror to catch up with the source's latest zxid, and returns that zxid.
+   * Empty if the source does not respond, or if its zxids are not those of the replicated writes.
+   */
+  private OptionalLong awaitCatchUp(Mirror initial) {
+    long knownZxid = replicatedZxid(initial, leaderStatus());
+    Source.Head head;
+    try {
+      head = sources.source(initial).head();
+    } catch (IOException e) {
+      return OptionalLong.empty(); // a failover must not depend on the source
+    }
+    long deadlineMs = clock.monotonicMs() + PROMOTION_WAIT_MS;
+    while (true) {
+      JsonNode status = leaderStatus();
+      Mirror mirror = requireMirror(coordinator.state());
+      Origin origin = mirror.origin().merge(Origin.read(status));
+      boolean isOrigin = origin.equals(Origin.of(head.clusterId())) && head.zxid() >= knownZxid;
+      if (origin.isKnown() && !isOrigin
+          || mirror.isFollowing() && isOrigin && replicatedZxid(mirror, status) >= head.zxid()
+          || clock.monotonicMs() >= deadlineMs) {
+        return isOrigin ? OptionalLong.of(head.zxid()) : OptionalLong.empty();
+      }
+      waiter.sleep(PROMOTION_POLL_MS);
+    }
+  }
+
+  /** The mirror only polls for these, so they can be behind the replicated zxid. */
+  private boolean tryCopyRulesAndPurges() {
+    State state = linearizableState();
+    Mirror mirror = requireMirror(state);
+    if (state.level() < FormatLevel.RULES) {
+      return true;
+    }
+    var commands = new ArrayList<Command>();
+    try {
+      Source source = sources.source(mirror);
+      Optional<JsonNode> rules = source.rules();
+      if (rules.isPresent()) {
+        commands.addAll(MirroredRules.changes(mirror, rules.get(), state.rules()));
+      }
+      for (JsonNode purge :
+          source.purges(mirror.purgeZxid()).orElseGet(Json.MAPPER::createArrayNode)) {
+        MirroredPurges.toCommand(mirror, purge).ifPresent(commands::add);
+      }
+      boolean isComplete = true;
+      for (Command command : commands) {
+        isComplete &= !trySubmit(command).outcome().isRejection();
+      }
+      return isComplete;
+    } catch (IOException | NotAppliedException | IndeterminateException e) {
+      return false;
+    }
+  }
+
+  /** A bump also drops the history. */
+  private List<KeyStep> finalKeySteps(State state, NextRevision nextRevision) {
+    return List.of(
+        switch (nextRevision) {
+          case CONSECUTIVE -> new KeyStep.AbortLoad();
+          case BUMPED ->
+              new KeyStep.Loaded(
+                  NewClusterDirectory.revisionAfterLoss(state.keys().revision(), clock.wallMs()),
+                  OptionalLong.empty());
+        });
+  }
+
+  /** Raises the zxid above the source's. A failover must also work during a rolling upgrade. */
+  private Command promotion(Command removal, long sourceZxid) {
+    State state = coordinator.state();
+    long known = Math.max(state.zxid(), sourceZxid);
+    return state.level() < FormatLevel.PROMOTION
+        ? removal
+        : new Command.Promote(NewClusterDirectory.zxidAfterLoss(known, clock.wallMs()), removal);
+  }
+
+  private static Command removal(Mirror mirror, List<KeyStep> finalSteps) {
+    List<Command.Op> ops = List.of(new Command.Read(MirroredTree.MIRROR), DELETE_MIRROR);
+    return mirror.hasKeys() ? new Command.KeySteps(ops, finalSteps) : new Command.Multi(ops);
+  }
+
+  private static Mirror removedMirror(WriteResult removal) {
+    var found = (Outcome.Found) ((Outcome.MultiResult) removal.outcome()).results().getFirst();
+    return Mirror.parse(Objects.requireNonNull(found.data()));
+  }
+
+  private static long replicatedZxid(Mirror mirror, JsonNode status) {
+    return Math.max(mirror.zxid(), status.path("zxid").asLong(0));
+  }
+
+  /** Fetches the leader's {@link MirrorProgress}, which is empty if it is another mirror's. */
+  private JsonNode leaderStatus() {
+    try {
+      JsonNode status = Json.parse(waiter.join(cluster.callLeader(LeaderRpc.MIRROR_STATUS)));
+      long id = Mirror.id(coordinator.state());
+      return status.path("mirrorId").asLong(id) == id ? status : Json.MAPPER.createObjectNode();
+    } catch (RuntimeException e) {
+      return Json.MAPPER.createObjectNode().put("problem", "no response from the leader");
+    }
+  }
+
+  private static MirrorStatus statusDocument(Mirror mirror, State state, JsonNode status) {
+    String problem = status.path("problem").asString("");
+    return new MirrorStatus(
+        mirror.from().toString(),
+        mirror.path().toString(),
+        mirror.into().toString(),
+        mirror.isFollowing() ? "following" : "copying",
+        Json.hex(replicatedZxid(mirror, status)),
+        mirror.hasKeys() ? "mirrored" : "not mirrored",
+        mirror.hasKeys() ? state.keys().revision() : null,
+        mirror.hasKeys() ? null : keysReason(mirror, state, status),
+        status.has("lagMs") ? status.path("lagMs").asLong() : null,
+        problem.isEmpty() ? null : problem);
+  }
+
+  private static String keysReason(Mirror mirror, State state, JsonNode status) {
+    String reason = status.path("keysReason").asString("");
+    return KeyMirroringReasons.unsupportedReason(mirror, state)
+        .orElse(reason.isEmpty() ? "the source has not provided a key feed" : reason);
+  }
+
+  private static Mirror requireMirror(State state) {
+    return Mirror.of(state)
+        .orElseThrow(() -> new Problem(404, "NONODE", "this cluster has no mirror"));
+  }
+
+  private State linearizableState() {
+    return waiter.join(coordinator.read(Consistency.LINEARIZABLE));
+  }
+
+  private WriteResult trySubmit(Command command) {
+    return waiter.join(coordinator.submit(Submission.of(Author.CLUSTER, command)));
+  }
+
+  private WriteResult submit(Command command) {
+    WriteResult result = trySubmit(command);
+    if (result.outcome().isRejection()) {
+      throw concurrentChange();
+    }
+    return result;
+  }
+
+  private static Problem concurrentChange() {
+    return conflict("the mirror was started or stopped concurrently; check GET /mirror");
+  }
+}

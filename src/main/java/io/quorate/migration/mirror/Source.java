@@ -1,0 +1,68 @@
+package io.quorate.migration.mirror;
+
+import io.quorate.state.tree.ZPath;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/** The requests that a standby sends to its source cluster. Thread-safe. */
+interface Source {
+  String NO_MAJORITY = "the source cluster cannot reach a majority of its members";
+
+  /** Creates the clients of sources. */
+  interface Connector {
+    /** Returns a client that rejects responses from a cluster other than the mirror's origin. */
+    Source source(Mirror mirror);
+  }
+
+  /** The cluster at the source's address, and its latest zxid, confirmed by a majority. */
+  record Head(String clusterId, long zxid) {}
+
+  /** A stream from the source. Confined to one thread. */
+  interface Stream<T> extends Closeable {
+    /** Returns the next message, or null if none has arrived. */
+    @Nullable T poll() throws IOException;
+  }
+
+  /** A watch on the source's WebSocket. */
+  interface Events extends Stream<JsonNode> {
+    void send(Map<String, Object> message) throws IOException;
+  }
+
+  /** Fetches the head of any cluster. Fails while that cluster has no majority. */
+  Head head() throws IOException;
+
+  /** Fetches the source's latest zxid. Fails while the source has no majority. */
+  CompletableFuture<Long> latestZxid();
+
+  /** Fetches the source's rules; empty if it predates rules or may not serve them. */
+  Optional<JsonNode> rules() throws IOException;
+
+  /** Fetches the source's purges after a zxid; empty if it predates them or may not serve them. */
+  Optional<JsonNode> purges(long afterZxid) throws IOException;
+
+  /** Returns why the source cannot provide keys, or empty if it can. */
+  Optional<String> keysUnavailableReason() throws IOException;
+
+  /**
+   * Opens the source's {@link KeyFeed}.
+   *
+   * @param revision this cluster's current revision, or 0 for a snapshot
+   * @param maxDataBytes this cluster's maximum data size, which limits the size of a message
+   * @param onArrival called when the stream has a new message or an error to deliver
+   */
+  Stream<KeyFeed.Frame> openKeyFeed(
+      long revision, long digest, int maxDataBytes, Runnable onArrival) throws IOException;
+
+  /**
+   * Subscribes to the source's znode events. See {@link #openKeyFeed} for the last parameters.
+   *
+   * @param since the position after which to resume, or empty to start with a snapshot
+   */
+  Events subscribe(ZPath path, String since, int maxDataBytes, Runnable onArrival)
+      throws IOException;
+}
