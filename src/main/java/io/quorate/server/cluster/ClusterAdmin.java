@@ -221,11 +221,6 @@ public final class ClusterAdmin {
     return replicator().leadership().localLeader();
   }
 
-  /** Whether stopping this member now would cost a cluster of 3 or more voters its quorum. */
-  public boolean isNeededForQuorum() {
-    return statusTable.isNeededForQuorum(replicator().membership());
-  }
-
   /**
    * Tells the peers that this member is about to stop, and returns whether it may. Must be polled
    * until the result is {@link StopIntent#STOPPING}. The request lapses 10 s after the last poll.

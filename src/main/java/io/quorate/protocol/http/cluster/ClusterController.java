@@ -21,6 +21,7 @@ import io.quorate.server.NotAppliedException;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.cluster.ClusterAdmin.MemberView;
 import io.quorate.server.cluster.MemberStatusTable;
+import io.quorate.server.cluster.StopIntent;
 import io.quorate.server.limit.HeapUsage;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.LinkedHashMap;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
@@ -67,7 +69,7 @@ class ClusterController implements ClusterApi {
   public Response awaitSafeToStop(HttpServletRequest request) {
     if (cluster.view().members().size() >= 3
         && !awaitNotNeeded(
-            cluster::isNeededForQuorum,
+            cluster::pollStop,
             () -> !longPoll.isRunning() || LimitedHttpProtocol.isNearLimit(request),
             RequestThread::sleep)) {
       throw new NotAppliedException(
@@ -83,16 +85,16 @@ class ClusterController implements ClusterApi {
    * least that long unless it is cancelled.
    */
   static boolean awaitNotNeeded(
-      BooleanSupplier isNeeded, BooleanSupplier isCancelled, LongConsumer sleep) {
+      Supplier<StopIntent> poll, BooleanSupplier isCancelled, LongConsumer sleep) {
     for (long waitedMs = 0;
         waitedMs < MAX_STOP_WAIT_MS && !isCancelled.getAsBoolean();
         waitedMs += STOP_POLL_MS) {
-      if (waitedMs > MemberStatusTable.MAX_REPORT_AGE_MS && !isNeeded.getAsBoolean()) {
+      if (poll.get() == StopIntent.STOPPING && waitedMs > MemberStatusTable.MAX_REPORT_AGE_MS) {
         return true;
       }
       sleep.accept(STOP_POLL_MS);
     }
-    return !isNeeded.getAsBoolean();
+    return poll.get() != StopIntent.WAITING;
   }
 
   private Response clusterResponse(ClusterAdmin.View view, int status) {

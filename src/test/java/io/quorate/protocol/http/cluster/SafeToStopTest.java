@@ -2,6 +2,7 @@ package io.quorate.protocol.http.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.server.cluster.StopIntent;
 import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +29,8 @@ class SafeToStopTest {
 
   private boolean await(LongPredicate isNeededAt) {
     return ClusterController.awaitNotNeeded(
-        () -> isNeededAt.test(nowMs), () -> false, ms -> nowMs += ms);
+        () -> isNeededAt.test(nowMs) ? StopIntent.WAITING : StopIntent.STOPPING,
+        () -> false,
+        ms -> nowMs += ms);
   }
 }
