@@ -1,4 +1,13 @@
 {{- $name := include "quorate.fullname" . }}
+{{- $settings := deepCopy (default dict .Values.settings) }}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $hasFormed := and .Release.IsUpgrade (or (not $live) (dig "status" "readyReplicas" 0 $live)) }}
+{{- $hasFormed = or $hasFormed (dig "metadata" "annotations" "quorate.io/formed" "" (lookup "v1" "ConfigMap" .Release.Namespace $name)) }}
+{{- /* A sole voter rejects the setting, and its pod may restart with this ConfigMap while the cluster grows. */}}
+{{- $isCluster := and (gt (int .Values.members) 1) (gt (int (dig "spec" "replicas" 2 $live)) 1) }}
+{{- if and $hasFormed $isCluster (not (hasKey $settings "quorate.bootstrap")) }}
+{{- $_ := set $settings "quorate.bootstrap" false }}{{/* members that have all lost their volumes must not form an empty cluster */}}
+{{- end }}
 # Each configuration key becomes an environment variable, in upper case and with _ for dots and hyphens.
 apiVersion: v1
 kind: ConfigMap
@@ -6,8 +15,12 @@ metadata:
   name: {{ $name }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
+  {{- if $hasFormed }}
+  annotations:
+    quorate.io/formed: "true" # for upgrades while no pod is ready
+  {{- end }}
 data:
-  {{- range $key, $value := .Values.settings }}
+  {{- range $key, $value := $settings }}
   {{- if kindIs "slice" $value }}
   {{- $value = join "," $value }}
   {{- else if not (kindIs "string" $value) }}

@@ -12,6 +12,13 @@
 {{- if hasKey .Values.settings "management.server.port" }}
 {{- fail "management.server.port would move the probes and metrics away from port 8080: remove it from settings" }}
 {{- end }}
+{{- $pathDefaults := dict "server.servlet.contextpath" "" "spring.mvc.servlet.path" "" "management.endpoints.web.basepath" "/actuator" }}
+{{- range $key, $value := .Values.settings }}
+{{- $known := replace "-" "" $key }}
+{{- if and (hasKey $pathDefaults $known) (ne (trimSuffix "/" (toString $value)) (get $pathDefaults $known)) }}
+{{- fail (printf "%s would move the paths of the probes: remove it from settings" $key) }}
+{{- end }}
+{{- end }}
 {{- include "quorate.checkScaling" . }}
 {{- include "quorate.checkRollout" . }}
 apiVersion: apps/v1

@@ -187,10 +187,28 @@ class HelmChartTest {
   @CsvSource({
     "settings.quorate\\.etcd\\.port=0, needs a fixed port",
     "settings.management\\.server\\.port=9090, remove it from settings",
+    "settings.server\\.servlet\\.context-path=/quorate, would move the paths of the probes",
+    "settings.management\\.endpoints\\.web\\.base-path=/m, would move the paths of the probes",
     "'image.repository=q@sha256:ab,image.tag=v1', already contains a digest"
   })
   void valuesThatCannotWorkAreRejectedWithARemedy(String values, String remedy) throws Exception {
     assertThat(template(values, 1)).contains(remedy);
+  }
+
+  @Test
+  void upgradedClusterDoesNotBootstrapAgain() throws Exception {
+    String installed = render("");
+
+    String upgraded = template("", 0, "--is-upgrade");
+
+    assertThat(installed).doesNotContain("QUORATE_BOOTSTRAP");
+    assertThat(upgraded).contains("QUORATE_BOOTSTRAP: \"false\"");
+    assertThat(upgraded.substring(upgraded.indexOf("kind: StatefulSet")))
+        .as("no pod restarts")
+        .isEqualTo(installed.substring(installed.indexOf("kind: StatefulSet")));
+    assertThat(template("members=1", 0, "--is-upgrade")).doesNotContain("QUORATE_BOOTSTRAP");
+    assertThat(template("settings.quorate\\.bootstrap=true", 0, "--is-upgrade"))
+        .contains("QUORATE_BOOTSTRAP: \"true\"");
   }
 
   @Test
@@ -220,9 +238,10 @@ class HelmChartTest {
   }
 
   /** Rendering calls no server; the kubeconfig keeps helm away from the developer's clusters. */
-  private static String template(String values, int status) throws Exception {
+  private static String template(String values, int status, String... options) throws Exception {
     var command = new ArrayList<>(List.of("helm", "template", "quorate", CHART.toString()));
     command.addAll(List.of("--namespace=shop", "--kubeconfig=" + kubeconfig));
+    command.addAll(List.of(options));
     if (!values.isEmpty()) {
       command.addAll(List.of("--set", values));
     }
