@@ -54,6 +54,8 @@ export class Client extends EventTarget {
   #metrics = 'actuator/prometheus';
   #staleUntil = 0;
   #stale = false;
+  /** The newest state that the page has seen. Behind a load balancer, the next member may lag. */
+  #seen = { clusterId: null, zxid: 0n };
   /** Whether the token has been refused since its caller signed in: it has expired. */
   isRefused = false;
   /** Whether the caller may change the cluster. */
@@ -202,14 +204,16 @@ export class Client extends EventTarget {
   }
 
   /**
-   * Reads JSON. When no quorum answers, the member's own state is shown instead, and said to be so.
+   * Reads JSON. When no quorum answers, the member's own state is shown instead, and said to be so,
+   * unless it is older than one that the page has seen.
    *
    * @return `{document, headers}`
    */
   async read(target, { signal } = {}) {
-    const local = `${target}${target.includes('?') ? '&' : '?'}consistency=local`;
+    const readLocally = () => this.#ask('GET', `${target}${target.includes('?') ? '&' : '?'}consistency=session`,
+      { signal, headers: { 'Quorate-Min-Zxid': toHex(this.#seen.zxid) } });
     if (Date.now() < this.#staleUntil) {
-      return this.#ask('GET', local, { signal });
+      return readLocally();
     }
     try {
       const answer = await this.#ask('GET', target, { signal });
@@ -221,7 +225,14 @@ export class Client extends EventTarget {
       }
       this.#staleUntil = Date.now() + STALE_FOR_MS;
       this.#say(true);
-      return this.#ask('GET', local, { signal });
+      return readLocally();
+    }
+  }
+
+  /** Raises the lower bound of reads without a quorum. Another cluster ID resets it. */
+  saw(zxid, clusterId = this.#seen.clusterId) {
+    if (zxid && (clusterId !== this.#seen.clusterId || BigInt(zxid) > this.#seen.zxid)) {
+      this.#seen = { clusterId, zxid: BigInt(zxid) };
     }
   }
 
@@ -284,10 +295,13 @@ export class Client extends EventTarget {
 
   async #request(method, target, { headers, ...request }, quorate = this.#quorate) {
     try {
-      return await quorate.request(method, `/${target}`, {
+      const answer = await quorate.request(method, `/${target}`, {
         tries: 1, timeout: LONGEST, headers: { Accept: 'application/json', ...headers }, ...request,
       });
+      this.saw(answer.headers.get('Quorate-Zxid'), answer.headers.get('Quorate-Cluster') ?? undefined);
+      return answer;
     } catch (failure) {
+      this.saw(failure.zxid);
       if (quorate === this.#quorate) {
         this.heard(failure);
       }

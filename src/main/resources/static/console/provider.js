@@ -64,7 +64,11 @@ export class Provider {
 
   /** @returns {Promise<Tokens>} */
   async refresh(refreshToken) {
-    const response = await this.#post(await this.#discover(), 'token_endpoint', { grant_type: 'refresh_token', refresh_token: refreshToken });
+    const metadata = await this.#discover();
+    const grant = { grant_type: 'refresh_token', refresh_token: refreshToken };
+    // Entra ID needs the scope. A provider that granted only a part of it rejects it (RFC 6749 §6).
+    const response = await this.#post(metadata, 'token_endpoint', { ...grant, scope: this.#settings.scopes.join(' ') })
+      .catch((failure) => (failure.oauthError === 'invalid_scope' ? this.#post(metadata, 'token_endpoint', grant) : Promise.reject(failure)));
     return tokensOf({ ...response, refresh_token: response.refresh_token ?? refreshToken });
   }
 
@@ -113,7 +117,7 @@ async function send(url, request, remedy = '') {
 
 function errorOf({ error, error_description: description }, status) {
   const message = `the provider responded with ${error ?? `status ${status}`}${description ? ` (${description})` : ''}`;
-  return Object.assign(new Error(message), { isRejection: Boolean(error) && [400, 401, 403].includes(status) });
+  return Object.assign(new Error(message), { oauthError: error, isRejection: Boolean(error) && [400, 401, 403].includes(status) });
 }
 
 function randomSecret() {

@@ -62,6 +62,7 @@ export class Watch extends EventTarget {
   async #read(watch, path, heard, gone) {
     try {
       for await (const { type, ...event } of watch) {
+        this.#client.saw(event.zxid);
         heard({ ...event, event: type });
       }
     } catch (failure) {
