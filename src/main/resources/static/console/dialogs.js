@@ -56,13 +56,15 @@ export function createChild(client, parent, given = '') {
     const line = problemLine();
     const press = el('button', { type: 'submit', class: 'primary', id: 'new-create' }, 'Create');
     const chosen = () => modes.find((radio) => radio.checked).value;
+    const slash = () => name.value.lastIndexOf('/');
+    const parents = () => given !== '' || slash() >= 0;
     const request = () => ({
-      target: target(parent, {
-        name: name.value,
+      target: target(slash() < 0 ? parent : join(parent, name.value.slice(0, slash())), {
+        name: name.value.slice(slash() + 1),
         mode: chosen() === 'persistent' ? undefined : chosen(),
         ttl: chosen() === 'persistent' ? ttl.value.trim() || undefined : undefined,
         sequential: sequential.checked,
-        parents: given !== '',
+        parents: parents(),
       }),
       body: new TextEncoder().encode(value.value),
     });
@@ -72,7 +74,7 @@ export function createChild(client, parent, given = '') {
       const line = curl(client, 'POST', resource, { headers: isEphemeral ? { 'Quorate-Session': '…' } : {}, body });
       return isEphemeral ? [line] : [
         quorate('create', join(parent, name.value), value.value || undefined, chosen() !== 'persistent' && `--mode=${chosen()}`,
-          chosen() === 'persistent' && ttl.value.trim() && `--ttl=${ttl.value.trim()}`, sequential.checked && '--sequential', given !== '' && '--parents'),
+          chosen() === 'persistent' && ttl.value.trim() && `--ttl=${ttl.value.trim()}`, sequential.checked && '--sequential', parents() && '--parents'),
         line];
     });
     const refresh = () => {
@@ -85,7 +87,7 @@ export function createChild(client, parent, given = '') {
     });
     put(form, [
       el('p', { class: 'quiet' }, 'Parent: ', el('bdi', { class: 'mono' }, parent)),
-      field('Name', name),
+      field('Name', name, 'A path such as a/b/c also creates its missing parents.'),
       el('label', { class: 'check' }, sequential, el('span', {}, 'Sequential: append a sequence number to the name')),
       field('Value', value),
       el('fieldset', { class: 'modes' }, el('legend', {}, 'Mode'),
@@ -98,11 +100,12 @@ export function createChild(client, parent, given = '') {
     form.addEventListener('submit', (event) => {
       event.preventDefault();
       attempt(press, line, async () => {
-        if (!name.value && !sequential.checked) {
+        if (!name.value.slice(slash() + 1) && !sequential.checked) {
           throw new Error('A name is required unless the znode is sequential.');
         }
-        if (name.value.includes('/')) {
-          throw new Error('A name cannot contain “/”. Create one level at a time.');
+        // The browser would resolve a dot segment of the URL, and create the znode elsewhere.
+        if (name.value.split('/').slice(0, -1).some((segment) => ['', '.', '..'].includes(segment))) {
+          throw new Error('Enter a path below the parent, such as a/b/c: without a leading “/”, and without “//”, “.” or “..”.');
         }
         const { target: resource, body } = request();
         try {

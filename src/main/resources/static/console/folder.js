@@ -93,7 +93,8 @@ export class Folder {
 
   #draw(rows) {
     // Omit optional columns whose cells are all empty.
-    const columns = COLUMNS.filter(({ isOptional }, i) => !isOptional || rows.some((row) => row[i]));
+    const hasValues = rows.some(([, , size]) => size > 0);
+    const columns = COLUMNS.filter(({ name, isOptional }, i) => (name === 'text' ? hasValues : !isOptional || rows.some((row) => row[i])));
     const shown = rows.slice(0, this.#limit);
     const hasMore = rows.length > shown.length;
     const focused = this.#body.contains(document.activeElement) ? document.activeElement.id : null;

@@ -1,4 +1,4 @@
-/** The locks and queues page: lock holders, hold times, waiters and queue depths. */
+/** The page of locks, elections and queues: lock holders, hold times, waiters, leaders and queue depths. */
 
 import { quorate } from './commands.js';
 import { el, lasting, since } from './dom.js';
@@ -13,16 +13,16 @@ const MAX_WAITER_NAMES = 5;
 export function locksPage(client, page) {
   const content = el('div', { id: 'locks' });
   page.append(
-    el('h1', {}, 'Locks and queues'),
-    el('p', { class: 'lead' }, 'All locks and queues that you have permission to read. CLI: ', el('code', {}, quorate('locks')), ' and ', el('code', {}, quorate('queues'))),
+    el('h1', {}, 'Locks, elections and queues'),
+    el('p', { class: 'lead' }, 'All that you have permission to read. CLI: ', el('code', {}, quorate('locks')), ' and ', el('code', {}, quorate('queues'))),
     content);
   return every(POLL_MS, async () => {
     try {
-      const [{ locks }, { queues }] = await Promise.all([client.status('locks'), client.status('queues')]);
+      const [{ locks }, { groups }, { queues }] = await Promise.all([client.status('locks'), client.status('groups'), client.status('queues')]);
       // Do not redraw while a button is pressed, or the click would be lost.
       if (!content.matches(':has(button:active)')) {
         const focused = content.contains(document.activeElement) && document.activeElement.id;
-        content.replaceChildren(locksCard(client, locks), queuesCard(queues));
+        content.replaceChildren(locksCard(client, locks), electionsCard(groups), queuesCard(queues));
         document.getElementById(focused)?.focus();
       }
     } catch (failure) {
@@ -42,6 +42,15 @@ function locksCard(client, locks) {
         i === 0 && waiting.length > 0 && waiterNames(waiting),
         holder && mayRelease && releaseButton(client, path, holder),
       ]))));
+}
+
+function electionsCard(groups) {
+  return card(`${groups.length.toLocaleString('en')} ${groups.length === 1 ? 'election' : 'elections'}`, null, groups.length === 0
+    ? el('p', { class: 'quiet pad' }, 'No group has members.')
+    : table(['group', 'leader', 'members'], groups.map(({ path, leader, members }) => [
+      pathLink(path),
+      leader ? el('bdi', { class: 'strong' }, leader.id || 'unnamed') : el('span', { class: 'quiet' }, 'none'),
+      waiterNames(members.map(({ id }) => ({ owner: id })))])));
 }
 
 function waiterNames(waiting) {
