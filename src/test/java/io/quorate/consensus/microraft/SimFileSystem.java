@@ -122,7 +122,7 @@ final class SimFileSystem extends FileSystem {
 
   @Override
   public Set<String> supportedFileAttributeViews() {
-    throw new UnsupportedOperationException();
+    return Set.of("basic", "posix");
   }
 
   @Override
