@@ -217,9 +217,13 @@ export interface Znodes {
    * Replaces the data of a znode, or creates the znode and any missing parents. With `version`, the write is a
    * compare-and-set on the data version.
    *
+   * With `ephemeral`, the znode becomes this client's ephemeral znode, whether or not it exists: a restarted service
+   * takes it over from its previous session. Otherwise an existing znode keeps its lifetime.
+   *
    * @returns the new version
+   * @throws {QuorateError} `UNIMPLEMENTED` if the cluster is too old to take over a znode; it has then replaced only the data
    */
-  set(path: string, data: Data, options?: CallOptions & { version?: number; contentType?: string }): Promise<number>;
+  set(path: string, data: Data, options?: CallOptions & { version?: number; ephemeral?: boolean; contentType?: string }): Promise<number>;
   /**
    * Creates a znode and any missing parents.
    *

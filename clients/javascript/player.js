@@ -31,6 +31,7 @@ const commands = {
     const created = await q.create(path, value, { ephemeral: mode === 'ephemeral', sequential: mode === 'sequential' });
     return mode === 'sequential' ? created : 'ok';
   },
+  takeover: (path, value) => q.set(path, value, { ephemeral: true }),
   register: (path, value) => q.create(path, value, { ephemeral: true, sequential: true }),
   delete: (path, how) => q.delete(path, how === 'tree' ? { recursive: true } : { version: how && Number(how) }),
   async stat(path) {

@@ -51,7 +51,7 @@ export class Holding extends Znodes {
 
   /** Ephemeral znodes created by the holder belong to the lock's session, and are deleted with the lock. */
   _owner() {
-    return this.#session.headers;
+    return this.#session;
   }
 
   async release() {

@@ -19,10 +19,14 @@ import { Stopwatch, after, backoffMs, sleep } from './time.js';
  * @typedef {object} Write
  * @property {object[]} then its operations, as in a transaction
  * @property {object[]} [else]
- * @property {object} [owner] the headers of another session, which is to own the ephemeral znodes that the write creates
+ * @property {Session} [owner] another session, which is to own the ephemeral znodes that the write creates
  * @property {number} [withinMs]
  * @property {AbortSignal} [signal]
  */
+
+function isTakeover({ set, mode }) {
+  return set !== undefined && mode === 'ephemeral';
+}
 
 /**
  * Tracks the ephemeral znodes of a client and re-creates them after a session expiry. Every write of the client passes
@@ -52,7 +56,7 @@ export class Presence {
    *
    * @template {{succeeded?: boolean, results?: {path?: string}[]}} Result
    * @param {Write} write
-   * @param {(resolve: (operation: object) => object, request: import('./call.js').Request) => Promise<Result>} send
+   * @param {(resolve: (operation: object) => object, request: import('./call.js').Request, session?: Session) => Promise<Result>} send
    * @returns {Promise<Result>}
    */
   async write(write, send) {
@@ -62,18 +66,19 @@ export class Presence {
     const affected = operations.flatMap((operation) => this.#affected(operation));
     const limits = this.#limits(write);
     if ((!creates || owner) && affected.length === 0) {
-      return send((operation) => operation, { ...limits(), headers: owner });
+      return send((operation) => operation, { ...limits(), headers: owner?.headers }, owner);
     }
     return this.#exclusively(affected, limits, async () => {
       for (;;) {
         // Sending the session makes the write fail instead of replacing an expired ephemeral with a persistent znode.
-        const changed = operations.map(({ set }) => this.#owned.get(set)).filter(Boolean);
+        const changed = operations.map((each) => !isTakeover(each) && this.#owned.get(each.set)).filter(Boolean);
         const session = !owner && (creates || changed.length > 0) ? await this.#open(limits) : undefined;
         try {
           for (const ephemeral of changed) {
             await this.#recreate(ephemeral, limits);
           }
-          return await this.#send(write, session, { ...limits(), headers: owner ?? session?.headers }, send);
+          const sender = owner ?? session;
+          return await this.#send(write, session, { ...limits(), headers: sender?.headers }, (resolve, request) => send(resolve, request, sender));
         } catch (e) {
           if (e?.code !== 'SESSIONEXPIRED' || !session) {
             throw e;
@@ -129,7 +134,9 @@ export class Presence {
 
   #record(operations, session, results) {
     operations.forEach((operation, index) => {
-      if (operation.mode === 'ephemeral' && session) {
+      if (isTakeover(operation) && session) {
+        this.#takeOver(operation.set, session);
+      } else if (operation.mode === 'ephemeral' && session) {
         const { path } = results[index];
         this.#add({ operation: { ...operationJson(operation), parents: true }, firstPath: path, path, session });
       }
@@ -144,6 +151,12 @@ export class Presence {
         }
       }
     });
+  }
+
+  #takeOver(path, session) {
+    const ephemeral = this.#owned.get(path) ?? { operation: { create: path, mode: 'ephemeral', parents: true }, firstPath: path, path, session };
+    this.#forget(ephemeral);
+    this.#add(Object.assign(ephemeral, { session, unconfirmed: undefined }));
   }
 
   #add(ephemeral) {

@@ -1,6 +1,6 @@
 import { Counter } from './counter.js';
 import { bytesOf, operationJson, requireData } from './data.js';
-import { ifAbsent } from './error.js';
+import { QuorateError, ifAbsent } from './error.js';
 import { Queue } from './queue.js';
 import { Stopwatch, limitsOf, milliseconds } from './time.js';
 
@@ -22,6 +22,22 @@ export class Znode {
   }
 }
 
+/**
+ * Writes one of the client's ephemeral znodes, and creates it if it is missing. A mode on an existing znode would take it
+ * back from a client that has taken it over.
+ */
+async function putOwnEphemeral(put) {
+  for (;;) {
+    try {
+      return (await put(undefined, { 'If-Match': '*' }).catch(ifAbsent)) ?? (await put('ephemeral', { 'If-None-Match': '*' }));
+    } catch (e) {
+      if (e?.code !== 'NODEEXISTS') {
+        throw e;
+      }
+    }
+  }
+}
+
 /** Znode operations, shared by the client and by lock holders, whose writes carry a fencing token. */
 export class Znodes {
   #members;
@@ -37,7 +53,7 @@ export class Znodes {
     return {};
   }
 
-  /** Returns the headers of the session that owns new ephemeral znodes; undefined for the client's own session. */
+  /** Returns the session that owns new ephemeral znodes; undefined for the client's own session. */
   _owner() {
     return undefined;
   }
@@ -87,16 +103,23 @@ export class Znodes {
     return names;
   }
 
-  async set(path, data, { version, contentType, ...options } = {}) {
+  async set(path, data, { version, ephemeral = false, contentType, ...options } = {}) {
     requireData(data);
-    const operation = { set: path, data, contentType };
-    const result = await this.#write({ then: [operation] }, options, async (resolve, request) => {
-      const mode = request.headers?.['Quorate-Session'] && 'ephemeral';
-      const response = await this.#send('PUT', '/znodes', request, contentType, {
-        query: { path: resolve(operation).set, version, parents: version === undefined, mode },
-        body: data,
-      });
-      return { version: Number(response.header('Quorate-Version')) };
+    const operation = { set: path, data, contentType, mode: ephemeral ? 'ephemeral' : undefined };
+    const result = await this.#write({ then: [operation] }, options, async (resolve, request, session) => {
+      const begun = new Stopwatch();
+      const put = (mode, condition) =>
+        this.#send('PUT', '/znodes', { ...request, withinMs: request.withinMs - begun.elapsedMs, headers: { ...request.headers, ...condition } }, contentType, {
+          query: { path: resolve(operation).set, version, parents: version === undefined, mode },
+          body: data,
+        });
+      const response = await (session && !ephemeral && version === undefined ? putOwnEphemeral(put) : put(operation.mode));
+      const newVersion = Number(response.header('Quorate-Version'));
+      if (ephemeral && response.headers.get('Quorate-Ephemeral-Owner') !== session.id) {
+        const message = `the cluster replaced the data of ${path} but kept its lifetime: upgrade the cluster, or delete the znode first`;
+        throw new QuorateError('UNIMPLEMENTED', message, { status: response.status, outcome: 'unknown', path });
+      }
+      return { version: newVersion };
     });
     return result.version;
   }

@@ -141,6 +141,15 @@ test('throttling and a full queue keep their codes', async () => {
   }
 });
 
+test('a takeover fails if the member keeps the owner', async () => {
+  const kept = () => json(200, {}, { 'Quorate-Version': '1', 'Quorate-Ephemeral-Owner': '0x9' });
+  const { q } = await client(({ path }) => (path === '/sessions' ? json(201, SESSION) : kept()));
+
+  await assert.rejects(q.set('/me', 'x', { ephemeral: true }), { code: 'UNIMPLEMENTED', outcome: 'unknown' });
+
+  await q.close();
+});
+
 test('an untrusted certificate fails after one round, and nothing was applied', async () => {
   const untrusted = () => Promise.reject(new TypeError('fetch failed', { cause: { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' } }));
   const { q, requests } = await client(untrusted);

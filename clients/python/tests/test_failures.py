@@ -132,6 +132,14 @@ class FailuresTest(unittest.TestCase):
 
                 self.assertEqual(self.failure(lambda: queue.put("x")), (code, "not-applied"))
 
+    def test_takeover_fails_if_the_member_keeps_the_owner(self) -> None:
+        kept = Reply(200, b"{}", (("Quorate-Version", "1"), ("Quorate-Ephemeral-Owner", "0x9")))
+        with FakeMember(in_sequence(session(60_000), kept, Reply(204))) as member:
+            with quorate.connect(member.address) as client:
+                failure = self.failure(lambda: client.set("/me", "x", ephemeral=True))
+
+            self.assertEqual(failure, ("UNIMPLEMENTED", "unknown"))
+
     def test_failed_tls_handshake_fails_fast(self) -> None:
         def respond_without_tls(listener: socket.socket) -> None:
             with listener.accept()[0] as connection:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json as jsonlib
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Callable, Optional, Union
@@ -9,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Callable, Optional, Union
 from ._cache import AsyncCache
 from ._counters import AsyncCounter
 from ._ephemerals import Ephemerals, Operation
-from ._errors import NoNodeError
+from ._errors import NodeExistsError, NoNodeError
 from ._http import Headers, Request, Response
 from ._locks import AsyncHold, Leader, fences, leadership_acquisition, lock_acquisition
 from ._members import JSON, Members, duration, target
@@ -90,16 +91,35 @@ class AsyncClient:
         return int(response.field("stat")["aversion"])
 
     async def set(
-        self, path: str, data: Data, *, version: Optional[int] = None, timeout: Optional[float] = None
+        self,
+        path: str,
+        data: Data,
+        *,
+        version: Optional[int] = None,
+        ephemeral: bool = False,
+        timeout: Optional[float] = None,
     ) -> int:
         body = as_bytes(data)
+        operation = {"set": path, "dataBase64": as_base64(body), "mode": "ephemeral" if ephemeral else None}
 
         async def send(operations: list[Operation], session: Headers, left: float) -> Response:
-            mode = "ephemeral" if session else None
-            resource = target("/znodes", operations[0]["set"], version=version, parents=version is None, mode=mode)
-            return await self._write(Request("PUT", resource, body, session), left)
+            deadline = Deadline(left)
 
-        response = await self._ephemerals.write([{"set": path, "dataBase64": as_base64(body)}], timeout, send)
+            async def put(mode: Optional[str], *condition: tuple[str, str]) -> Response:
+                resource = target("/znodes", operations[0]["set"], version=version, parents=version is None, mode=mode)
+                return await self._write(Request("PUT", resource, body, [*session, *condition]), deadline.left)
+
+            if ephemeral:
+                return await put("ephemeral")
+            if not session or version is not None:
+                return await put(None)
+            while True:  # A mode on an existing znode would take it back from a client that has taken it over.
+                with contextlib.suppress(NoNodeError):
+                    return await put(None, ("If-Match", "*"))
+                with contextlib.suppress(NodeExistsError):
+                    return await put("ephemeral", ("If-None-Match", "*"))
+
+        response = await self._ephemerals.write([operation], timeout, send)
         return int(response.header("Quorate-Version"))
 
     async def create(

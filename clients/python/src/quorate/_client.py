@@ -73,12 +73,24 @@ class Client:
         """Replaces the ACL and returns the new `Stat.aversion`. With ``version``, only if it still has that value."""
         return run(self._async.set_acl(path, acl, version=version, timeout=timeout))
 
-    def set(self, path: str, data: Data, *, version: Optional[int] = None, timeout: Optional[float] = None) -> int:
+    def set(
+        self,
+        path: str,
+        data: Data,
+        *,
+        version: Optional[int] = None,
+        ephemeral: bool = False,
+        timeout: Optional[float] = None,
+    ) -> int:
         """Replaces the data of a znode, or creates the znode and any missing parents. Returns the new version.
 
         With ``version``, the write is a compare-and-set: it raises `BadVersionError` if the znode has another version.
+
+        With ``ephemeral``, the znode becomes this client's ephemeral znode, whether or not it exists: a restarted
+        service takes it over from its previous session. A cluster that is too old for that replaces only the data, and
+        the call fails with the code ``UNIMPLEMENTED``. Without ``ephemeral``, an existing znode keeps its lifetime.
         """
-        return run(self._async.set(path, data, version=version, timeout=timeout))
+        return run(self._async.set(path, data, version=version, ephemeral=ephemeral, timeout=timeout))
 
     def create(
         self,

@@ -9,7 +9,7 @@ import os
 from collections.abc import AsyncIterator, Awaitable, Sequence
 from typing import Any, Callable, Optional
 
-from ._errors import QuorateError, UnavailableError, closed_error, not_sent
+from ._errors import QuorateError, UnavailableError, UnknownOutcomeError, closed_error, not_sent
 from ._http import Headers, Request, Response
 from ._members import JSON, Members, backoff
 from ._runtime import Deadline, Mutex, Signal, log, sleep, spawn
@@ -22,6 +22,17 @@ Operation = dict[str, Any]
 Send = Callable[[list[Operation], Headers, float], Awaitable[Response]]
 
 _DELETED = b'{"results": [{"op": "delete"}]}'
+
+
+def _is_takeover(operation: Operation) -> bool:
+    return "set" in operation and operation.get("mode") == "ephemeral"
+
+
+def _require_ownership(path: str, session: Session, response: Response) -> None:
+    if response.headers.get("quorate-ephemeral-owner") != session.id:
+        detail = f"the cluster replaced the data of {path} but kept its lifetime"
+        remedy = "upgrade the cluster, or delete the znode first"
+        raise UnknownOutcomeError(f"{detail}: {remedy}", "UNIMPLEMENTED", response.status)
 
 
 class _Ephemeral:
@@ -62,7 +73,8 @@ class Ephemerals:
         async with self._locked(affected, deadline):
             while True:
                 # The session header keeps the write from replacing an expired ephemeral with a persistent znode.
-                changed = [self._owned[each["set"]] for each in operations if each.get("set") in self._owned]
+                updated = [each.get("set", "") for each in operations if not _is_takeover(each)]
+                changed = [self._owned[path] for path in updated if path in self._owned]
                 session = await self._session(deadline) if creates or changed else None
                 try:
                     for ephemeral in changed:
@@ -91,6 +103,8 @@ class Ephemerals:
         except BaseException:  # cancelled, with an unknown outcome
             self._record(operations, None, None)
             raise
+        if session is not None and "quorate-version" in response.headers and _is_takeover(operations[0]):
+            _require_ownership(operations[0]["set"], session, response)
         if not response.body or response.json().get("succeeded", True):  # skipped if a condition was false
             self._record(operations, session, response)
         return response
@@ -113,13 +127,23 @@ class Ephemerals:
         results: Sequence[dict[str, Any]] = ()
         for index, operation in enumerate(operations):
             if operation.get("mode") == "ephemeral" and session is not None and response is not None:
-                results = results or response.json().get("results") or [{"path": response.field("path")}]
-                self._add(_Ephemeral(next(self._numbers), operation, results[index]["path"], session))
+                if _is_takeover(operation):
+                    self._take_over(operation["set"], session)
+                else:
+                    results = results or response.json().get("results") or [{"path": response.field("path")}]
+                    self._add(_Ephemeral(next(self._numbers), operation, results[index]["path"], session))
             for ephemeral in self._affected(operation):
                 if "delete" in operation:
                     self._forget(ephemeral)
                 else:
                     ephemeral.operation.update(item for item in operation.items() if item[0] in ("dataBase64", "acl"))
+
+    def _take_over(self, path: str, session: Session) -> None:
+        creation = {"create": path, "mode": "ephemeral"}
+        ephemeral = self._owned.get(path) or _Ephemeral(next(self._numbers), creation, path, session)
+        self._forget(ephemeral)
+        ephemeral.session, ephemeral.unconfirmed = session, None
+        self._add(ephemeral)
 
     def _add(self, ephemeral: _Ephemeral) -> None:
         self._owned[ephemeral.first_path] = self._owned[ephemeral.path] = ephemeral

@@ -162,6 +162,22 @@ final class EphemeralRegistry {
     }
   }
 
+  /** Records that {@code owner} now owns a znode, which may be tracked already. */
+  synchronized void onTakenOver(String path, byte[] data, Session owner) {
+    Optional<Ephemeral> tracked = find(path);
+    if (tracked.isEmpty()) {
+      onCreated(path, new CreateArgs(path, data, CreateMode.EPHEMERAL, Optional.empty()), owner);
+      return;
+    }
+    Ephemeral ephemeral = tracked.get();
+    ephemeral.createArgs = ephemeral.createArgs.withData(data);
+    ephemeral.updateCount++;
+    ephemeral.owner = owner;
+    if (owner.isExpired()) {
+      startRestore();
+    }
+  }
+
   private synchronized Optional<Ephemeral> find(String path) {
     return Optional.ofNullable(byPath.get(path));
   }
@@ -204,17 +220,25 @@ final class EphemeralRegistry {
     }
   }
 
-  /** Returns empty if the znode was concurrently re-created with a new sequence number. */
+  /** Returns empty if the znode was concurrently re-created. */
   private Optional<Response> put(
       Ephemeral ephemeral, byte[] data, Session owner, Function<Request, Response> send) {
     String path;
-    Request request;
+    CreateArgs createArgs;
     synchronized (this) {
       path = ephemeral.path;
-      request = ephemeral.createArgs.addOptions(Request.of("PUT", "/znodes").with("path", path));
+      createArgs = ephemeral.createArgs;
     }
-    Response response = send.apply(request.headers(owner.headers()));
-    boolean isNew = response.status() == 201;
+    // A mode on an existing znode would take it back from a client that has taken it over.
+    Response response = send.apply(putIf("If-Match", path, owner).accept(ErrorCode.NONODE));
+    boolean isNew = !response.isSuccess();
+    if (isNew) {
+      Request create = createArgs.addOptions(putIf("If-None-Match", path, owner));
+      response = send.apply(create.accept(ErrorCode.NODEEXISTS));
+      if (!response.isSuccess()) {
+        return Optional.empty();
+      }
+    }
     synchronized (this) {
       if (ephemeral.path.equals(path)) {
         ephemeral.createArgs = ephemeral.createArgs.withData(data);
@@ -229,6 +253,13 @@ final class EphemeralRegistry {
       undoCreate(path, response);
     }
     return Optional.empty();
+  }
+
+  private static Request putIf(String condition, String path, Session owner) {
+    return Request.of("PUT", "/znodes")
+        .with("path", path)
+        .headers(owner.headers())
+        .headers(Map.of(condition, "*"));
   }
 
   /** A delete in flight. The ephemerals that it covers are not re-created until it finishes. */

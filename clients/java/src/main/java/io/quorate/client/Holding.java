@@ -270,6 +270,10 @@ public final class Holding extends Znodes implements AutoCloseable {
   @Override
   void onEphemeralCreated(String path, EphemeralRegistry.CreateArgs creation, Session owner) {}
 
+  /** Does nothing, like {@link #onEphemeralCreated}. */
+  @Override
+  void onTakenOver(String path, byte[] data, Session owner) {}
+
   /** Releases the lock, so that the next waiter can acquire it. Idempotent. */
   public void release() {
     synchronized (this) {

@@ -337,6 +337,11 @@ public final class Quorate extends Znodes implements AutoCloseable {
     ephemeralRegistry.onCreated(path, creation, owner);
   }
 
+  @Override
+  void onTakenOver(String path, byte[] data, Session owner) {
+    ephemeralRegistry.onTakenOver(path, data, owner);
+  }
+
   /**
    * Loads a subtree into a local cache that tracks its changes. The znode need not exist yet.
    *

@@ -39,6 +39,8 @@ public abstract sealed class Znodes permits Quorate, Holding {
   abstract void onEphemeralCreated(
       String path, EphemeralRegistry.CreateArgs createArgs, Session owner);
 
+  abstract void onTakenOver(String path, byte[] data, Session owner);
+
   /**
    * Reads a znode.
    *
@@ -123,7 +125,8 @@ public abstract sealed class Znodes permits Quorate, Holding {
   }
 
   /**
-   * Replaces the data of a znode, creating the znode and any missing parents if necessary.
+   * Replaces the data of a znode, creating the znode and any missing parents if necessary. An
+   * existing znode keeps its lifetime.
    *
    * @return the new data version
    */
@@ -155,6 +158,40 @@ public abstract sealed class Znodes permits Quorate, Holding {
     int newVersion = version(cluster.execute(request.headers(writeHeaders()).body(data)));
     ephemeralRegistry.onDataChanged(path, data);
     return newVersion;
+  }
+
+  /**
+   * Writes a znode and makes it {@link CreateMode#EPHEMERAL}, whether or not it exists. Use it to
+   * register a service: after a restart, it takes the znode over from the previous session.
+   *
+   * @return the new data version
+   * @throws QuorateException {@code UNIMPLEMENTED} if the cluster is too old to take over a znode;
+   *     it has then replaced only the data
+   */
+  public int setEphemeral(String path, byte[] data) {
+    return withSession(
+        true,
+        owner -> {
+          String currentPath = ephemeralRegistry.resolve(path);
+          Response response =
+              cluster.execute(
+                  Request.of("PUT", "/znodes")
+                      .with("path", currentPath)
+                      .with("parents", true)
+                      .with("mode", CreateMode.EPHEMERAL.lifetime)
+                      .headers(owner.headers())
+                      .headers(writeHeaders())
+                      .body(data));
+          int version = version(response);
+          owner.requireOwnership(currentPath, response);
+          onTakenOver(currentPath, data, owner);
+          return version;
+        });
+  }
+
+  /** As {@link #setEphemeral(String, byte[])}, with the text encoded as UTF-8. */
+  public int setEphemeral(String path, String text) {
+    return setEphemeral(path, bytes(text));
   }
 
   static byte[] bytes(String text) {

@@ -68,8 +68,13 @@ class EphemeralsTest {
         }
       }
       case "PUT /znodes" -> {
-        boolean isNew = znodes.put(option(request, "path"), request.body()) == null;
-        request.respond(isNew ? 201 : 200, Map.of("Quorate-Version", "0"), "{}");
+        String path = option(request, "path");
+        if (request.header("If-Match").equals("*") && !znodes.containsKey(path)) {
+          request.reject(412, "NONODE", Map.of());
+        } else {
+          boolean isNew = znodes.put(path, request.body()) == null;
+          request.respond(isNew ? 201 : 200, Map.of("Quorate-Version", "0"), "{}");
+        }
       }
       case "POST /txn" -> {
         znodes.remove("/deleted");
@@ -150,7 +155,27 @@ class EphemeralsTest {
     assertTrue(
         member.requests().stream()
             .filter(request -> request.method().equals("PUT") && request.path().equals("/znodes"))
+            .filter(request -> !request.header("If-Match").equals("*"))
             .allMatch(request -> option(request, "mode").equals("ephemeral")));
+  }
+
+  @Test
+  void takeoverFailsIfTheMemberKeepsTheOwner() {
+    Map<String, String> headers = Map.of("Quorate-Version", "1", "Quorate-Ephemeral-Owner", "0x9");
+    q.create("/other", ONE, CreateMode.EPHEMERAL);
+    handler =
+        request -> {
+          if (request.path().equals("/znodes")) {
+            request.respond(200, headers, "{}");
+          } else {
+            respond(request);
+          }
+        };
+
+    var error = assertThrows(QuorateException.class, () -> q.setEphemeral("/me", ONE));
+
+    assertEquals(ErrorCode.UNIMPLEMENTED, error.errorCode());
+    assertEquals(QuorateException.Outcome.UNKNOWN, error.outcome());
   }
 
   @Test

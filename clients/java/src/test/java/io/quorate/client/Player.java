@@ -96,6 +96,7 @@ public final class Player {
         String created = q.create(first, Znodes.bytes(second), mode);
         return Optional.of(created).filter(path -> mode.sequential);
       }
+      case "takeover" -> q.setEphemeral(first, second);
       case "register" -> {
         return Optional.of(q.create(first, Znodes.bytes(second), CreateMode.EPHEMERAL_SEQUENTIAL));
       }
