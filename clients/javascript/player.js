@@ -107,6 +107,15 @@ const commands = {
     cache.onChange(() => sizes.add(cache.size));
     cache.onCurrent((isCurrent) => named.set(`${name} current`, isCurrent));
   },
+  failing(name) {
+    const fail = () => {
+      throw new Error('this listener fails');
+    };
+    named.get(name).onChange(fail);
+    named.get(name).onCurrent(fail);
+    q.onState(fail);
+  },
+  blocking: (name) => named.get(name).onChange(() => new Promise(() => {})),
   sizes: (name) => [...named.get(`${name} sizes`)].sort((left, right) => left - right).join(' ') || 'none',
   current: (name) => (named.get(`${name} current`) ? 'yes' : 'no'),
   cached: (name, path) => named.get(name).find(path)?.text ?? 'absent',

@@ -1,8 +1,8 @@
 import { onAbort } from './abort.js';
 import { QuorateError, closedError } from './error.js';
 import { Listeners } from './listeners.js';
-import { after, backoffMs, milliseconds, sleep } from './time.js';
-import { BOOKMARKS, Watch } from './watch.js';
+import { Stopwatch, after, backoffMs, milliseconds, sleep } from './time.js';
+import { BOOKMARKS, IDLE_TIMEOUT_MS, Watch } from './watch.js';
 import { Znode } from './znodes.js';
 
 /** The znodes of a subtree, by path. */
@@ -46,6 +46,7 @@ export class Cache {
   #closed = new AbortController();
   #isComplete = false;
   #isCurrent = false;
+  #sinceProgress = new Stopwatch();
   #currentListeners;
 
   /**
@@ -100,7 +101,7 @@ export class Cache {
   }
 
   get current() {
-    return this.#isCurrent;
+    return this.#isCurrent && this.#sinceProgress.elapsedMs < IDLE_TIMEOUT_MS;
   }
 
   onCurrent(listener) {
@@ -166,6 +167,7 @@ export class Cache {
         pending.forEach((change) => this.#listeners.notify(change));
       }
       pending = [];
+      this.#sinceProgress = new Stopwatch();
       if (isBookmark) {
         this.#setCurrent(!event.stale);
       }

@@ -5,6 +5,18 @@ import { QuorateError } from './error.js';
 import { STATUS } from './http.js';
 import { ConnectionState } from './state.js';
 
+/** Wraps the application's logger, whose exception would stop the heartbeats or a cache. */
+function guarded(logger) {
+  const method = (level) => (...args) => {
+    try {
+      logger[level]?.(...args);
+    } catch {
+      // The failure of a logger cannot be logged.
+    }
+  };
+  return Object.fromEntries(['debug', 'info', 'warn', 'error'].map((level) => [level, method(level)]));
+}
+
 /**
  * Routes requests to the members of a cluster. A request goes to the member that responded last, and fails over to the
  * next one. A write keeps its Idempotency-Key across retries, so it is applied at most once.
@@ -28,10 +40,10 @@ export class Members {
     /** The index of the member for the next attempt. It starts at random, to spread clients across the members. */
     this.current = Math.floor(Math.random() * parsed.length);
     this.timeoutMs = options.timeoutMs;
-    this.logger = options.logger;
-    this.state = new ConnectionState(this.addresses, options.logger);
+    this.logger = options.logger && guarded(options.logger);
+    this.state = new ConnectionState(this.addresses, this.logger);
     this.authorization = authorizationOf(options, parsed.find((each) => each.login)?.login);
-    this.tokenState = new TokenState(options);
+    this.tokenState = new TokenState({ ...options, logger: this.logger });
     if (globalThis.document && this.addresses.every((address) => new URL(address).origin === location.origin)) {
       this.headers[STATUS] = '200';
     }

@@ -6,7 +6,7 @@ import { Origin } from './origin.js';
 import { after, backoffMs, sleep } from './time.js';
 
 /** A member sends a bookmark every 10 s, so a stream that is idle for this long is considered dead. */
-const IDLE_TIMEOUT_MS = 25_000;
+export const IDLE_TIMEOUT_MS = 25_000;
 
 /** Internal option: the watch also yields `{type: 'bookmark', position, stale}` and `{type: 'interrupted'}`. */
 export const BOOKMARKS = Symbol('bookmarks');

@@ -236,3 +236,20 @@ test('a lagging watch skips no event', async () => {
   assert.equal(sockets[0].subscription('/t').since, '0x5');
   await q.close();
 });
+
+test('a cache without progress is not current', async (t) => {
+  const q = await client();
+  const opening = q.cache('/a');
+  sockets[0].open();
+  const { id } = sockets[0].subscription('/a');
+  sockets[0].receive({ id, op: 'event', event: 'created', path: '/a', pos: '0x5.1', initial: true });
+  sockets[0].receive({ id, op: 'bookmark', pos: '0x5' });
+  const cache = await opening;
+  t.after(() => q.close());
+  assert.equal(cache.current, true);
+
+  const laterMs = Date.now() + 25_000;
+  t.mock.method(Date, 'now', () => laterMs);
+
+  assert.equal(cache.current, false);
+});

@@ -150,6 +150,12 @@ test('a takeover fails if the member keeps the owner', async () => {
   await q.close();
 });
 
+test('a failing logger does not stop the failover', async () => {
+  const { q } = await client(inSequence(broken, written), { logger: { debug: broken } });
+
+  assert.equal(await q.set('/a', 'x'), 3);
+});
+
 test('an untrusted certificate fails after one round, and nothing was applied', async () => {
   const untrusted = () => Promise.reject(new TypeError('fetch failed', { cause: { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' } }));
   const { q, requests } = await client(untrusted);

@@ -9,8 +9,9 @@ import threading
 from collections.abc import Generator, Iterator
 from typing import Any, Callable, Generic, Optional, TypeVar
 
+from . import _clock
 from ._errors import NoNodeError, QuorateError, UnavailableError, closed_error
-from ._events import Event, EventStream, Observer
+from ._events import IDLE_TIMEOUT_SECONDS, Event, EventStream, Observer
 from ._http import Request
 from ._members import Members, backoff, target
 from ._runtime import Dispatch, Signal, Worker, dispatch_to_current_loop, log, require_blocking, run, sleep, spawn
@@ -70,6 +71,7 @@ class _Replica(Observer):
     def __init__(self, members: Members, path: str, timeout: Optional[float]) -> None:
         self.tree = _Tree()
         self.is_current = False
+        self.progressed_at = _clock.now()
         self.change_listeners: _Listeners[Event] = _Listeners()
         self.current_listeners: _Listeners[bool] = _Listeners()
         self.stream = EventStream(members, path, "*", True, "")
@@ -108,6 +110,7 @@ class _Replica(Observer):
         self._pending.append(event)
 
     def on_consistent(self) -> None:
+        self.progressed_at = _clock.now()
         events, self._pending = self._pending, []
         with _lock:
             for event in events:
@@ -171,7 +174,9 @@ class _CacheView:
     @property
     def current(self) -> bool:
         """False while the cache cannot follow the cluster, and serves its last state."""
-        return self._replica.is_current and not self._replica.stream.closed.is_set
+        replica = self._replica
+        is_progressing = _clock.now() - replica.progressed_at < IDLE_TIMEOUT_SECONDS
+        return replica.is_current and is_progressing and not replica.stream.closed.is_set
 
 
 class AsyncCache(_CacheView):

@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -30,25 +31,32 @@ public final class Cache implements AutoCloseable {
   private static final long RELOAD_DELAY_MS = 200;
   private static final long RETRY_DELAY_MS = 2_000;
 
+  /** With this many undelivered changes, the cache waits for its listeners and is not current. */
+  static final int MAX_UNDELIVERED_EVENTS = 10_000;
+
   private final ClusterClient cluster;
   private final String path;
   private final Thread watchThread;
   private final CompletableFuture<Boolean> loaded = new CompletableFuture<>();
   private final List<Consumer<Event>> listeners = new CopyOnWriteArrayList<>();
   private final List<Consumer<Boolean>> currentListeners = new CopyOnWriteArrayList<>();
+  private final ListenerQueue listenerQueue;
+  private final Semaphore deliveryPermits = new Semaphore(MAX_UNDELIVERED_EVENTS);
   private final Object lock = new Object();
 
   /** Written by the watch thread under {@code lock}. */
   private NavigableMap<String, Znode> znodes = new TreeMap<>();
 
   private volatile boolean isCurrent;
+  private volatile Stopwatch sinceProgress;
   private volatile boolean closed;
 
   private Cache(ClusterClient cluster, String path) {
     this.cluster = cluster;
     this.path = path;
-    this.watchThread =
-        Thread.ofPlatform().daemon().name("quorate-cache").unstarted(this::watchLoop);
+    this.listenerQueue = new ListenerQueue("quorate-cache-listeners", cluster.connectionTracker);
+    this.sinceProgress = cluster.stopwatches.get();
+    this.watchThread = Thread.ofPlatform().daemon().name("quorate-cache").unstarted(this::run);
   }
 
   /** Creates a cache and blocks until the initial snapshot is loaded. */
@@ -107,8 +115,9 @@ public final class Cache implements AutoCloseable {
   }
 
   /**
-   * Registers a listener that is called after each subsequent change, in order, on the cache's
-   * thread.
+   * Registers a listener that is called after each subsequent change, in order, on a client thread.
+   * The cache may already show later changes. It waits for listeners only if they fall 10,000
+   * changes behind.
    *
    * @return an action that removes the listener
    */
@@ -119,13 +128,22 @@ public final class Cache implements AutoCloseable {
 
   /** Returns false while the cache cannot follow the cluster, and serves its last state. */
   public boolean current() {
-    return isCurrent && !closed;
+    return isCurrent && !closed && sinceProgress.elapsedMs() < Watch.IDLE_TIMEOUT_MS;
   }
 
   /** Like {@link #onChange}, for each change of {@link #current}. */
   public Runnable onCurrent(Consumer<Boolean> listener) {
     currentListeners.add(listener);
     return () -> currentListeners.remove(listener);
+  }
+
+  private void run() {
+    try {
+      watchLoop();
+    } finally {
+      setCurrent(false);
+      loaded.completeExceptionally(ClusterClient.closedError());
+    }
   }
 
   private void watchLoop() {
@@ -150,8 +168,6 @@ public final class Cache implements AutoCloseable {
         // The loop checks whether the cache is closed.
       }
     }
-    setCurrent(false);
-    loaded.completeExceptionally(ClusterClient.closedError());
   }
 
   private void follow(Watch watch) {
@@ -159,6 +175,7 @@ public final class Cache implements AutoCloseable {
     var transaction = new ArrayList<Event>();
     while (!closed) {
       EventStream.Message message = watch.nextMessage();
+      sinceProgress = cluster.stopwatches.get();
       if (message.isChange()) {
         transaction.add(Event.of(message.data()));
         if (!message.hasFlag("more")) {
@@ -186,6 +203,7 @@ public final class Cache implements AutoCloseable {
             .isSuccess()) {
       throw QuorateException.notApplied(ErrorCode.GONE, "the snapshot is outdated");
     }
+    sinceProgress = cluster.stopwatches.get();
     replace(snapshot, watch.position().orElseThrow());
     setCurrent(!message.hasFlag("stale"));
     loaded.complete(true);
@@ -194,7 +212,7 @@ public final class Cache implements AutoCloseable {
   private void setCurrent(boolean current) {
     if (isCurrent != current) {
       isCurrent = current;
-      currentListeners.forEach(listener -> cluster.connectionTracker.deliver(listener, current));
+      listenerQueue.publish(currentListeners, current);
     }
   }
 
@@ -216,7 +234,25 @@ public final class Cache implements AutoCloseable {
   }
 
   private void deliver(Event event) {
-    listeners.forEach(listener -> cluster.connectionTracker.deliver(listener, event));
+    if (listeners.isEmpty()) {
+      return;
+    }
+    if (!deliveryPermits.tryAcquire()) {
+      setCurrent(false);
+      awaitDeliveryPermit();
+    }
+    listenerQueue.publish(listeners, event);
+    listenerQueue.execute(deliveryPermits::release);
+  }
+
+  private void awaitDeliveryPermit() {
+    try {
+      while (!deliveryPermits.tryAcquire(1, TimeUnit.SECONDS)) {
+        cluster.sleep(0); // throws if the client is closed
+      }
+    } catch (InterruptedException e) {
+      throw ClusterClient.interruptedError();
+    }
   }
 
   /** Installs a complete snapshot and notifies listeners of the differences. */
@@ -260,8 +296,7 @@ public final class Cache implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    if (Thread.currentThread() != watchThread) {
-      watchThread.interrupt();
-    }
+    listeners.clear();
+    watchThread.interrupt();
   }
 }

@@ -7,10 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -28,15 +25,7 @@ final class ConnectionTracker {
   private final CountDownLatch closed = new CountDownLatch(1);
   private final List<Consumer<ConnectionState>> listeners = new CopyOnWriteArrayList<>();
 
-  /** Uses at most one thread, so that listeners see changes in order, and none while idle. */
-  private final Executor notifier =
-      new ThreadPoolExecutor(
-          0,
-          1,
-          1,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(),
-          Thread.ofPlatform().daemon().name("quorate-state").factory());
+  private final ListenerQueue notifier = new ListenerQueue("quorate-state", this);
 
   // Guarded by this.
   private final BitSet failedSinceLastResponse = new BitSet();
@@ -146,22 +135,28 @@ final class ConnectionTracker {
       return false;
     }
     state = next;
-    for (Consumer<ConnectionState> listener : listeners) {
-      notifier.execute(() -> deliver(listener, next));
-    }
+    notifier.publish(listeners, next);
     return true;
   }
 
-  /** Calls an application listener and logs its exception, which must not stop the client. */
+  /** Calls an application listener and logs whatever it throws, which must not stop the client. */
   <T> void deliver(Consumer<T> listener, T event) {
     try {
       listener.accept(event);
-    } catch (RuntimeException e) {
-      logger.ifPresent(log -> log.log(Level.WARNING, "Listener failed: event=" + event, e));
+    } catch (Throwable e) { // also an Error, or a checked exception of another JVM language
+      withLogger(log -> log.log(Level.WARNING, "Listener failed: event=" + event, e));
     }
   }
 
   void log(Level level, String message) {
-    logger.ifPresent(log -> log.log(level, message));
+    withLogger(log -> log.log(level, message));
+  }
+
+  private void withLogger(Consumer<Logger> action) {
+    try {
+      logger.ifPresent(action);
+    } catch (Throwable e) {
+      // The logger is application code too, and its failure cannot be logged.
+    }
   }
 }

@@ -157,7 +157,7 @@ public final class Holding extends Znodes implements AutoCloseable {
       callbacks = List.copyOf(lossCallbacks);
     }
     stop();
-    callbacks.forEach(Holding::runCallback);
+    callbacks.forEach(task -> cluster.connectionTracker.deliver(Holding::runCallback, task));
     if (newLoss.cause() != Cause.CLOSED) {
       cluster.connectionTracker.log(
           Level.WARNING,
@@ -176,7 +176,7 @@ public final class Holding extends Znodes implements AutoCloseable {
   private static void runCallback(Runnable task) {
     try {
       task.run();
-    } catch (RuntimeException e) {
+    } catch (Throwable e) { // also an Error, which must not skip the next callback
       Thread thread = Thread.currentThread();
       thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
     }

@@ -222,17 +222,19 @@ public final class Quorate extends Znodes implements AutoCloseable {
               ? logger
               : logger.or(() -> Optional.of(System.getLogger("io.quorate.client")));
       var tracker = new ConnectionTracker(List.copyOf(addresses), log);
-      Consumer<QuorateException> logTokenWait =
-          failure ->
-              tracker.log(
-                  System.Logger.Level.WARNING,
-                  "Waiting for a valid token: reason=" + failure.getMessage());
+      Consumer<QuorateException> listener = tokenWaitListener;
+      Consumer<QuorateException> onTokenWait =
+          failure -> {
+            tracker.log(
+                System.Logger.Level.WARNING,
+                "Waiting for a valid token: reason=" + failure.getMessage());
+            tracker.deliver(listener, failure);
+          };
       var cluster =
           new ClusterClient(
               new Transport(tls, isShortLived),
               tracker,
-              new Credentials(
-                  Map.copyOf(headers), tokenSupplier, logTokenWait.andThen(tokenWaitListener)),
+              new Credentials(Map.copyOf(headers), tokenSupplier, onTokenWait),
               timeout,
               stopwatches);
       var sessionConfig = new Session.Config(session, timeToStop);

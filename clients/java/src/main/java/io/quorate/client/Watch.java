@@ -18,7 +18,7 @@ import java.util.Optional;
  */
 public final class Watch implements Iterable<Event>, AutoCloseable {
   /** A member sends a message at least every 15 s, so a stream that is idle this long is broken. */
-  private static final long IDLE_TIMEOUT_MS = 25_000;
+  static final long IDLE_TIMEOUT_MS = 25_000;
 
   /** Timeout for a member to accept the stream. */
   private static final long ACCEPT_TIMEOUT_MS = 5_000;

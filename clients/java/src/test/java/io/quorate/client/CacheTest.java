@@ -1,14 +1,18 @@
 package io.quorate.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
@@ -110,6 +114,47 @@ class CacheTest {
         Waits.until(() -> cache.find("/t/second").isPresent());
         assertEquals(List.of("second"), cache.children("/t"));
       }
+    }
+  }
+
+  private static FakeMember memberWithOpenStream() throws IOException {
+    return new FakeMember(request -> request.stream(created("0x5.1", "/t", "") + bookmark("0x5")));
+  }
+
+  @Test
+  void cacheWithoutProgressIsNotCurrent() throws IOException {
+    var nowMs = new AtomicLong();
+    try (var member = memberWithOpenStream();
+        var q = HoldingTest.withClock(nowMs, member).connect();
+        var cache = q.cache("/t")) {
+      assertTrue(cache.current());
+
+      nowMs.set(Watch.IDLE_TIMEOUT_MS);
+
+      assertFalse(cache.current());
+    }
+  }
+
+  @Test
+  void cacheWaitsForListenerThatIsFarBehindAndIsNotCurrent() throws Exception {
+    int count = Cache.MAX_UNDELIVERED_EVENTS + 2;
+    var events = new StringBuilder();
+    for (int i = 0; i < count; i++) {
+      events.append(created("0x6." + i, "/t/" + i, ""));
+    }
+    var listenerPermits = new Semaphore(0);
+    try (var member = memberWithOpenStream();
+        var q = QuorateTest.to(member).connect();
+        var cache = q.cache("/t")) {
+      cache.onChange(event -> listenerPermits.acquireUninterruptibly());
+
+      member.requests().getFirst().stream(events + bookmark("0x6"));
+
+      Waits.until(() -> !cache.current());
+      assertEquals(count, cache.size()); // the root, and all children but the last
+      listenerPermits.release(count);
+      Waits.until(() -> cache.current() && listenerPermits.availablePermits() == 0);
+      assertEquals(count + 1, cache.size());
     }
   }
 }

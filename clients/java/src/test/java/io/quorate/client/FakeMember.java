@@ -53,6 +53,15 @@ final class FakeMember implements AutoCloseable {
       exchange.close();
     }
 
+    /** Responds with the start of an event stream, and leaves it open. */
+    void stream(String events) throws IOException {
+      if (exchange.getResponseCode() < 0) {
+        exchange.sendResponseHeaders(200, 0);
+      }
+      exchange.getResponseBody().write(events.getBytes(StandardCharsets.UTF_8));
+      exchange.getResponseBody().flush();
+    }
+
     /** Closes the connection without a response. */
     void drop() {
       exchange.close();

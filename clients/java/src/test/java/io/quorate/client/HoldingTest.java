@@ -151,4 +151,22 @@ class HoldingTest {
       assertEquals(2, count.get());
     }
   }
+
+  @Test
+  void errorInOneLossCallbackSkipsNeitherTheNextNorTheRelease() throws IOException {
+    var calls = new AtomicInteger();
+    try (var member = new FakeMember(QuorateTest::grantLock)) {
+      try (var q = QuorateTest.to(member).connect()) {
+        Holding lock = q.lock("/report");
+        lock.onLost(
+            () -> {
+              throw new NoClassDefFoundError("this callback fails");
+            });
+        lock.onLost(calls::incrementAndGet);
+      }
+
+      assertEquals(1, calls.get());
+      assertTrue(member.requests().stream().anyMatch(request -> request.method().equals("DELETE")));
+    }
+  }
 }

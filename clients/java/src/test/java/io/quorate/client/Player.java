@@ -182,6 +182,13 @@ public final class Player {
       case "work" -> {
         return Optional.of(work(first, Integer.parseInt(second)));
       }
+      case "failing" -> {
+        ((Cache) handles.get(first)).onChange(Player::fail);
+        ((Cache) handles.get(first)).onCurrent(Player::fail);
+        q.onState(Player::fail);
+      }
+      case "blocking" ->
+          ((Cache) handles.get(first)).onChange(event -> new CompletableFuture<>().join());
       case "cache" -> openCache(q.cache(first), second);
       case "sizes", "current" -> {
         return Optional.of(cacheReports.getOrDefault(first + " " + command, "none"));
@@ -210,6 +217,10 @@ public final class Player {
       default -> throw new IllegalArgumentException("unknown command: " + command);
     }
     return Optional.empty();
+  }
+
+  private static void fail(Object event) {
+    throw new NoClassDefFoundError("this listener fails");
   }
 
   private String work(String queue, int count) {
