@@ -14,6 +14,7 @@ const KEY = 'Idempotency-Key';
  * @typedef {object} Request
  * @property {object} [query] query parameters; those without a value are omitted
  * @property {object} [headers]
+ * @property {() => object} [fence] returns the fencing headers of a write, or throws if its lock is lost, which ends the retries
  * @property {BodyInit} [body]
  * @property {object} [json] a value to send as the JSON body
  * @property {number} [waitSeconds] long-poll duration
@@ -77,7 +78,7 @@ export class Call {
     this.#withinMs = request.withinMs ?? members.timeoutMs + waitMs;
     const shareMs = (this.#withinMs - waitMs) / Math.min(2, members.addresses.length);
     this.#attemptMs = request.tries ? Infinity : Math.max(MIN_ATTEMPT_MS, Math.min(request.attemptMs ?? ATTEMPT_MS, shareMs)) + waitMs;
-    this.#headers = { ...members.headers, ...request.headers };
+    this.#headers = { ...members.headers, ...request.fence?.(), ...request.headers };
     if (this.#isWrite && !request.repeatable) {
       this.#headers[KEY] ??= randomKey();
     }
@@ -98,6 +99,7 @@ export class Call {
     const permanentlyFailed = new Set();
     for (let attempts = 1; ; attempts++) {
       this.#throwIfStopped();
+      this.#throwIfFenced();
       const member = members.current;
       const { response, failure, retryAfterMs = 0, needsToken } = await this.#attempt(member);
       if (response) {
@@ -132,6 +134,15 @@ export class Call {
     signal?.throwIfAborted();
     if (closed?.aborted) {
       throw closedError(this.#outcome);
+    }
+  }
+
+  #throwIfFenced() {
+    try {
+      this.#request.fence?.();
+    } catch (e) {
+      const { code, message, path } = e;
+      throw this.#outcome === 'unknown' ? new QuorateError(code, `${message}; the write may have been applied`, { path, outcome: 'unknown' }) : e;
     }
   }
 

@@ -26,7 +26,7 @@ export class Counter {
   }
 
   async #write(method, json, options) {
-    const response = await this.#members.send(method, '/counters', { query: { path: this.path }, headers: this.#fence(), json, ...limitsOf(options) });
+    const response = await this.#members.send(method, '/counters', { query: { path: this.path }, fence: this.#fence, json, ...limitsOf(options) });
     return response.fields('value').value;
   }
 }

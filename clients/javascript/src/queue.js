@@ -39,7 +39,7 @@ export class Item {
 
   async done(options) {
     this._isSettled = true;
-    (await this.#members.send('DELETE', '/queues', { query: this.#query, headers: this.#fence(), ...limitsOf(options) })).expect(204);
+    (await this.#members.send('DELETE', '/queues', { query: this.#query, fence: this.#fence, ...limitsOf(options) })).expect(204);
   }
 
   /** Renews the lease, so that it expires `lease` from now. */
@@ -73,7 +73,8 @@ export class Queue {
     requireData(data);
     const response = await this.#members.send('POST', '/queues', {
       query: { path: this.path, priority, delay: delay === undefined ? undefined : `${milliseconds(delay)}ms` },
-      headers: { ...this.#fence(), ...(contentType && { 'Content-Type': contentType }) },
+      headers: contentType && { 'Content-Type': contentType },
+      fence: this.#fence,
       body: data,
       ...limitsOf(options),
     });

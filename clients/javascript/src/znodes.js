@@ -198,7 +198,7 @@ export class Znodes {
   }
 
   #send(method, resource, request, contentType, content) {
-    const headers = { ...this._writes(), ...request.headers, ...(contentType && { 'Content-Type': contentType }) };
-    return this.#members.send(method, resource, { ...request, ...content, headers });
+    const headers = { ...request.headers, ...(contentType && { 'Content-Type': contentType }) };
+    return this.#members.send(method, resource, { ...request, ...content, headers, fence: () => this._writes() });
   }
 }

@@ -156,6 +156,23 @@ test('a failing logger does not stop the failover', async () => {
   assert.equal(await q.set('/a', 'x'), 3);
 });
 
+test('a write is not retried after its lock is lost', async (t) => {
+  let nowMs = Date.now();
+  t.mock.method(Date, 'now', () => nowMs);
+  for (const outcome of ['not-applied', 'unknown']) {
+    const { q } = await client(
+      lockServer(({ path }) => {
+        nowMs += path === '/znodes' ? SESSION.timeoutMs : 0;
+        return path === '/znodes' ? json(503, { code: 'CONNECTIONLOSS', outcome }) : new Response(null, { status: 204 });
+      }),
+    );
+    t.after(() => q.close());
+    const lock = await q.lock('/r');
+
+    await assert.rejects(lock.set('/a', 'x'), { code: 'FENCED', outcome });
+  }
+});
+
 test('an untrusted certificate fails after one round, and nothing was applied', async () => {
   const untrusted = () => Promise.reject(new TypeError('fetch failed', { cause: { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' } }));
   const { q, requests } = await client(untrusted);

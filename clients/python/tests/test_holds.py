@@ -5,7 +5,7 @@ from __future__ import annotations
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
-from typing import Optional
+from typing import Callable, Optional
 from unittest import mock
 
 import quorate
@@ -93,6 +93,32 @@ class HoldsTest(unittest.TestCase):
                 self.assertTrue(lock.lost)
 
             self.assertFalse([one for one in member.requests if one.target.startswith("/znodes")])
+
+    def test_write_is_not_retried_after_the_lock_is_lost(self) -> None:
+        unavailable = problem(503, "CONNECTIONLOSS")
+        self.check_loss_during(lambda client: client.set("/a", "x"), unavailable, quorate.LostError)
+        self.check_loss_during(lambda client: client.counter("/a").add(), unavailable, quorate.LostError)
+        self.check_loss_during(lambda client: client.queue("/a").put("x"), unavailable, quorate.LostError)
+        self.check_loss_during(lambda client: client.create("/a", ephemeral=True), None, quorate.LostError)
+        self.check_loss_during(lambda client: client.set("/a", "x"), None, quorate.UnknownOutcomeError)
+
+    def check_loss_during(
+        self, write: Callable[[quorate.Client], object], reply: Optional[Reply], raised: type[quorate.QuorateError]
+    ) -> None:
+        cluster, is_held = Cluster(15_000), threading.Event()
+
+        def handler(request: Received) -> Optional[Reply]:
+            if not is_held.is_set() or request.target.startswith("/sessions/"):
+                return cluster(request)
+            clock.elapsed += 15
+            return reply
+
+        with PausedClock() as clock, FakeMember(handler) as member, quorate.connect(member.address) as client:
+            with client.lock("/r"), self.assertRaises(raised) as failure:
+                is_held.set()
+                write(client)
+
+            self.assertEqual(failure.exception.code, "FENCED")
 
     def test_lock_is_lost_when_an_operator_deletes_its_lock_node(self) -> None:
         cluster = Cluster(60_000)

@@ -12,7 +12,7 @@ from ._counters import AsyncCounter
 from ._ephemerals import Ephemerals, Operation
 from ._errors import NodeExistsError, NoNodeError
 from ._http import Headers, Request, Response
-from ._locks import AsyncHold, Leader, fences, leadership_acquisition, lock_acquisition
+from ._locks import AsyncHold, Leader, leadership_acquisition, lock_acquisition, send_fenced
 from ._members import JSON, Members, duration, target
 from ._members import query as query_string
 from ._queues import AsyncQueue
@@ -254,8 +254,7 @@ class AsyncClient:
         return await self._members.call(Request("GET", target("/znodes", path, **options)), timeout)
 
     async def _write(self, request: Request, timeout: Optional[float], *expect: int) -> Response:
-        fenced = request._replace(headers=[*request.headers, *fences(self._members)])
-        return await self._members.call(fenced, timeout, expect=expect)
+        return await send_fenced(self._members, request, timeout, *expect)
 
     async def _commit(
         self, operations: list[Operation], timeout: Optional[float], conditions: Sequence[dict[str, Any]] = ()

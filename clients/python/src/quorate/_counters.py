@@ -7,7 +7,7 @@ from typing import Optional
 
 from ._errors import NoNodeError
 from ._http import Request
-from ._locks import fences
+from ._locks import send_fenced
 from ._members import JSON, Members, target
 from ._runtime import run
 
@@ -33,9 +33,8 @@ class AsyncCounter:
         return int(response.field("value"))
 
     async def _write(self, method: str, document: dict[str, int], timeout: Optional[float]) -> int:
-        headers = [*fences(self._members), JSON]
-        request = Request(method, target("/counters", self.path), json.dumps(document).encode(), headers)
-        return int((await self._members.call(request, timeout)).field("value"))
+        request = Request(method, target("/counters", self.path), json.dumps(document).encode(), [JSON])
+        return int((await send_fenced(self._members, request, timeout)).field("value"))
 
 
 class Counter:

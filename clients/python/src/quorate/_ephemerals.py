@@ -11,6 +11,7 @@ from typing import Any, Callable, Optional
 
 from ._errors import QuorateError, UnavailableError, UnknownOutcomeError, closed_error, not_sent
 from ._http import Headers, Request, Response
+from ._locks import fences
 from ._members import JSON, Members, backoff
 from ._runtime import Deadline, Mutex, Signal, log, sleep, spawn
 from ._session import Session
@@ -176,7 +177,9 @@ class Ephemerals:
         release = await self._acquire(self._opening, deadline)
         try:
             if self.session is None or self.session.expired.is_set:
-                self.session = session = await Session.open(self._members, self._session_timeout, deadline.left)
+                members, seconds = self._members, self._session_timeout
+                session = await Session.open(members, seconds, deadline.left, check=lambda: fences(members))
+                self.session = session
                 session.expired.subscribe(lambda: self._expired(session))
             return self.session
         except QuorateError as e:

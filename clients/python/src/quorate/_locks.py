@@ -87,8 +87,14 @@ def fences(members: Members) -> list[tuple[str, str]]:
     return headers
 
 
+async def send_fenced(members: Members, request: Request, timeout: Optional[float], *expect: int) -> Response:
+    """Sends a write with the caller's fencing tokens, and retries it only while their locks are held."""
+    fenced = request._replace(headers=[*request.headers, *fences(members)])
+    return await Call(members, fenced, timeout, expect=expect, check=lambda: fences(members)).send()
+
+
 def _fenced(path: str) -> LostError:
-    return LostError(f"{path} is no longer held; nothing was applied", "FENCED")
+    return LostError(f"{path} is no longer held", "FENCED")
 
 
 def _has_ended(acquirer: Acquirer) -> bool:

@@ -158,18 +158,21 @@ class Call:
         is_cleanup: bool = False,
         is_token_optional: bool = False,
         stop: Sequence[Signal] = (),
+        check: Callable[[], object] = lambda: None,
     ) -> None:
         """``expect`` lists the success statuses that a member sends, and ``wait`` is the long-poll duration.
 
         An idempotent write needs no idempotency key. A cleanup is sent even after the client is closed. The ``stop``
         signals abort the call with `Interrupted`. An optional bearer token is sent with the first attempt only, unless
         a proxy requires it. The call may wait ``token_wait`` seconds for a valid token, which restarts its timeout.
+        ``check`` runs before each attempt, and ends the call by raising a `QuorateError`.
         """
         seconds = members.timeout if timeout is None else timeout
         self.sent_at = 0.0  # when the last attempt began
         self._members = members
         self._request = request
         self._expect = expect
+        self._check = check
         self._wait = max(1, round(wait)) if wait > 0 else 0
         self._timeout = max(Deadline(seconds).left, MIN_ATTEMPT_SECONDS) + self._wait
         self._deadline = Deadline(self._timeout)
@@ -212,6 +215,10 @@ class Call:
         while True:
             if any(signal.is_set for signal in self._signals):
                 raise Interrupted
+            try:
+                self._check()
+            except QuorateError as e:
+                raise error(str(e), e.code, may_be_applied=self._may_be_applied) from None
             index = members.current
             address = members.addresses[index]
             self._retry_after = 0.0

@@ -11,7 +11,7 @@ from typing import Callable, Optional, Union, overload
 from . import _clock
 from ._errors import LostError, QuorateError
 from ._http import Request, Response
-from ._locks import fences
+from ._locks import send_fenced
 from ._members import LONG_POLL_SECONDS, Call, Members, duration, target
 from ._runtime import (
     CoroutineCallbackError,
@@ -110,7 +110,7 @@ class AsyncItem:
         members = self._lease.members
         self._is_settled = True
         try:
-            await members.call(self._lease.request("DELETE")._replace(headers=fences(members)), timeout, expect=(204,))
+            await send_fenced(members, self._lease.request("DELETE"), timeout, 204)
         finally:
             if not members.closed.is_set:  # otherwise the renewal task returns the item
                 self._lease.ended.set()
@@ -200,8 +200,7 @@ class AsyncQueue:
 
     async def put(self, data: Data, *, priority: int = 5, delay: float = 0, timeout: Optional[float] = None) -> None:
         resource = target("/queues", self.path, priority=priority, delay=duration(delay))
-        request = Request("POST", resource, as_bytes(data), fences(self._members))
-        await self._members.call(request, timeout, expect=(201,))
+        await send_fenced(self._members, Request("POST", resource, as_bytes(data)), timeout, 201)
 
     @overload
     async def take(self, timeout: None = None, *, lease: float = 30) -> AsyncItem: ...

@@ -37,12 +37,19 @@ class Session:
     """
 
     @classmethod
-    async def open(cls, members: Members, seconds: float, timeout: float, stop: Sequence[Signal] = ()) -> Session:
-        """Opens a session with a session timeout of ``seconds``."""
+    async def open(
+        cls,
+        members: Members,
+        seconds: float,
+        timeout: float,
+        stop: Sequence[Signal] = (),
+        check: Callable[[], object] = lambda: None,
+    ) -> Session:
+        """Opens a session with a session timeout of ``seconds``. See `Call` for ``stop`` and ``check``."""
         begun = _clock.now()  # The first attempt may be the one that is applied.
         request = Request("POST", "/sessions", json.dumps({"timeout": duration(seconds)}).encode(), [JSON])
         attempt_seconds = min(ATTEMPT_SECONDS, seconds / HEARTBEATS_PER_TIMEOUT)
-        response = await Call(members, request, timeout, attempt_seconds=attempt_seconds, stop=stop).send()
+        response = await Call(members, request, timeout, attempt_seconds=attempt_seconds, stop=stop, check=check).send()
         return cls(members, response.field("id"), response.field("token"), response.field("timeoutMs") / 1000, begun)
 
     def __init__(self, members: Members, id: str, token: str, timeout: float, begun: float) -> None:

@@ -167,6 +167,11 @@ final class Call {
   /** Returns empty if the request should be retried. */
   private Optional<Response> attempt(int member) throws InterruptedException {
     try {
+      request.fenceCheck.run();
+    } catch (QuorateException e) {
+      throw withOutcome(e);
+    }
+    try {
       authenticate();
     } catch (QuorateException e) {
       if (awaitsNewToken(e)) {

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /**
  * A mutable HTTP request for {@link ClusterClient}. A write gets its idempotency key on
@@ -32,6 +33,9 @@ final class Request {
   boolean isRaw;
 
   Set<SendOption> options = Set.of();
+
+  /** Throws once the lock that fences this write is lost or released. */
+  Runnable fenceCheck = () -> {};
 
   // Zero selects the default.
   Duration attemptTimeout = Duration.ZERO;
@@ -81,6 +85,17 @@ final class Request {
 
   Request headers(Map<String, String> extraHeaders) {
     headers.putAll(extraHeaders);
+    return this;
+  }
+
+  /**
+   * Adds the fencing headers of a write.
+   *
+   * @param fence returns them, or throws if the lock is no longer held, which also ends the retries
+   */
+  Request fenced(Supplier<Map<String, String>> fence) {
+    fenceCheck = () -> headers(fence.get());
+    fenceCheck.run();
     return this;
   }
 

@@ -142,7 +142,7 @@ public final class Transaction {
                   .json(
                       Map.of(
                           "if", withCurrentPaths(conditions), "then", withCurrentPaths(operations)))
-                  .headers(znodes.writeHeaders())
+                  .fenced(znodes::writeHeaders)
                   .headers(owner.map(Session::headers).orElse(Map.of())));
       mayBeApplied = Boolean.TRUE.equals(response.field("succeeded"));
     } catch (QuorateException e) {

@@ -111,7 +111,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
     request
         .with("path", ephemeralRegistry.resolve(path))
         .with("view", "acl")
-        .headers(writeHeaders());
+        .fenced(this::writeHeaders);
     cluster.execute(request.json(Map.of("acl", Acl.toJson(acl)))).field("stat");
     ephemeralRegistry.onAclChanged(path, List.copyOf(acl));
   }
@@ -136,7 +136,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
             cluster,
             path,
             data,
-            request -> cluster.execute(request.headers(writeHeaders()).body(data))));
+            request -> cluster.execute(request.fenced(this::writeHeaders).body(data))));
   }
 
   /** As {@link #set(String, byte[])}, with the text encoded as UTF-8. */
@@ -155,7 +155,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
         Request.of("PUT", "/znodes")
             .with("path", ephemeralRegistry.resolve(path))
             .with("version", version);
-    int newVersion = version(cluster.execute(request.headers(writeHeaders()).body(data)));
+    int newVersion = version(cluster.execute(request.fenced(this::writeHeaders).body(data)));
     ephemeralRegistry.onDataChanged(path, data);
     return newVersion;
   }
@@ -180,7 +180,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
                       .with("parents", true)
                       .with("mode", CreateMode.EPHEMERAL.lifetime)
                       .headers(owner.headers())
-                      .headers(writeHeaders())
+                      .fenced(this::writeHeaders)
                       .body(data));
           int version = version(response);
           owner.requireOwnership(currentPath, response);
@@ -240,7 +240,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
   }
 
   private String create(Request request) {
-    return cluster.execute(request.headers(writeHeaders())).field("path").toString();
+    return cluster.execute(request.fenced(this::writeHeaders)).field("path").toString();
   }
 
   /** Deletes a znode that has no children. */
@@ -263,7 +263,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
     boolean isDeleted = true;
     try {
       cluster
-          .execute(request.with("path", ephemeralRegistry.resolve(path)).headers(writeHeaders()))
+          .execute(request.with("path", ephemeralRegistry.resolve(path)).fenced(this::writeHeaders))
           .requireNoContent();
     } catch (QuorateException e) {
       isDeleted =

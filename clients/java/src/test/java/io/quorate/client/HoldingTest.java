@@ -169,4 +169,32 @@ class HoldingTest {
       assertTrue(member.requests().stream().anyMatch(request -> request.method().equals("DELETE")));
     }
   }
+
+  @Test
+  void writeIsNotRetriedAfterTheLockIsLost() throws IOException {
+    for (var outcome : QuorateException.Outcome.values()) {
+      var nowMs = new AtomicLong();
+      FakeMember.Handler handler =
+          request -> {
+            if (!request.path().equals("/znodes")) {
+              QuorateTest.grantLock(request);
+              return;
+            }
+            nowMs.set(QuorateTest.TIMEOUT_MS);
+            if (outcome == QuorateException.Outcome.UNKNOWN) {
+              request.drop();
+            } else {
+              request.reject(503, "CONNECTIONLOSS", Map.of());
+            }
+          };
+      try (var member = new FakeMember(handler);
+          var q = withClock(nowMs, member).connect();
+          var lock = q.lock("/report")) {
+        var error = Waits.failure(Waits.start(() -> lock.set("/result", "late")));
+
+        assertEquals(ErrorCode.FENCED, error.errorCode());
+        assertEquals(outcome, error.outcome());
+      }
+    }
+  }
 }
