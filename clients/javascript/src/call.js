@@ -2,11 +2,10 @@ import { abortable, onAbort } from './abort.js';
 import { authFailure } from './auth.js';
 import { QuorateError, closedError, errorOf, isFromProxy } from './error.js';
 import { BufferedResponse, chunksOf, isHandshakeFailure, isNeverSent, queryOf, randomKey, statusOf } from './http.js';
-import { Stopwatch, after, backoffMs, sleep } from './time.js';
+import { Stopwatch, after, backoffMs, retryAfterMs, sleep } from './time.js';
 
 const ATTEMPT_MS = 5_000;
 const MIN_ATTEMPT_MS = 100;
-const MAX_RETRY_AFTER_MS = 10_000;
 const TOKEN_RETRY_MS = 1_000;
 const KEY = 'Idempotency-Key';
 
@@ -25,6 +24,7 @@ const KEY = 'Idempotency-Key';
  * @property {boolean} [cleanup] whether to send the request even after the client or the page is closed
  * @property {boolean} [repeatable] whether the request is idempotent without a key
  * @property {boolean} [tokenOptional] whether a session token authorizes the request, so that only a proxy may need the bearer token
+ * @property {boolean} [urgent] whether to retry before the `Retry-After` of an unavailable member, as a heartbeat must
  * @property {boolean} [stream] whether to return the response as soon as its headers arrive
  * @property {number[]} [accept] statuses of 300 or above that are not treated as errors
  * @property {AbortSignal} [signal]
@@ -59,6 +59,8 @@ export class Call {
   /** The time until the end of the last wait for a token, which the timeout excludes. */
   #tokenWaitedMs = 0;
   #begun = new Stopwatch();
+  /** The `Retry-After` delays of the members that were unavailable in this round. */
+  #roundDelaysMs = [];
 
   /**
    * @param {import('./members.js').Members} members
@@ -101,7 +103,7 @@ export class Call {
       this.#throwIfStopped();
       this.#throwIfFenced();
       const member = members.current;
-      const { response, failure, retryAfterMs = 0, needsToken } = await this.#attempt(member);
+      const { response, failure, delayMs = 0, needsToken } = await this.#attempt(member);
       if (response) {
         return response;
       }
@@ -116,13 +118,18 @@ export class Call {
       if (isHandshakeFailure(failure) || (failure.status === 404 && !members.state.hasConnected)) {
         permanentlyFailed.add(member);
       }
-      const pauseMs = Math.max(retryAfterMs, attempts % count === 0 ? backoffMs(attempts / count - 1) : 0);
+      const pauseMs = Math.max(delayMs, attempts % count === 0 ? this.#pauseAfterRound(attempts / count - 1) : 0);
       const mustStop = attempts >= this.#request.tries || (this.#outcome === 'unknown' && !this.#canRepeat);
       if (mustStop || permanentlyFailed.size === count || pauseMs >= this.#remainingMs) {
         throw this.#finalError(failure, permanentlyFailed.size === count);
       }
       await sleep(pauseMs, ...this.#signals);
     }
+  }
+
+  #pauseAfterRound(round) {
+    const [shortestMs = 0] = this.#roundDelaysMs.splice(0).sort((left, right) => left - right);
+    return Math.max(shortestMs, backoffMs(round));
   }
 
   get #remainingMs() {
@@ -146,7 +153,7 @@ export class Call {
     }
   }
 
-  /** @returns {Promise<{response?: BufferedResponse | Stream, failure?: Error, retryAfterMs?: number, needsToken?: boolean}>} `failure` is retryable */
+  /** @returns {Promise<{response?: BufferedResponse | Stream, failure?: Error, delayMs?: number, needsToken?: boolean}>} `failure` is retryable */
   async #attempt(member) {
     const headers = { ...this.#headers };
     if (this.#members.authorization && !headers.Authorization) {
@@ -289,14 +296,16 @@ export class Call {
     const attemptOutcome = this.#isWrite ? failure.outcome : 'not-applied';
     this.#outcome = earlier === 'unknown' ? earlier : attemptOutcome;
     if ([502, 503, 504].includes(status) || ([404, 408, 500].includes(status) && isFromProxy(failure))) {
+      if (response.headers.has('Retry-After') && !this.#request.urgent) {
+        this.#roundDelaysMs.push(retryAfterMs(response.headers.get('Retry-After')));
+      }
       return { failure };
     }
     if (!isFromProxy(failure)) {
       this.#members.state.responded(this.#members.addresses[member]);
     }
     if (status === 429 && code !== 'QUEUEFULL') {
-      const seconds = Number(response.headers.get('Retry-After') ?? 1);
-      return { failure, retryAfterMs: Math.min(MAX_RETRY_AFTER_MS, Number.isNaN(seconds) ? 1000 : seconds * 1000) };
+      return { failure, delayMs: retryAfterMs(response.headers.get('Retry-After')) };
     }
     if (status === 413 && this.#headers[KEY] && failure.message.includes(KEY)) {
       // The result is too large to store under the idempotency key, so no attempt with the key was applied.

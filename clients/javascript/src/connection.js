@@ -1,13 +1,12 @@
 import { authFailure } from './auth.js';
 import { QuorateError } from './error.js';
-import { after, sleep } from './time.js';
+import { after, retryAfterMs, sleep } from './time.js';
 
 const PING_INTERVAL_MS = 10_000;
 const IDLE_TIMEOUT_MS = 25_000;
 const MIN_BACKOFF_MS = 400;
 const MAX_BACKOFF_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 10_000;
-const RESUBSCRIBE_DELAY_MS = 3_000;
 
 /** Backpressure: a watch is paused when its buffer reaches either limit, and resumed when the buffer is drained. */
 const MAX_BUFFERED_EVENTS = 1_000;
@@ -326,14 +325,28 @@ export class Connection extends EventTarget {
         );
         break;
       case 'error':
-        if (frame.status === 503) {
-          subscription.onInterrupted();
-          sleep(RESUBSCRIBE_DELAY_MS, this.#closed.signal).then(() => this.#subscriptions.has(frame.id) && this.begin(subscription));
+        if (frame.status === 503 || frame.status === 429) {
+          this.#retryRejected(subscription, frame);
         } else {
           subscription.fail(new QuorateError(frame.code, frame.detail, { status: frame.status, path: subscription.query.path, problem: frame }));
         }
         break;
       default: // Other frames only show that the connection is alive.
+    }
+  }
+
+  /** After a 503 the retry goes to the next member, since this one may be partitioned. */
+  async #retryRejected(subscription, { id, status }) {
+    const socket = this.#socket;
+    subscription.onInterrupted();
+    await sleep(retryAfterMs(), this.#closed.signal);
+    if (socket !== this.#socket || !this.#subscriptions.has(id)) {
+      return;
+    }
+    if (status === 503 && this.#members.addresses.length > 1) {
+      this.#fail();
+    } else {
+      this.begin(subscription);
     }
   }
 

@@ -166,6 +166,7 @@ export class Session {
       withinMs: this.timeoutMs / 2,
       repeatable: true,
       tokenOptional: true,
+      urgent: method !== 'DELETE',
       signal: this.#stopped.signal,
       ...request,
     });

@@ -95,6 +95,17 @@ export function backoffMs(failures) {
   return Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** Math.min(failures, 10)) * (0.5 + Math.random() / 2);
 }
 
+const MAX_RETRY_AFTER_SECONDS = 60;
+
+/**
+ * The delay for a `Retry-After` header, with jitter, so that clients that were rejected together do not retry together.
+ *
+ * @param {string | null} [header]
+ */
+export function retryAfterMs(header) {
+  return Math.min(MAX_RETRY_AFTER_SECONDS, /^\d+$/.test(header ?? '') ? Number(header) : 1) * (1_000 + Math.random() * 500);
+}
+
 /**
  * Converts call options to request options.
  *

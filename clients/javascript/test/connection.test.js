@@ -253,3 +253,21 @@ test('a cache without progress is not current', async (t) => {
 
   assert.equal(cache.current, false);
 });
+
+test('a subscription moves to another member after a 503, and is repeated after a 429', async (t) => {
+  const q = await client();
+  t.after(() => q.close());
+  const watch = q.watch('/t', { snapshot: true });
+  sockets[0].open();
+
+  sockets[0].receive({ id: sockets[0].subscription('/t').id, op: 'error', status: 503, code: 'CONNECTIONLOSS' });
+  await eventually(() => sockets.length === 2);
+  sockets[1].open();
+  const { id } = sockets[1].subscription('/t');
+  sockets[1].receive({ id, op: 'error', status: 429, code: 'THROTTLEDOP' });
+  await eventually(() => sockets[1].subscription('/t').id !== id);
+  sockets[1].change('/t', '0x6.0');
+
+  assert.notEqual(sockets[0].address, sockets[1].address);
+  assert.equal((await watch.next()).value.position, '0x6.0');
+});

@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { connect } from '../index.js';
+import { retryAfterMs } from '../src/time.js';
 import { HELD, SESSION, client, eventually, json, lockServer, hang } from './support/fake.js';
 
 const written = () => json(200, {}, { 'Quorate-Version': '3' });
@@ -171,6 +172,21 @@ test('a write is not retried after its lock is lost', async (t) => {
 
     await assert.rejects(lock.set('/a', 'x'), { code: 'FENCED', outcome });
   }
+});
+
+test('unavailable members are each tried once before their Retry-After', async () => {
+  const { q, requests } = await client(() => json(503, { code: 'THROTTLEDOP', outcome: 'not-applied' }, { 'Retry-After': '60' }));
+
+  await assert.rejects(q.set('/a', 'x'), { code: 'CONNECTIONLOSS', outcome: 'not-applied' });
+
+  assert.deepEqual(requests.map(({ member }) => member).sort(), ['a', 'b']);
+});
+
+test('Retry-After has jitter and a limit', () => {
+  const delaysMs = Array.from({ length: 100 }, () => retryAfterMs('86400'));
+
+  assert.ok(delaysMs.every((ms) => ms >= 60_000 && ms <= 90_000));
+  assert.ok(new Set(delaysMs).size > 1);
 });
 
 test('an untrusted certificate fails after one round, and nothing was applied', async () => {

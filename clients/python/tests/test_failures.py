@@ -15,6 +15,8 @@ from typing import Any, Callable, Optional
 import quorate
 from fake import FakeMember, Received, Reply, document, problem, session
 from members import WAIT_SECONDS, eventually
+from quorate._http import Response
+from quorate._members import _retry_after
 
 WRITTEN = Reply(200, b"{}", (("Quorate-Version", "3"),))
 
@@ -139,6 +141,19 @@ class FailuresTest(unittest.TestCase):
                 failure = self.failure(lambda: client.set("/me", "x", ephemeral=True))
 
             self.assertEqual(failure, ("UNIMPLEMENTED", "unknown"))
+
+    def test_unavailable_members_are_each_tried_once_before_their_retry_after(self) -> None:
+        handler = in_sequence(problem(503, "THROTTLEDOP")._replace(headers=(("Retry-After", "60"),)))
+        with FakeMember(handler) as first, FakeMember(handler) as second:
+            client = quorate.connect(first.address, second.address)
+
+            self.assertEqual(self.failure(lambda: client.set("/a", "x")), ("UNAVAILABLE", "not-applied"))
+            self.assertEqual((len(first.requests), len(second.requests)), (1, 1))
+
+    def test_retry_after_has_jitter_and_a_limit(self) -> None:
+        delays = {_retry_after(Response(429, {"retry-after": "86400"}, b"")) for _ in range(100)}
+
+        self.assertTrue(60 <= min(delays) < max(delays) <= 90, delays)
 
     def test_failed_tls_handshake_fails_fast(self) -> None:
         def respond_without_tls(listener: socket.socket) -> None:

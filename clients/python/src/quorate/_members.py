@@ -25,7 +25,7 @@ CONNECT_SECONDS = 3.0
 MIN_ATTEMPT_SECONDS = 0.1
 MIN_BACKOFF_SECONDS = 0.1
 MAX_BACKOFF_SECONDS = 2.0
-MAX_RETRY_AFTER_SECONDS = 10.0
+MAX_RETRY_AFTER_SECONDS = 60
 TOKEN_RETRY_SECONDS = 1.0
 
 # Long enough to keep the request rate low, short enough to detect an unresponsive member.
@@ -157,6 +157,7 @@ class Call:
         is_idempotent: bool = False,
         is_cleanup: bool = False,
         is_token_optional: bool = False,
+        is_urgent: bool = False,
         stop: Sequence[Signal] = (),
         check: Callable[[], object] = lambda: None,
     ) -> None:
@@ -165,7 +166,8 @@ class Call:
         An idempotent write needs no idempotency key. A cleanup is sent even after the client is closed. The ``stop``
         signals abort the call with `Interrupted`. An optional bearer token is sent with the first attempt only, unless
         a proxy requires it. The call may wait ``token_wait`` seconds for a valid token, which restarts its timeout.
-        ``check`` runs before each attempt, and ends the call by raising a `QuorateError`.
+        ``check`` runs before each attempt, and ends the call by raising a `QuorateError`. An urgent call, such as
+        a heartbeat, does not wait for the ``Retry-After`` of an unavailable member.
         """
         seconds = members.timeout if timeout is None else timeout
         self.sent_at = 0.0  # when the last attempt began
@@ -189,7 +191,9 @@ class Call:
         self._is_repeatable = True
         self._may_be_applied = False
         self._is_stream = False
+        self._is_urgent = is_urgent
         self._retry_after = 0.0
+        self._round_retry_after: list[float] = []  # of the members that were unavailable in this round
         self._stream: Optional[tuple[int, Connection]] = None
 
     async def open_stream(self) -> tuple[Response, int, Connection]:
@@ -235,7 +239,10 @@ class Call:
                 members.fail_over(index)
                 members.state.failed(address, failures[address][0])
             attempts += 1
-            pause = max(self._retry_after, backoff(attempts // count - 1) if attempts % count == 0 else 0)
+            pause = self._retry_after
+            if attempts % count == 0:
+                pause = max(pause, backoff(attempts // count - 1), min(self._round_retry_after, default=0))
+                self._round_retry_after.clear()
             is_fatal = len(failures) == count and all(is_permanent for _, is_permanent in failures.values())
             if is_fatal or pause >= self._deadline.left or (self._may_be_applied and not self._is_repeatable):
                 raise self._final_error("; ".join(reason for reason, _ in failures.values()), problem, is_fatal)
@@ -359,6 +366,8 @@ class Call:
             self._is_token_optional = False  # A proxy requires it.
             return await self._attempt(index)
         if status in (502, 503, 504) or (status in (404, 408, 500) and not problem.is_from_member):
+            if "retry-after" in response.headers and not self._is_urgent:
+                self._round_retry_after.append(_retry_after(response))
             raise _Retry(reason, is_permanent=status == 404 and not state.has_connected, problem=problem)
         if problem.is_from_member:
             state.responded(address)
@@ -378,7 +387,6 @@ class Call:
 
 
 def _retry_after(response: Response) -> float:
-    try:
-        return min(MAX_RETRY_AFTER_SECONDS, float(response.headers.get("retry-after", "1")))
-    except ValueError:
-        return 1.0
+    """Returns the header's delay with jitter, so that clients that were rejected together do not retry together."""
+    seconds = response.headers.get("retry-after", "")
+    return random.uniform(1, 1.5) * min(MAX_RETRY_AFTER_SECONDS, int(seconds) if seconds.isdecimal() else 1)

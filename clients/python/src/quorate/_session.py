@@ -161,5 +161,6 @@ class Session:
             is_idempotent=True,
             is_cleanup=closes,
             is_token_optional=True,
+            is_urgent=not closes,
             stop=() if closes else (self.closing,),
         )

@@ -163,7 +163,7 @@ public final class Cache implements AutoCloseable {
             "Reloading cache: path=" + path + ", reason=" + e.getMessage());
       }
       try {
-        cluster.connectionTracker.sleep(delayMs);
+        cluster.connectionTracker.sleep(Backoff.withJitter(delayMs));
       } catch (InterruptedException e) {
         // The loop checks whether the cache is closed.
       }

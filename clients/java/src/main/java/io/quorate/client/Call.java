@@ -32,6 +32,7 @@ final class Call {
   private final Request request;
   private final Stopwatch sinceStart;
   private final long timeoutMs;
+  private final Backoff backoff;
 
   /** The last failure of each member, in the order of the first attempts. */
   private final Map<Integer, String> reasons = new LinkedHashMap<>();
@@ -46,7 +47,6 @@ final class Call {
   private boolean isTokenOptional;
 
   private int attempts;
-  private int failures;
 
   /** Number of consecutive failures that indicate a misconfiguration. */
   private int configFailures;
@@ -54,7 +54,9 @@ final class Call {
   /** The time until the end of the last wait for a token, which the timeout excludes. */
   private long tokenWaitedMs;
 
-  private long retryAfterMs;
+  /** The delay before the next attempt. */
+  private long delayMs;
+
   private Throwable lastFailure = new IOException("no attempt was made");
   private RawResponse lastResponse;
 
@@ -62,6 +64,7 @@ final class Call {
     this.cluster = cluster;
     this.connectionTracker = cluster.connectionTracker;
     this.request = request;
+    this.backoff = new Backoff(connectionTracker.addresses().size());
     this.isTokenOptional = request.isTokenOptional && cluster.credentials.isBearer();
     this.sinceStart = cluster.stopwatches.get();
     this.timeoutMs =
@@ -105,16 +108,13 @@ final class Call {
         throw new InterruptedException();
       }
       requireOpen();
-      retryAfterMs = 0;
+      delayMs = 0;
       Optional<Response> response = attempt(connectionTracker.currentMember());
       if (response.isPresent()) {
         return response.get();
       }
       requireOpen();
-      long backoffMs = Math.max(retryAfterMs, connectionTracker.backoffMs(failures));
-      if (request.isRaw && backoffMs > 0) {
-        backoffMs = RAW_BACKOFF_MS;
-      }
+      long backoffMs = request.isRaw && delayMs > 0 ? RAW_BACKOFF_MS : delayMs;
       requireRetryAllowed(backoffMs);
       if (request.outlivesClose) {
         TimeUnit.MILLISECONDS.sleep(backoffMs);
@@ -135,7 +135,7 @@ final class Call {
     // An attempt with no time left for its response would only make the outcome unknown.
     boolean isExhausted =
         request.isRaw
-            ? failures >= RAW_ROUNDS * members
+            ? backoff.failures() >= RAW_ROUNDS * members
             : remainingMs() <= backoffMs + Math.min(MIN_ATTEMPT_MS, timeoutMs / 10);
     if (isExhausted || (isAtMostOnce && mayBeApplied) || configFailures >= members) {
       throw finalError();
@@ -188,9 +188,11 @@ final class Call {
               connectionTracker.addresses().get(member), request, attemptTimeoutMs());
     } catch (NotSentException e) {
       mayBeApplied = wasPossiblyApplied;
+      backoff.onFailure();
       onAttemptFailed(member, e, e.isTlsRejection());
       return Optional.empty();
     } catch (IOException e) {
+      backoff.onFailure();
       onAttemptFailed(member, e, false);
       return Optional.empty();
     }
@@ -226,7 +228,7 @@ final class Call {
         (request.retriesForever() || retryAtMs < request.tokenWaitMs)
             && cluster.credentials.awaitsNewToken(failure);
     if (waits) {
-      retryAfterMs = TOKEN_RETRY_MS;
+      delayMs = TOKEN_RETRY_MS;
       tokenWaitedMs = retryAtMs;
     }
     return waits;
@@ -279,8 +281,12 @@ final class Call {
     if (!response.isRetryable()) {
       throw rejection(response);
     }
+    if (request.isUrgent && response.status() != TOO_MANY_REQUESTS) {
+      backoff.onFailure();
+    } else {
+      backoff.onRejection(response);
+    }
     if (response.status() == TOO_MANY_REQUESTS) {
-      retryAfterMs = retryAfterMs(response);
       recordFailure(member, error);
       connectionTracker.failOverFrom(member);
     } else {
@@ -317,7 +323,7 @@ final class Call {
   }
 
   private void recordFailure(int member, Throwable failure) {
-    failures++;
+    delayMs = backoff.delayMs();
     lastFailure = failure;
     reasons.put(member, connectionTracker.addresses().get(member).base() + " " + describe(failure));
   }
@@ -336,15 +342,6 @@ final class Call {
     return failure instanceof NotSentException
         ? "cannot be reached"
         : "did not complete the request: " + reason(failure);
-  }
-
-  static long retryAfterMs(Response response) {
-    return response
-        .headers()
-        .firstValue("Retry-After")
-        .filter(seconds -> seconds.matches("\\d{1,6}"))
-        .map(seconds -> TimeUnit.SECONDS.toMillis(Long.parseLong(seconds)))
-        .orElse(0L);
   }
 
   static String reason(Throwable failure) {

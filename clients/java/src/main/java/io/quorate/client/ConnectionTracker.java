@@ -16,10 +16,6 @@ import java.util.function.Consumer;
  * changes are logged and delivered to listeners. Thread-safe.
  */
 final class ConnectionTracker {
-  private static final long MIN_BACKOFF_MS = 100;
-  private static final long MAX_BACKOFF_MS = 2_000;
-  private static final int MAX_DOUBLINGS = 5;
-
   private final List<Address> addresses;
   private final Optional<Logger> logger;
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -115,19 +111,6 @@ final class ConnectionTracker {
   /** Sleeps for the given time, or until the client is closed. */
   void sleep(long ms) throws InterruptedException {
     boolean unused = closed.await(ms, TimeUnit.MILLISECONDS);
-  }
-
-  /**
-   * Returns the backoff after the given number of consecutive failures. It is 0 except after a full
-   * round through the addresses.
-   */
-  long backoffMs(int failures) {
-    if (failures == 0 || failures % addresses.size() != 0) {
-      return 0;
-    }
-    int round = Math.min(failures / addresses.size() - 1, MAX_DOUBLINGS);
-    long ms = Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS << round);
-    return ThreadLocalRandom.current().nextLong(ms / 2, ms + 1);
   }
 
   private boolean transitionTo(ConnectionState next) {

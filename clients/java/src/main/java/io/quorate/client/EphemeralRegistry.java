@@ -17,9 +17,6 @@ import java.util.stream.Collectors;
  * <p>Thread-safe. No request is sent while the monitor is held.
  */
 final class EphemeralRegistry {
-  private static final long MIN_BACKOFF_MS = 250;
-  private static final long MAX_BACKOFF_MS = 4_000;
-
   private final ClusterClient cluster;
   private final Session.Config sessionConfig;
 
@@ -344,7 +341,7 @@ final class EphemeralRegistry {
     try {
       cluster.sleep(0);
       reopenSession();
-      for (long backoffMs = MIN_BACKOFF_MS; ; backoffMs = Math.min(MAX_BACKOFF_MS, backoffMs * 2)) {
+      for (int failures = 0; ; failures++) {
         List<Ephemeral> missing;
         synchronized (this) {
           missing = ephemerals.stream().filter(this::isMissing).toList();
@@ -354,7 +351,7 @@ final class EphemeralRegistry {
           }
         }
         missing.forEach(this::recreate);
-        cluster.sleep(backoffMs);
+        cluster.sleep(Backoff.exponentialMs(failures));
       }
     } catch (QuorateException e) {
       // The client is closed.

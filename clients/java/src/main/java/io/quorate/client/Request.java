@@ -28,6 +28,7 @@ final class Request {
   boolean isAtMostOnce;
   boolean outlivesClose;
   boolean isTokenOptional;
+  boolean isUrgent;
 
   /** Whether the request comes from {@link Quorate#send}, which has its own retry limits. */
   boolean isRaw;
@@ -146,6 +147,12 @@ final class Request {
    */
   Request tokenOptional() {
     isTokenOptional = true;
+    return this;
+  }
+
+  /** Marks a heartbeat, whose session may expire before an unavailable member's Retry-After. */
+  Request urgent() {
+    isUrgent = true;
     return this;
   }
 

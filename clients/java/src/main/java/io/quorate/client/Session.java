@@ -98,7 +98,7 @@ final class Session implements AutoCloseable {
         return session;
       }
       session.sendClose();
-      cluster.sleep(cluster.connectionTracker.backoffMs(i + 1));
+      cluster.sleep(Backoff.exponentialMs(i));
     }
     throw QuorateException.notApplied(
         ErrorCode.CONNECTIONLOSS,
@@ -153,6 +153,7 @@ final class Session implements AutoCloseable {
                 .headers(headers)
                 .idempotent()
                 .tokenOptional()
+                .urgent()
                 .accept(ErrorCode.SESSIONEXPIRED, ErrorCode.AUTHFAILED)
                 .timeouts(Duration.ofMillis(attemptTimeoutMs), Duration.ofMillis(totalTimeoutMs)));
     if (response.rejectsCredentials()) {

@@ -23,7 +23,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   /** Timeout for a member to accept the stream. */
   private static final long ACCEPT_TIMEOUT_MS = 5_000;
 
-  private static final long MIN_BACKOFF_MS = 100;
+  private static final long CLOSE_POLL_MS = 100;
   private static final long STALE_BACKOFF_MS = 1_000;
   private static final Duration FOREVER = Duration.ofDays(10_000);
 
@@ -41,8 +41,8 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   /** The headers of the stream that {@link #position} is from. */
   private final Map<String, String> origin = new HashMap<>();
 
-  /** Number of consecutive streams that no member accepted. */
-  private int failures;
+  /** Counts the consecutive streams that no member accepted. */
+  private final Backoff backoff;
 
   /** The next stream is opened when {@link #sinceFailure} reaches this value. */
   private long backoffMs;
@@ -87,6 +87,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   /** Every change made after this constructor returns is delivered. */
   Watch(ClusterClient cluster, String path, Scope scope, Begin begin) {
     this.cluster = cluster;
+    this.backoff = new Backoff(cluster.connectionTracker.addresses().size());
     this.path = path;
     this.scope = scope;
     this.snapshot = begin.snapshot;
@@ -158,7 +159,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
         if (remainingMs == 0) {
           break;
         }
-        sleep(Math.min(MIN_BACKOFF_MS, Math.min(delayMs, remainingMs)));
+        sleep(Math.min(CLOSE_POLL_MS, Math.min(delayMs, remainingMs)));
         continue;
       }
       EventStream current;
@@ -218,7 +219,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     stream = Optional.empty();
     onInterrupted.run();
     sinceFailure = Stopwatch.begin();
-    backoffMs = STALE_BACKOFF_MS;
+    backoffMs = Backoff.withJitter(STALE_BACKOFF_MS);
     cluster.connectionTracker.failOverFrom(current.member());
   }
 
@@ -271,9 +272,13 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     }
     onInterrupted.run();
     Optional<Response> rejection = broken.rejection();
-    failures = broken.isAccepted() ? 0 : failures + 1;
+    if (broken.isAccepted()) {
+      backoff.reset();
+    } else {
+      rejection.ifPresentOrElse(backoff::onRejection, backoff::onFailure);
+    }
     sinceFailure = Stopwatch.begin();
-    backoffMs = Math.max(MIN_BACKOFF_MS, cluster.connectionTracker.backoffMs(failures));
+    backoffMs = Math.max(Backoff.exponentialMs(0), backoff.delayMs());
     if (rejection.isPresent() && rejection.get().rejectsCredentials()) {
       backOffForNewToken(QuorateException.of(rejection.get()));
       return;
@@ -282,7 +287,6 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
       throw QuorateException.of(rejection.get());
     }
     if (rejection.isPresent() && rejection.get().status() == 429) {
-      backoffMs = Math.max(backoffMs, Call.retryAfterMs(rejection.get()));
       cluster.connectionTracker.failOverFrom(broken.member());
     } else if (broken.isAccepted() && broken.hasEnded()) { // e.g. when a token expires
       cluster.connectionTracker.failOverFrom(broken.member());

@@ -6,7 +6,7 @@ import io.quorate.client.Quorate;
 import io.quorate.client.QuorateException;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationEventPublisher;
@@ -18,7 +18,7 @@ import org.springframework.core.NestedExceptionUtils;
  */
 final class Candidate {
   private static final Logger LOG = LoggerFactory.getLogger(Candidate.class);
-  private static final int RETRY_DELAY_SECONDS = 5;
+  private static final long MAX_RETRY_DELAY_MS = 5_000;
 
   /** How long an interrupted {@link BecameLeader} listener gets to return. */
   private static final long LISTENER_STOP_TIMEOUT_MS = 1_000;
@@ -63,7 +63,8 @@ final class Candidate {
   private void sleepBeforeRetry() {
     try {
       if (!stopped) {
-        TimeUnit.SECONDS.sleep(RETRY_DELAY_SECONDS);
+        Thread.sleep(
+            ThreadLocalRandom.current().nextLong(MAX_RETRY_DELAY_MS / 2, MAX_RETRY_DELAY_MS));
       }
     } catch (InterruptedException e) {
       // The caller checks the stopped flag.
