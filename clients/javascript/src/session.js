@@ -95,9 +95,18 @@ export class Session {
     const cleanup = this.#members.closed.aborted || !this.#lost.signal.aborted;
     this.#stop();
     this.#closing ??= this.#send('DELETE', { withinMs: Math.min(CLOSE_MS, this.timeoutMs), cleanup, signal: undefined })
-      .catch(() => {})
+      .catch((e) => {
+        if (e.code !== 'SESSIONEXPIRED') {
+          this.#closeAfterOutage();
+        }
+      })
       .then(this.#unregister);
     return this.#closing;
+  }
+
+  /** Retries until the client closes. A new leader would otherwise keep the session's locks for another full timeout. */
+  #closeAfterOutage() {
+    this.#send('DELETE', { withinMs: Infinity, signal: undefined }).catch(() => {});
   }
 
   get #remainingMs() {

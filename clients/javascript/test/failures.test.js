@@ -189,6 +189,29 @@ test('Retry-After has jitter and a limit', () => {
   assert.ok(new Set(delaysMs).size > 1);
 });
 
+test('the session of a lock that was lost in an outage is closed afterwards', async (t) => {
+  let nowMs = Date.now();
+  t.mock.method(Date, 'now', () => nowMs);
+  let isDown = true;
+  const { q, requests } = await client(
+    lockServer(() => {
+      nowMs += isDown ? SESSION.timeoutMs : 0; // ends the call
+      return isDown ? broken() : new Response(null, { status: 204 });
+    }),
+  );
+  t.after(() => q.close());
+  const lock = await q.lock('/r');
+  nowMs += SESSION.timeoutMs;
+  assert.equal(lock.isHeld, false);
+  await lock.release();
+  t.mock.restoreAll();
+  requests.length = 0;
+
+  isDown = false;
+
+  await eventually(() => requests.some(({ method }) => method === 'DELETE'));
+});
+
 test('an untrusted certificate fails after one round, and nothing was applied', async () => {
   const untrusted = () => Promise.reject(new TypeError('fetch failed', { cause: { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' } }));
   const { q, requests } = await client(untrusted);

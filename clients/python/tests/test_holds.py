@@ -159,6 +159,27 @@ class HoldsTest(unittest.TestCase):
             with client.lock("/r") as lock:
                 self.assertFalse(lock.lost)
 
+    def test_session_of_a_lock_that_was_lost_in_an_outage_is_closed_afterwards(self) -> None:
+        cluster, is_down, is_closed = Cluster(60_000), threading.Event(), threading.Event()
+
+        def handler(request: Received) -> Optional[Reply]:
+            if is_down.is_set():
+                clock.elapsed += 60  # ends the call
+                return None
+            if request.method == "DELETE":
+                is_closed.set()
+            return cluster(request)
+
+        with PausedClock() as clock, FakeMember(handler) as member, quorate.connect(member.address) as client:
+            with client.lock("/r") as lock:
+                is_down.set()
+                clock.elapsed = 60
+                self.assertTrue(lock.wait_lost(WAIT_SECONDS))
+
+            is_down.clear()
+
+            self.assertTrue(is_closed.wait(WAIT_SECONDS))
+
     def test_close_releases_an_unreferenced_lock(self) -> None:
         with FakeMember(Cluster(60_000)) as member:
             client = quorate.connect(member.address)

@@ -134,8 +134,16 @@ class Session:
                 limit = math.inf if is_overdue else interval / 4
                 due, failures = _clock.now() + min(limit, backoff(failures)), failures + 1
         if not self.expired.is_set:
-            with contextlib.suppress(QuorateError):  # Without heartbeats it expires anyway.
+            try:
                 await self._call("DELETE", min(CLOSE_SECONDS, self.timeout), 204).send()
+            except QuorateError as e:
+                if e.code != "SESSIONEXPIRED":
+                    spawn(self._close_after_outage())
+
+    async def _close_after_outage(self) -> None:
+        """Retries until the client closes. A new leader would otherwise keep the locks for another full timeout."""
+        with contextlib.suppress(QuorateError):  # Without heartbeats it expires anyway.
+            await self._call("DELETE", math.inf, 204).send()
 
     async def _heartbeat(self, interval: float) -> float:
         """Sends a heartbeat, and returns the time at which the acknowledged attempt was sent."""
@@ -159,7 +167,7 @@ class Session:
             timeout,
             expect=(status,),
             is_idempotent=True,
-            is_cleanup=closes,
+            is_cleanup=closes and timeout < math.inf,
             is_token_optional=True,
             is_urgent=not closes,
             stop=() if closes else (self.closing,),

@@ -156,7 +156,7 @@ public final class Holding extends Znodes implements AutoCloseable {
       loss = Optional.of(newLoss);
       callbacks = List.copyOf(lossCallbacks);
     }
-    stop();
+    stop(newLoss);
     callbacks.forEach(task -> cluster.connectionTracker.deliver(Holding::runCallback, task));
     if (newLoss.cause() != Cause.CLOSED) {
       cluster.connectionTracker.log(
@@ -166,8 +166,11 @@ public final class Holding extends Znodes implements AutoCloseable {
     }
   }
 
-  private void stop() {
+  private void stop(Loss newLoss) {
     session.stop();
+    if (newLoss.cause() == Cause.SILENCE || newLoss.cause() == Cause.TAKEN) {
+      session.closeInBackground(newLoss.left().toMillis()); // the holder has that long to stop
+    }
     if (Thread.currentThread() != watcher) {
       watcher.interrupt();
     }

@@ -51,6 +51,7 @@ final class Session implements AutoCloseable {
   private final List<Listener> listeners = new ArrayList<>();
 
   private final AtomicBoolean isClosing = new AtomicBoolean();
+  private final AtomicBoolean isClosingInBackground = new AtomicBoolean();
   private final CompletableFuture<Boolean> closeCompleted = new CompletableFuture<>();
 
   private volatile Stopwatch sinceLastHeartbeat;
@@ -348,7 +349,7 @@ final class Session implements AutoCloseable {
 
   /**
    * Closes the session, which releases its locks and ephemeral znodes. If no member responds, the
-   * session expires after its timeout.
+   * request is retried in the background.
    */
   @Override
   public void close() {
@@ -370,19 +371,41 @@ final class Session implements AutoCloseable {
     try {
       // Uninterruptible: work is often stopped by an interrupt, and the next waiter should not have
       // to wait for the session timeout.
-      cluster
-          .interruptible(false)
-          .execute(
-              Request.of("DELETE", "/sessions/" + id)
-                  .headers(headers)
-                  .idempotent()
-                  .tokenOptional()
-                  .outlivingClose()
-                  .timeouts(Duration.ofSeconds(2), Duration.ofMillis(timeoutMs / 2)));
+      cluster.interruptible(false).execute(closeRequest().outlivingClose());
     } catch (QuorateException e) {
-      // The session has expired, or will after its timeout.
+      closeInBackground(0);
     } finally {
       closeCompleted.complete(true);
     }
+  }
+
+  /**
+   * Closes the session after a delay, retrying until a member responds or the client closes. After
+   * an outage, a new leader would otherwise keep its locks for another full timeout.
+   */
+  void closeInBackground(long delayMs) {
+    if (expired || cluster.isClosed() || !isClosingInBackground.compareAndSet(false, true)) {
+      return;
+    }
+    Thread.ofVirtual()
+        .name("quorate-close-" + id)
+        .start(
+            () -> {
+              try {
+                cluster.sleep(delayMs);
+                cluster.execute(closeRequest().retryForever(true));
+              } catch (QuorateException e) {
+                // The session expires after its timeout.
+              }
+            });
+  }
+
+  private Request closeRequest() {
+    return Request.of("DELETE", "/sessions/" + id)
+        .headers(headers)
+        .idempotent()
+        .tokenOptional()
+        .accept(ErrorCode.SESSIONEXPIRED)
+        .timeouts(Duration.ofSeconds(2), Duration.ofMillis(timeoutMs / 2));
   }
 }

@@ -9,10 +9,12 @@ import io.quorate.client.Quorate.Place;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -194,6 +196,39 @@ class HoldingTest {
 
         assertEquals(ErrorCode.FENCED, error.errorCode());
         assertEquals(outcome, error.outcome());
+      }
+    }
+  }
+
+  @Test
+  void sessionOfLockThatWasLostOrReleasedInAnOutageIsClosedAfterwards() throws Exception {
+    for (boolean isReleased : List.of(false, true)) {
+      var isDown = new AtomicBoolean();
+      var closes = new AtomicInteger();
+      FakeMember.Handler handler =
+          request -> {
+            if (isDown.get()) {
+              request.drop();
+            } else if (request.path().equals("/sessions")) {
+              request.respond(201, Map.of(), "{\"id\":\"0x1\",\"token\":\"t\",\"timeoutMs\":3000}");
+            } else {
+              closes.addAndGet(request.method().equals("DELETE") ? 1 : 0);
+              QuorateTest.grantLock(request);
+            }
+          };
+      try (var member = new FakeMember(handler);
+          var q = QuorateTest.to(member).connect()) {
+        Holding lock = q.lock("/report");
+        isDown.set(true);
+        if (isReleased) {
+          lock.release();
+        }
+        Waits.until(() -> !lock.isHeld());
+        closes.set(0);
+
+        isDown.set(false);
+
+        Waits.until(() -> closes.get() > 0);
       }
     }
   }
