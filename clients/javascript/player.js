@@ -101,8 +101,8 @@ const commands = {
     }
     return events.join(' ');
   },
-  async cache(path, name) {
-    const [cache, sizes] = [await q.cache(path), new Set()];
+  async cache(path, name, timeout) {
+    const [cache, sizes] = [await q.cache(path, { timeout }), new Set()];
     named.set(name, cache).set(`${name} sizes`, sizes).set(`${name} current`, cache.current);
     cache.onChange(() => sizes.add(cache.size));
     cache.onCurrent((isCurrent) => named.set(`${name} current`, isCurrent));

@@ -39,6 +39,9 @@ class ClientsIT {
   private static LocalCluster cluster;
   private static Optional<MemberProcess> pausedLeader = Optional.empty();
 
+  /** Replaces {@link #cluster} during a scenario with a partition. */
+  private static Optional<ObserverCluster> observerCluster = Optional.empty();
+
   @BeforeAll
   static void startCluster() throws InterruptedException {
     cluster = new LocalCluster(3, directory, List.of());
@@ -147,11 +150,14 @@ class ClientsIT {
       throws IOException, InterruptedException {
     var players = new HashMap<String, Player>();
     try {
+      if (scenario.hasPartition()) {
+        observerCluster = Optional.of(new ObserverCluster(Files.createTempDirectory(directory, "observer")));
+      }
+      List<Integer> ports = observerCluster.map(ObserverCluster::httpPorts).orElse(httpPorts());
       for (int i = 0; i < PLAYER_NAMES.size(); i++) {
         Path program = programs.get((rotation + i) % programs.size());
         String name = PLAYER_NAMES.get(i);
-        players.put(
-            name, new Player(name, program, httpPorts(), scenario.sessionTimeout(), directory));
+        players.put(name, new Player(name, program, ports, scenario.sessionTimeout(), directory));
       }
       var variables = new HashMap<String, String>();
       for (Line line : scenario.lines()) {
@@ -160,6 +166,8 @@ class ClientsIT {
     } finally {
       resumeLeader();
       players.values().forEach(Player::close);
+      observerCluster.ifPresent(ObserverCluster::close);
+      observerCluster = Optional.empty();
     }
   }
 
@@ -258,6 +266,9 @@ class ClientsIT {
         pausedLeader.get().pause();
       }
       case "thaw" -> resumeLeader();
+      case "partition" -> observerCluster.orElseThrow().partition();
+      case "heal" -> observerCluster.orElseThrow().heal();
+      case "hide" -> observerCluster.orElseThrow().hide(fault.target());
       default -> {
         for (Player player : selectPlayers(fault.target(), players)) {
           switch (fault.action()) {
@@ -268,6 +279,7 @@ class ClientsIT {
             case "stall" -> player.proxy().setCondition(PlayerProxy.Condition.STALLED);
             case "mute" -> player.proxy().setCondition(PlayerProxy.Condition.MUTED);
             case "proxy" -> player.proxy().setCondition(PlayerProxy.Condition.NO_ROUTE);
+            case "divert" -> player.proxy().setCondition(PlayerProxy.Condition.DIVERTED);
             default -> player.proxy().setCondition(PlayerProxy.Condition.HEALTHY);
           }
         }

@@ -43,12 +43,15 @@ final class PlayerProxy implements AutoCloseable {
     /** Forwards requests but delays responses. */
     MUTED,
     /** Responds to each request with 404, as a proxy without a route does. */
-    NO_ROUTE
+    NO_ROUTE,
+    /** Forwards requests only to the last member. Open streams from the others continue. */
+    DIVERTED
   }
 
   private final List<ServerSocket> listeners = new ArrayList<>();
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private final Object lock = new Object();
+  private final int diversionTarget;
   private Condition condition = Condition.HEALTHY; // guarded by lock
   private int stalledMember; // guarded by lock
   private volatile int lastMember;
@@ -59,6 +62,7 @@ final class PlayerProxy implements AutoCloseable {
    * @param members loopback ports of the members
    */
   PlayerProxy(List<Integer> members) {
+    diversionTarget = members.getLast();
     try {
       for (int member : members) {
         var listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
@@ -128,7 +132,8 @@ final class PlayerProxy implements AutoCloseable {
       OutputStream out = to.getOutputStream();
       for (int count = in.read(chunk); count > 0; count = in.read(chunk)) {
         Condition current = awaitForwarding(member, isRequest);
-        if (current == Condition.DISCONNECTED) {
+        if (current == Condition.DISCONNECTED
+            || (isRequest && current == Condition.DIVERTED && member != diversionTarget)) {
           break;
         }
         if (isRequest && current == Condition.NO_ROUTE) {

@@ -41,6 +41,12 @@ record Scenario(String name, String sessionTimeout, List<Line> lines) {
     record Fault(int number, String action, String target) implements Line {}
   }
 
+  /** Whether the scenario runs on an {@link ObserverCluster}. */
+  boolean hasPartition() {
+    return lines.stream()
+        .anyMatch(line -> line instanceof Line.Fault fault && fault.action().equals("partition"));
+  }
+
   static Scenario read(Path file) throws IOException {
     var lines = new ArrayList<Line>();
     String sessionTimeout = "15s";
@@ -76,6 +82,10 @@ record Scenario(String name, String sessionTimeout, List<Line> lines) {
           "stall",
           "mute",
           "proxy",
+          "divert",
+          "partition",
+          "heal",
+          "hide",
           "mend" ->
           lines.add(new Line.Fault(number, words[0], words.length == 2 ? words[1] : ""));
       default -> {
