@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -20,9 +21,10 @@ import org.jspecify.annotations.Nullable;
  * configuration.
  *
  * <p>An item is named by its priority and the zxid that added it, so the first child of {@code
- * ready} is the head of the queue. An item's version counts its delivery attempts. Its TTL is the
- * lease under {@code taken} and the delay under {@code delayed}. The czxid of a taken item is its
- * fencing token, which the item keeps as its pzxid when it returns to {@code ready}.
+ * ready} is the head of the queue. Copied items may have the larger zxids of another cluster; see
+ * {@link #nextItemName}. An item's version counts its delivery attempts. Its TTL is the lease under
+ * {@code taken} and the delay under {@code delayed}. The czxid of a taken item is its fencing
+ * token, which the item keeps as its pzxid when it returns to {@code ready}.
  */
 public final class ItemQueue {
   public static final int PRIORITIES = 10;
@@ -32,6 +34,7 @@ public final class ItemQueue {
 
   private static final List<String> ITEM_PARENTS = List.of(READY, TAKEN, DELAYED);
   private static final String MAX_ITEMS_PREFIX = "maxItems=";
+  private static final String ORIGIN_PREFIX = "path=";
   private static final int NAME_LENGTH = 18;
 
   // Any client may write a queue's data, so anything beyond these limits is not parsed as
@@ -59,8 +62,11 @@ public final class ItemQueue {
     /**
      * Parses {@code name=value} lines and ignores unknown names. Before {@link
      * FormatLevel#SETTINGS_SIZE_LIMITS}, the size of the data is not limited.
+     *
+     * @param path the queue's path. If the data was written at another one, the linked queues are
+     *     taken to have been copied or moved along with it
      */
-    public static Config of(Znode queue, int level) {
+    public static Config of(ZPath path, Znode queue, int level) {
       boolean bounded = level >= FormatLevel.SETTINGS_SIZE_LIMITS;
       Config config = DEFAULT;
       if (bounded && queue.dataLength() > MAX_BYTES) {
@@ -72,13 +78,58 @@ public final class ItemQueue {
           data.limit(i);
         }
       }
+      String origin = null;
       for (String line : StandardCharsets.UTF_8.decode(data).toString().split("\n")) {
         int equals = line.indexOf('=');
-        if (equals > 0) {
+        if (line.startsWith(ORIGIN_PREFIX)) {
+          origin = line.substring(equals + 1);
+        } else if (equals > 0) {
           config = config.with(line.substring(0, equals), line.substring(equals + 1));
         }
       }
-      return config;
+      return origin == null || level < FormatLevel.COPIED_RECIPES
+          ? config
+          : config.relocated(origin, path);
+    }
+
+    private Config relocated(String origin, ZPath path) {
+      try {
+        ZPath from = ZPath.of(origin);
+        return new Config(
+            maxAttempts,
+            relocate(deadLetterQueue, from, path),
+            maxItems,
+            relocate(sourceQueue, from, path));
+      } catch (IllegalPathException e) {
+        return this;
+      }
+    }
+
+    /**
+     * Returns the path that relates to {@code to} as {@code link} does to {@code from}; null if it
+     * would lie above the root.
+     */
+    private static @Nullable ZPath relocate(@Nullable ZPath link, ZPath from, ZPath to) {
+      if (link == null || from.equals(to)) {
+        return link;
+      }
+      int sharedDepth = commonDepth(link, from);
+      int levelsUp = from.depth() - sharedDepth;
+      if (levelsUp > to.depth()) {
+        return null;
+      }
+      var names = new ArrayList<>(names(to).subList(0, to.depth() - levelsUp));
+      names.addAll(names(link).subList(sharedDepth, link.depth()));
+      return ZPath.of("/" + String.join("/", names));
+    }
+
+    private static int commonDepth(ZPath first, ZPath second) {
+      int mismatch = Arrays.mismatch(names(first).toArray(), names(second).toArray());
+      return mismatch < 0 ? first.depth() : mismatch;
+    }
+
+    private static List<String> names(ZPath path) {
+      return path.isRoot() ? List.of() : List.of(path.toString().substring(1).split("/"));
     }
 
     private Config with(String name, String value) {
@@ -105,7 +156,8 @@ public final class ItemQueue {
           && data.slice(data.position(), start.length).equals(ByteBuffer.wrap(start));
     }
 
-    public Bytes data() {
+    /** Returns the data of the queue at {@code path}. */
+    public Bytes data(ZPath path, int level) {
       var text = new StringBuilder();
       text.append(MAX_ITEMS_PREFIX).append(maxItems);
       if (maxAttempts > 0) {
@@ -116,6 +168,9 @@ public final class ItemQueue {
       }
       if (sourceQueue != null) {
         text.append("\nfrom=").append(sourceQueue);
+      }
+      if (level >= FormatLevel.COPIED_RECIPES && (deadLetterQueue != null || sourceQueue != null)) {
+        text.append('\n').append(ORIGIN_PREFIX).append(path);
       }
       return Bytes.utf8(text.toString());
     }
@@ -140,7 +195,7 @@ public final class ItemQueue {
             count(state.find(path.child(TAKEN))),
             count(state.find(path.child(DELAYED))),
             oldestMs(state.tree(), path.child(READY)),
-            Config.of(queue, state.level())));
+            Config.of(path, queue, state.level())));
   }
 
   /**
@@ -215,6 +270,42 @@ public final class ItemQueue {
   public static String itemName(int priority, long zxid) {
     String hex = Long.toHexString(zxid);
     return priority + "-" + "0000000000000000".substring(hex.length()) + hex;
+  }
+
+  /**
+   * Returns the first name, from that of {@code zxid} on, that sorts after all items of this
+   * priority in the queue. It is that of {@code zxid} unless items were copied from another
+   * cluster.
+   */
+  public static String nextItemName(ZnodeTree tree, ZPath queue, int priority, long zxid) {
+    long low = zxid;
+    long high = hasItemsFrom(tree, queue, priority, zxid) ? Long.MAX_VALUE : zxid;
+    while (low < high) {
+      long middle = (low + high) >>> 1;
+      if (hasItemsFrom(tree, queue, priority, middle)) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return itemName(priority, low);
+  }
+
+  private static boolean hasItemsFrom(ZnodeTree tree, ZPath queue, int priority, long number) {
+    String previous = itemName(priority, number - 1);
+    String end = itemName(priority, Long.MAX_VALUE);
+    for (String folder : ITEM_PARENTS) {
+      ZnodeTree.ChildCursor children = tree.childrenAfter(queue.child(folder), previous);
+      if (children.next() && children.name().compareTo(end) < 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the priority in a valid item name. */
+  public static int priority(String itemName) {
+    return itemName.charAt(0) - '0';
   }
 
   /** Whether {@code name} is a valid item name. */

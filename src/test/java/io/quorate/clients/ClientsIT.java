@@ -151,7 +151,8 @@ class ClientsIT {
     var players = new HashMap<String, Player>();
     try {
       if (scenario.hasPartition()) {
-        observerCluster = Optional.of(new ObserverCluster(Files.createTempDirectory(directory, "observer")));
+        observerCluster =
+            Optional.of(new ObserverCluster(Files.createTempDirectory(directory, "observer")));
       }
       List<Integer> ports = observerCluster.map(ObserverCluster::httpPorts).orElse(httpPorts());
       for (int i = 0; i < PLAYER_NAMES.size(); i++) {

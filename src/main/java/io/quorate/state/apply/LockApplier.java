@@ -236,6 +236,7 @@ final class LockApplier {
       }
       nodePath = created.path();
     }
+    forgetCopiedRound(path);
     Znode barrier = context.existing(path);
     long fencingToken = context.existing(nodePath).czxid();
     if (fencingToken > BarrierState.releasedUpTo(barrier)) {
@@ -250,6 +251,19 @@ final class LockApplier {
     }
     context.remove(nodePath, context.existing(nodePath));
     return new Outcome.Deleted(nodePath, 1);
+  }
+
+  /**
+   * Clears a released fencing token that is larger than the zxid that wrote it. It comes from
+   * another cluster, and would let every party pass.
+   */
+  private void forgetCopiedRound(ZPath path) {
+    Znode barrier = context.existing(path);
+    if (context.level() >= FormatLevel.COPIED_RECIPES
+        && BarrierState.releasedUpTo(barrier) > barrier.mzxid()) {
+      context.replace(
+          path, barrier, barrier.withData(Bytes.EMPTY, null, context.zxid(), context.timeMs()));
+    }
   }
 
   private @Nullable Rejected validateBarrier(ZPath path, LockNode.Mode mode) {

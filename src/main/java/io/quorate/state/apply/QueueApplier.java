@@ -50,7 +50,7 @@ final class QueueApplier {
   private Outcome add(Command.AddItem add) {
     ZPath queue = add.queue();
     ZPath folder = queue.child(add.delayMs() > 0 ? ItemQueue.DELAYED : ItemQueue.READY);
-    ZPath path = folder.child(ItemQueue.itemName(add.priority(), context.zxid()));
+    ZPath path = folder.child(nextItemName(queue, add.priority()));
     Rejected rejection = authorize(queue, Acl.CREATE, "add items to");
     if (rejection == null) {
       rejection = znodes.validateNew(path, add.data(), Lifetime.PERSISTENT);
@@ -69,7 +69,7 @@ final class QueueApplier {
       return rejection;
     }
     Znode node = context.existing(queue);
-    int max = ItemQueue.Config.of(node, context.level()).maxItems();
+    int max = ItemQueue.Config.of(queue, node, context.level()).maxItems();
     if (countItems(queue) >= max) {
       return full(queue, max);
     }
@@ -86,6 +86,12 @@ final class QueueApplier {
             context.timeMs());
     insert(path, item);
     return new Outcome.Created(path, item.stat());
+  }
+
+  private String nextItemName(ZPath queue, int priority) {
+    return context.level() >= FormatLevel.COPIED_RECIPES
+        ? ItemQueue.nextItemName(context.tree(), queue, priority, context.zxid())
+        : ItemQueue.itemName(priority, context.zxid());
   }
 
   private static Rejected full(ZPath queue, int max) {
@@ -321,8 +327,12 @@ final class QueueApplier {
         deadLetterQueue != null && deadLetterQueue.equals(path)
             ? null
             : deadLetterQueue; // any client may write the configuration
-    ZPath to =
-        (destination == null ? queue : destination).child(ItemQueue.READY).child(path.name());
+    ZPath receiver = destination == null ? queue : destination;
+    ZPath to = ItemQueue.readyFolder(receiver).child(path.name());
+    if (context.level() >= FormatLevel.COPIED_RECIPES && findItem(to) != null) {
+      // A copied item has the same name.
+      to = to.parent().child(nextItemName(receiver, ItemQueue.priority(path.name())));
+    }
     if (!canInsert(to)) {
       return Rejected.of(
           ErrorCode.CONFLICT,
@@ -347,7 +357,7 @@ final class QueueApplier {
    * which only a client with WRITE on it can set.
    */
   private @Nullable ZPath findDeadLetterQueue(ZPath queue, Znode node, Znode item) {
-    ItemQueue.Config config = ItemQueue.Config.of(node, context.level());
+    ItemQueue.Config config = ItemQueue.Config.of(queue, node, context.level());
     ZPath deadLetterQueue = config.deadLetterQueue();
     if (deadLetterQueue == null
         || config.maxAttempts() == 0
@@ -358,7 +368,8 @@ final class QueueApplier {
     if (deadLetterNode == null) {
       return null;
     }
-    ItemQueue.Config deadLetterConfig = ItemQueue.Config.of(deadLetterNode, context.level());
+    ItemQueue.Config deadLetterConfig =
+        ItemQueue.Config.of(deadLetterQueue, deadLetterNode, context.level());
     return Objects.equals(queue, deadLetterConfig.sourceQueue())
             && countItems(deadLetterQueue) < deadLetterConfig.maxItems()
         ? deadLetterQueue
@@ -407,14 +418,15 @@ final class QueueApplier {
       return rejection;
     }
     ItemQueue.Config deadLetterConfig = configOf(deadLetterQueue);
-    if (deadLetterConfig.sourceQueue() != null && !deadLetterConfig.sourceQueue().equals(queue)) {
+    ZPath source = deadLetterConfig.sourceQueue();
+    if (source != null && !source.equals(queue) && isStillSource(source, deadLetterQueue)) {
       return Rejected.of(
           ErrorCode.CONFLICT,
           deadLetterQueue,
           "cannot share a dead-letter queue: "
               + deadLetterQueue
               + " takes the dead items of "
-              + deadLetterConfig.sourceQueue()
+              + source
               + " already");
     }
     return storeConfig(
@@ -426,9 +438,17 @@ final class QueueApplier {
             queue));
   }
 
+  /** False if the source was moved, deleted or reconfigured, or the dead-letter queue is a copy. */
+  private boolean isStillSource(ZPath source, ZPath deadLetterQueue) {
+    return context.level() < FormatLevel.COPIED_RECIPES
+        || Objects.equals(deadLetterQueue, configOf(source).deadLetterQueue());
+  }
+
   private ItemQueue.Config configOf(ZPath queue) {
     Znode node = context.find(queue);
-    return node == null ? ItemQueue.Config.DEFAULT : ItemQueue.Config.of(node, context.level());
+    return node == null
+        ? ItemQueue.Config.DEFAULT
+        : ItemQueue.Config.of(queue, node, context.level());
   }
 
   private @Nullable Rejected storeConfig(ZPath queue, ItemQueue.Config config) {
@@ -441,7 +461,8 @@ final class QueueApplier {
       return Rejected.of(
           ErrorCode.CONFLICT, queue, "znode " + queue + " is ephemeral and cannot be a queue");
     }
-    Znode changed = node.withData(config.data(), null, context.zxid(), context.timeMs());
+    Znode changed =
+        node.withData(config.data(queue, context.level()), null, context.zxid(), context.timeMs());
     if (node.lifetime().equals(Lifetime.CONTAINER)) {
       context.replaceAsPersistent(queue, node, changed);
     } else {

@@ -437,7 +437,7 @@ class QueueTest {
   }
 
   private ItemQueue.Config config(int level) {
-    return ItemQueue.Config.of(machine.state.find(MAIL), level);
+    return ItemQueue.Config.of(MAIL, machine.state.find(MAIL), level);
   }
 
   private static Command set(String data) {
