@@ -1,6 +1,7 @@
 # Three-member cluster on one machine: docker compose up --build
 # With monitoring (Grafana on port 3000): docker compose --profile watch up --build
 # Ports are published on loopback only: without access policies, any client that can connect may read and write.
+# etcd's member list names the published ports. For etcd clients in this network, remove QUORATE_ETCD_ADVERTISE_URLS.
 x-member: &member
   image: quorate
   pull_policy: never # quorate-1 builds it; parallel builds of one tag would collide
@@ -22,6 +23,7 @@ services:
     environment:
       <<: *environment
       QUORATE_ID: "1"
+      QUORATE_ETCD_ADVERTISE_URLS: http://127.0.0.1:2379
     ports: ["127.0.0.1:8081:8080", "127.0.0.1:2181:2181", "127.0.0.1:2379:2379"]
     volumes: ["data-1:/data"]
 
@@ -31,6 +33,7 @@ services:
     environment:
       <<: *environment
       QUORATE_ID: "2"
+      QUORATE_ETCD_ADVERTISE_URLS: http://127.0.0.1:2380
     ports: ["127.0.0.1:8082:8080", "127.0.0.1:2182:2181", "127.0.0.1:2380:2379"]
     volumes: ["data-2:/data"]
 
@@ -40,6 +43,7 @@ services:
     environment:
       <<: *environment
       QUORATE_ID: "3"
+      QUORATE_ETCD_ADVERTISE_URLS: http://127.0.0.1:2381
     ports: ["127.0.0.1:8083:8080", "127.0.0.1:2183:2181", "127.0.0.1:2381:2379"]
     volumes: ["data-3:/data"]
 

@@ -47,6 +47,14 @@ public final class ConfigKeys {
               + " for HTTP only. `management.server.port` binds to the HTTP address unless"
               + " `management.server.address` is set");
 
+  static final ConfigKey<Optional<String>> ADVERTISE =
+      define(
+          "quorate.advertise",
+          "",
+          AdvertiseConfiguration.HOST_FORMAT.orEmpty(),
+          "Host at which clients reach this member, in `/cluster` and in etcd's member list. Empty:"
+              + " its host in `quorate.members`, or the bind address if that host leads elsewhere");
+
   static final ConfigKey<Path> DATA_DIR =
       define(
           "quorate.data-dir",
@@ -411,6 +419,14 @@ public final class ConfigKeys {
           "etcd v3 client port, for gRPC and the JSON gateway. Uses TLS if the `tls` keys are set."
               + " `0`: any free port. `-1`: disabled. Empty: 2379, or disabled if that port is in"
               + " use");
+
+  static final ConfigKey<List<String>> ETCD_ADVERTISE_URLS =
+      define(
+          "quorate.etcd.advertise-urls",
+          "",
+          AdvertiseConfiguration.URLS_FORMAT,
+          "Client URLs of this member in etcd's member list, for example behind port mapping."
+              + " Empty: the host of `quorate.advertise` with `quorate.etcd.port`");
 
   static final ConfigKey<RetentionLimit> ETCD_RETENTION =
       define(

@@ -34,9 +34,7 @@ public final class EtcdFlags {
     define("config-file", "use application.yaml");
     define("listen-client-urls", "use quorate.listen and quorate.etcd.port");
     define("listen-client-http-urls", "quorate.etcd.port serves both gRPC and HTTP");
-    define(
-        "advertise-client-urls",
-        "a member advertises its host in quorate.members with quorate.etcd.port");
+    define("advertise-client-urls", "use quorate.etcd.advertise-urls");
     define("listen-peer-urls", "use quorate.members-listen");
     define("initial-cluster initial-advertise-peer-urls", "use quorate.members");
     define("initial-cluster-token", "use quorate.members-secret");

@@ -20,6 +20,7 @@ import java.util.Optional;
 public record MemberConfiguration(
     int id,
     InetAddress listen,
+    AdvertiseConfiguration advertise,
     Path dataDir,
     Duration requestTimeout,
     Duration containerDelay,
@@ -46,6 +47,7 @@ public record MemberConfiguration(
     return new MemberConfiguration(
         values.get(ConfigKeys.ID),
         values.get(ConfigKeys.LISTEN),
+        AdvertiseConfiguration.from(values),
         values.get(ConfigKeys.DATA_DIR),
         values.get(ConfigKeys.REQUEST_TIMEOUT),
         values.get(ConfigKeys.CONTAINER_DELAY),

@@ -147,6 +147,7 @@ public final class ClusterAdmin {
                         FormatLevel.FIRST,
                         MemberStatusTable.Location.UNKNOWN,
                         false));
+    AdvertisedAddresses advertised = advertisedBy(member.id());
     return new MemberView(
         member.id(),
         role(member, leadership),
@@ -154,9 +155,11 @@ public final class ClusterAdmin {
         report.applied(),
         report.committed(),
         Math.max(0, cluster.commitIndex() - report.applied()),
-        address(member.address(), report.ports().http()),
-        address(member.address(), report.ports().zookeeper()),
-        address(member.address(), report.ports().etcd()),
+        address(advertised.httpHost(), member.address(), report.ports().http()),
+        address(advertised.host(), member.address(), report.ports().zookeeper()),
+        advertised.etcdUrls().isEmpty() || report.ports().etcd() < 0
+            ? address(advertised.host(), member.address(), report.ports().etcd())
+            : advertised.etcdUrls().getFirst().replaceFirst(".*://", ""),
         member.address(),
         health(report, cluster, leadership),
         report.location().zone(),
@@ -170,7 +173,10 @@ public final class ClusterAdmin {
    */
   public String lastEtcdAddress(MemberView member) {
     return member.etcd().isEmpty()
-        ? address(member.address(), statusTable.etcdPorts().portOf(member.id()))
+        ? address(
+            advertisedBy(member.id()).host(),
+            member.address(),
+            statusTable.etcdPorts().portOf(member.id()))
         : member.etcd();
   }
 
@@ -188,11 +194,23 @@ public final class ClusterAdmin {
     statusTable.knownHeaps().load(directory.resolve("heaps"));
   }
 
-  /** Combines the host of a member's replication address with one of its client ports. */
-  private static String address(String replicationAddress, int port) {
+  /** Sets the addresses at which clients reach the local member. */
+  public void advertise(AdvertisedAddresses addresses) {
+    statusTable.setAdvertised(replicator().membership().localId(), addresses);
+  }
+
+  /** Returns the addresses that a member last reported since the local member started. */
+  public AdvertisedAddresses advertisedBy(int id) {
+    return statusTable.advertisedBy(id);
+  }
+
+  /** Combines the advertised host, or else that of the replication address, with a client port. */
+  private static String address(String advertisedHost, String replicationAddress, int port) {
     int colon = replicationAddress.lastIndexOf(':');
-    String host = colon < 0 ? "localhost" : replicationAddress.substring(0, colon);
-    return port < 0 ? "" : host + ":" + port;
+    String replicationHost = colon < 0 ? "localhost" : replicationAddress.substring(0, colon);
+    return port < 0
+        ? ""
+        : (advertisedHost.isEmpty() ? replicationHost : advertisedHost) + ":" + port;
   }
 
   private static Role role(Member member, Leadership leadership) {

@@ -54,6 +54,11 @@ public final class MemberStatusTable {
   private final KnownHeaps heaps = new KnownHeaps();
   private final BitSet exhaustedHeaps = new BitSet();
   private final Map<Integer, ReceivedReport> received = new TreeMap<>();
+
+  /** The addresses that the other members last reported. They are kept while a member is down. */
+  private final Map<Integer, AdvertisedAddresses> advertised = new TreeMap<>();
+
+  private AdvertisedAddresses localAdvertised = AdvertisedAddresses.NONE;
   private Ports ports = Ports.UNKNOWN;
   private String zone = "";
   private volatile Supplier<UpgradeStatus> localUpgrade = () -> UpgradeStatus.UNKNOWN;
@@ -167,6 +172,15 @@ public final class MemberStatusTable {
   /** Sets the local HTTP and ZooKeeper ports to report. */
   public synchronized void setPorts(int http, int zookeeper) {
     ports = new Ports(http, zookeeper, ports.etcd);
+  }
+
+  synchronized void setAdvertised(int id, AdvertisedAddresses addresses) {
+    localId = id;
+    localAdvertised = addresses;
+  }
+
+  synchronized AdvertisedAddresses advertisedBy(int id) {
+    return id == localId ? localAdvertised : advertised.getOrDefault(id, AdvertisedAddresses.NONE);
   }
 
   /** Sets the local etcd port to report. It may open later than the other ports. */
@@ -505,8 +519,8 @@ public final class MemberStatusTable {
   }
 
   /**
-   * Appends the last known etcd ports, heaps and conditions to the reports. Older readers ignore
-   * them.
+   * Appends the last known etcd ports, heaps, conditions and advertised addresses to the reports.
+   * Older readers ignore them.
    */
   synchronized byte[] encodeMessage(List<StatusReport> reports, long timeMs) {
     var bytes = new ByteArrayOutputStream();
@@ -523,6 +537,9 @@ public final class MemberStatusTable {
       // Format 7 ends here.
       for (StatusReport report : reports) {
         out.writeByte(conditionOf(report.id).encode());
+      }
+      for (StatusReport report : reports) {
+        advertisedBy(report.id).write(out);
       }
     } catch (IOException e) {
       throw new UncheckedIOException("unexpected I/O error on an in-memory stream", e);
@@ -606,6 +623,9 @@ public final class MemberStatusTable {
             in.available() > 0 ? MemberCondition.decode(in.readByte()) : MemberCondition.UNKNOWN;
         received.put(report.id, new ReceivedReport(report, condition, clock.monotonicMs()));
         etcdPorts.onReport(report.id, report.ports);
+      }
+      for (int i = 0; i < reports.length && in.available() > 0; i++) {
+        advertised.put(reports[i].id, AdvertisedAddresses.read(in));
       }
       return timeMs;
     } catch (IOException e) {

@@ -15,6 +15,7 @@ import io.quorate.protocol.etcd.auth.EtcdAuthenticator;
 import io.quorate.protocol.etcd.rpc.EtcdCaller;
 import io.quorate.protocol.etcd.rpc.EtcdException;
 import io.quorate.protocol.etcd.rpc.ResponseHeaders;
+import io.quorate.server.cluster.AdvertisedAddresses;
 import io.quorate.server.cluster.ClusterAdmin.Health;
 import io.quorate.server.cluster.ClusterAdmin.MemberView;
 import io.quorate.server.cluster.ClusterAdmin.Role;
@@ -246,11 +247,14 @@ public final class ClusterService {
       member.addPeerURLs(scheme + "://" + view.address());
     }
     String clientAddress = isStarted(view) ? cluster.lastEtcdAddress(view) : "";
-    if (!clientAddress.isEmpty()) {
+    AdvertisedAddresses advertised = cluster.advertisedBy(view.id());
+    if (!clientAddress.isEmpty() && !advertised.etcdUrls().isEmpty()) {
+      member.addAllClientURLs(advertised.etcdUrls());
+    } else if (!clientAddress.isEmpty()) {
       member.addClientURLs(
           scheme
               + "://"
-              + (view.address().isEmpty()
+              + (view.address().isEmpty() && advertised.host().isEmpty()
                   ? bracketIpv6(client.peer().localAddress())
                       + clientAddress.substring(clientAddress.lastIndexOf(':'))
                   : clientAddress));

@@ -1,5 +1,6 @@
 package io.quorate.protocol.etcd.cluster;
 
+import io.quorate.server.cluster.AdvertisedAddresses;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.cluster.ClusterAdmin.MemberView;
 import io.quorate.server.cluster.ClusterAdmin.Role;
@@ -21,6 +22,9 @@ public interface ClusterView {
 
   /** See {@link ClusterAdmin#lastEtcdAddress}. */
   String lastEtcdAddress(MemberView member);
+
+  /** See {@link ClusterAdmin#advertisedBy}. */
+  AdvertisedAddresses advertisedBy(int id);
 
   /** Returns the locally known members that were added but not started. */
   List<MemberView> pendingMembers();
@@ -54,6 +58,11 @@ public interface ClusterView {
       @Override
       public String lastEtcdAddress(MemberView member) {
         return cluster.lastEtcdAddress(member);
+      }
+
+      @Override
+      public AdvertisedAddresses advertisedBy(int id) {
+        return cluster.advertisedBy(id);
       }
 
       @Override

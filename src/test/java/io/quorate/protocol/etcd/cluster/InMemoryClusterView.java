@@ -1,5 +1,6 @@
 package io.quorate.protocol.etcd.cluster;
 
+import io.quorate.server.cluster.AdvertisedAddresses;
 import io.quorate.server.cluster.ClusterAdmin.Health;
 import io.quorate.server.cluster.ClusterAdmin.MemberView;
 import io.quorate.server.cluster.ClusterAdmin.Role;
@@ -32,6 +33,11 @@ public final class InMemoryClusterView implements ClusterView {
   @Override
   public KeyUsage keyUsage() {
     return new KeyUsage(300, 1_000);
+  }
+
+  @Override
+  public AdvertisedAddresses advertisedBy(int id) {
+    return AdvertisedAddresses.NONE;
   }
 
   @Override
