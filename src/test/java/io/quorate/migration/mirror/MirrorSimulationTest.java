@@ -1,0 +1,36 @@
+package io.quorate.migration.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.Seeds;
+import org.junit.jupiter.api.Test;
+
+/** Runs fixed seeds; {@code tools/simulate --suite mirror} runs new ones. */
+class MirrorSimulationTest {
+  @Test
+  void standbyEqualsItsSourceUnderRandomFaults() {
+    var runner = new MirrorSimulationRunner();
+
+    for (long seed = 1; seed <= Seeds.scaled(16); seed++) {
+      runner.run(seed, MirrorSimulationRunner.STEPS);
+    }
+
+    assertThat(runner.reached)
+        .contains(
+            MirrorSimulation.Branch.ZNODE_RESYNC,
+            MirrorSimulation.Branch.KEY_RESYNC,
+            MirrorSimulation.Branch.STOPPED,
+            MirrorSimulation.Branch.NO_LOSS);
+  }
+
+  @Test
+  void seedGivesTheSameTraceAgain() {
+    var first = new MirrorSimulationRunner();
+    var second = new MirrorSimulationRunner();
+
+    first.run(1, 10);
+    second.run(1, 10);
+
+    assertThat(second.hash).isEqualTo(first.hash);
+  }
+}

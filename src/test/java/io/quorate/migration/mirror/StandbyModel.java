@@ -1,0 +1,291 @@
+package io.quorate.migration.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.consensus.microraft.SimCluster;
+import io.quorate.migration.mirror.MirrorSchemas.PromotedMirror;
+import io.quorate.simulation.Trace;
+import io.quorate.state.ClusterSettings;
+import io.quorate.state.Command;
+import io.quorate.state.MirroredTree;
+import io.quorate.state.Outcome;
+import io.quorate.state.State;
+import io.quorate.state.Submission;
+import io.quorate.state.mvcc.Lease;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
+import io.quorate.state.tree.ZooVector;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks every state of a standby, and its promotion:
+ *
+ * <ul>
+ *   <li>A standby that is following, or was promoted while following, equals its source at the zxid
+ *       that it reports. That source changes only through a resync by the operator.
+ *   <li>{@code missing} is the number of later zxids of that source, and if it is 0, the leases,
+ *       users and rules are the source's too.
+ *   <li>No mirrored change is rejected.
+ * </ul>
+ */
+final class StandbyModel implements SimCluster.Listener {
+  private static final String KEYS = "keys";
+  private static final String REVISION = "revision";
+  private static final long MAX_REVISION = 100_000_000_000_000L;
+
+  private final Trace trace;
+  private final Set<MirrorSimulation.Branch> reached;
+  private final ZPath path;
+  private final ZPath into;
+
+  /** Whether the standby starts below the format level that stores the origin and lifetimes. */
+  private final boolean isUpgrading;
+
+  /** The clusters that have been at the source's address, oldest first. */
+  private final List<SourceHistory> sources = new ArrayList<>();
+
+  /** Those of {@link #sources} that the current mirror may be following. */
+  private final List<SourceHistory> candidates = new ArrayList<>();
+
+  private long index = -1;
+  private long mirrorId;
+  private boolean hasFollowed;
+  private State latest = State.initial(ClusterSettings.DEFAULT);
+  private @Nullable State promoted;
+  private @Nullable Mirror mirror;
+
+  StandbyModel(
+      Trace trace,
+      Set<MirrorSimulation.Branch> reached,
+      ZPath path,
+      ZPath into,
+      boolean isUpgrading) {
+    this.trace = trace;
+    this.reached = reached;
+    this.path = path;
+    this.into = into;
+    this.isUpgrading = isUpgrading;
+  }
+
+  void onNewSource(SourceHistory source) {
+    sources.add(source);
+    // Without a stored ID, a standby that has no znodes cannot tell, and has nothing to lose.
+    if (!hasFollowed
+        || isUpgrading
+            && contents(latest(), into).keySet().stream().noneMatch(name -> name.matches("/.+"))) {
+      candidates.add(source);
+    }
+  }
+
+  State latest() {
+    return latest;
+  }
+
+  boolean isPromoted() {
+    return promoted != null;
+  }
+
+  @Override
+  public void onState(long at, List<Submission> applied, List<Outcome> outcomes, State after) {
+    if (at <= index) {
+      return;
+    }
+    index = at;
+    latest = after;
+    for (int i = 0; i < applied.size(); i++) {
+      requireAccepted(applied.get(i).command(), outcomes.get(i));
+    }
+    Mirror current = Mirror.of(after).orElse(null);
+    if (current == null) {
+      promoted = promoted == null && mirror != null ? after : promoted;
+    } else if (!current.equals(mirror) || Mirror.id(after) != mirrorId) {
+      onMirrorChanged(current, after);
+    }
+  }
+
+  /** The first operation is rejected if another leader or the operator has changed the mirror. */
+  private static void requireAccepted(Command command, Outcome outcome) {
+    if (outcome instanceof Outcome.MultiRejected rejected) {
+      assertThat(rejected.rejection().path())
+          .as("path of the rejection %s of %s", rejected, command)
+          .isEqualTo(MirroredTree.MIRROR);
+    }
+  }
+
+  private void onMirrorChanged(Mirror current, State state) {
+    trace.add(
+        "standby: position=%s, last=%s, keys=%s, zxid=0x%x, revision=%d, %s"
+            .formatted(
+                current.position(),
+                current.lastSnapshotPath(),
+                current.keys(),
+                current.zxid(),
+                state.keys().revision(),
+                current.origin()));
+    if (Mirror.id(state) != mirrorId) {
+      mirrorId = Mirror.id(state);
+      hasFollowed = false;
+      candidates.clear();
+      candidates.addAll(sources);
+    } else if (hasFollowed && !current.followsZnodes()) {
+      reached.add(MirrorSimulation.Branch.ZNODE_RESYNC);
+    } else if (hasFollowed && !current.isFollowing()) {
+      reached.add(MirrorSimulation.Branch.KEY_RESYNC);
+    }
+    mirror = current;
+    if (current.isFollowing()) {
+      hasFollowed = true;
+      requireEqualAt(current.zxid(), state, Set.of());
+    }
+  }
+
+  /** Narrows the candidates to those that had the standby's contents at {@code zxid}. */
+  private void requireEqualAt(long zxid, State standby, Set<String> ignored) {
+    Map<String, Object> actual = contents(standby, into);
+    var differences = new ArrayList<String>();
+    candidates.removeIf(
+        source -> {
+          State state = source.at(zxid);
+          List<String> found =
+              state == null
+                  ? List.of("no such zxid")
+                  : compare(actual, contents(state, path), ignored);
+          differences.add("source " + sources.indexOf(source) + ": " + found);
+          return !found.isEmpty();
+        });
+    if (candidates.isEmpty()) {
+      throw new AssertionError(
+          "the standby differs from its source at zxid 0x%x: %s".formatted(zxid, differences));
+    }
+  }
+
+  private static List<String> compare(
+      Map<String, Object> standby, Map<String, Object> source, Set<String> ignored) {
+    var names = new TreeSet<>(standby.keySet());
+    names.addAll(source.keySet());
+    names.removeAll(ignored);
+    return names.stream()
+        .filter(name -> !Objects.equals(standby.get(name), source.get(name)))
+        .limit(5)
+        .map(name -> name + " is " + standby.get(name) + ", not " + source.get(name))
+        .toList();
+  }
+
+  /** Returns all that is mirrored. Znodes are named by their path relative to {@code root}. */
+  private Map<String, Object> contents(State state, ZPath root) {
+    var contents = new TreeMap<String, Object>();
+    Znode top = state.find(root);
+    contents.put(
+        "/",
+        top == null || top.isEphemeral()
+            ? List.of(Optional.of(Bytes.EMPTY), Optional.empty(), 0)
+            : List.of(top.data(), top.contentType(), top.childCreations()));
+    state
+        .tree()
+        .forEachBelow(
+            root,
+            (at, node) -> {
+              String name = relative(at, root);
+              if (!node.isEphemeral() && isMirrored(name)) {
+                contents.put(
+                    name,
+                    Arrays.asList(
+                        node.data(),
+                        node.contentType(),
+                        node.acl(),
+                        isUpgrading ? null : node.lifetime(),
+                        node.childCreations()));
+              }
+            });
+    if (path.isRoot() && into.isRoot()) {
+      contents.put(KEYS, state.keys().digest());
+      contents.put(REVISION, state.keys().revision());
+    }
+    return contents;
+  }
+
+  private static String relative(ZPath at, ZPath root) {
+    return root.isRoot() ? at.toString() : at.toString().substring(root.toString().length());
+  }
+
+  private boolean isMirrored(String relativePath) {
+    return !((path.isRoot() || into.isRoot()) && (relativePath + "/").startsWith("/zookeeper/"));
+  }
+
+  /**
+   * Checks the response to a promotion.
+   *
+   * @param source the cluster at the source's address throughout the request
+   * @param before its latest state when the request was sent
+   */
+  void checkPromotion(
+      PromotedMirror response,
+      MirrorService.NextRevision nextRevision,
+      SourceHistory source,
+      State before) {
+    State standby = Objects.requireNonNull(promoted);
+    boolean isBumped = nextRevision == MirrorService.NextRevision.BUMPED;
+    if (isBumped) {
+      assertThat(standby.keys().revision())
+          .as("bumped revision")
+          .isStrictlyBetween(source.latest().keys().revision(), MAX_REVISION);
+    }
+    assertThat(standby.zxid()).as("zxid after the promotion").isGreaterThan(source.latest().zxid());
+    Long missing = response.missing();
+    if (!response.phase().equals("following")) {
+      reached.add(MirrorSimulation.Branch.PROMOTED_WHILE_COPYING);
+      assertThat(missing).as("missing of a partial copy").isNull();
+      return;
+    }
+    long zxid = Long.decode(response.zxid());
+    requireEqualAt(zxid, standby, isBumped ? Set.of(REVISION) : Set.of());
+    if (missing == null) {
+      reached.add(MirrorSimulation.Branch.LOSS_UNKNOWN);
+      return;
+    }
+    reached.add(
+        missing == 0 ? MirrorSimulation.Branch.NO_LOSS : MirrorSimulation.Branch.LOSS_COUNTED);
+    assertThat(candidates).as("the source that was followed").contains(source);
+    assertThat(zxid + missing)
+        .as("zxid + missing")
+        .isBetween(before.zxid(), source.latest().zxid());
+    if (missing == 0 && before.zxid() == source.latest().zxid()) {
+      assertThat(metadata(standby, into))
+          .as("leases, users and rules")
+          .isIn(metadata(before, path), metadata(source.latest(), path));
+    }
+  }
+
+  private List<Object> metadata(State state, ZPath root) {
+    var metadata = new ArrayList<Object>();
+    var secrets = new TreeSet<String>();
+    state
+        .rules()
+        .all()
+        .forEach(
+            set -> {
+              if (set.scope() instanceof RuleScope.Subtree(ZPath at) && at.isWithin(root)) {
+                secrets.add(at.equals(root) ? "/" : relative(at, root));
+              }
+            });
+    metadata.add(secrets.stream().filter(this::isMirrored).toList());
+    if (path.isRoot() && into.isRoot()) {
+      metadata.add(state.keys().accounts().encoded());
+      for (ZooVector.Cursor<Long, Lease> leases = state.keys().leases().cursor(); leases.next(); ) {
+        metadata.add(leases.key());
+      }
+    }
+    return metadata;
+  }
+}
