@@ -893,7 +893,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Installs quorate-embedded with the POM of a release, which has none of the server's dependencies. -->
+      <!-- Installs quorate-embedded and quorate-server with the POMs of a release, which have none of the server's dependencies. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-install-plugin</artifactId>
@@ -907,6 +907,17 @@
             <configuration>
               <file>${project.build.directory}/quorate-${project.version}-embedded.jar</file>
               <pomFile>tools/lib/release/embedded/pom.xml</pomFile>
+            </configuration>
+          </execution>
+          <execution>
+            <id>server</id>
+            <phase>install</phase>
+            <goals>
+              <goal>install-file</goal>
+            </goals>
+            <configuration>
+              <file>${project.build.directory}/quorate.jar</file>
+              <pomFile>tools/lib/release/server/pom.xml</pomFile>
             </configuration>
           </execution>
         </executions>

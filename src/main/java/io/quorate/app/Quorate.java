@@ -39,6 +39,11 @@ public class Quorate {
       root.setLevel(Level.INFO);
     }
     Watchdog.start();
+    if (Boolean.getBoolean("io.quorate.exitWithParent")) { // the child of an EmbeddedMember
+      ProcessHandle.current()
+          .parent()
+          .ifPresent(parent -> parent.onExit().thenRun(() -> System.exit(0)));
+    }
     // MicroRaft checks its invariants with assertions, so they stay enabled for its packages.
     ClassLoader.getSystemClassLoader().setPackageAssertionStatus("io.microraft", true);
     Quorate.class.getClassLoader().setPackageAssertionStatus("io.microraft", true);

@@ -67,6 +67,11 @@ public final class QuorateExtension
     return member().connectString();
   }
 
+  /** Returns the URL of the HTTP API. Requires {@link EmbeddedMember.Builder#http()}. */
+  public String url() {
+    return member().url();
+  }
+
   /** JUnit also calls this for each nested class; those share the member of the outer class. */
   @Override
   public void beforeAll(ExtensionContext context) {

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Quorate server for ZooKeeper clients that runs inside a test or an application:
+ * A Quorate server for a test or an application:
  *
  * <pre>{@code
  * try (EmbeddedMember quorate = EmbeddedMember.start()) {
@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>It runs as a single-member cluster and listens only on 127.0.0.1. Thread-safe.
+ * <p>It runs as a single-member cluster and listens only on 127.0.0.1. It serves the ZooKeeper
+ * protocol, and with {@link Builder#http} also HTTP. Thread-safe.
  */
 public final class EmbeddedMember implements AutoCloseable {
   private static final long SEGMENT_BYTES = 1 << 20;
@@ -42,7 +43,10 @@ public final class EmbeddedMember implements AutoCloseable {
   private final Duration tickTime;
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private int port;
+  private final boolean servesHttp;
+  private int httpPort;
   private @Nullable Member member;
+  private @Nullable ChildServer process;
 
   private EmbeddedMember(Builder builder) throws IOException {
     Path configured = builder.directory;
@@ -50,6 +54,8 @@ public final class EmbeddedMember implements AutoCloseable {
     directory = configured == null ? Files.createTempDirectory("quorate") : configured;
     port = builder.port;
     tickTime = builder.tickTime;
+    servesHttp = builder.servesHttp;
+    httpPort = builder.httpPort;
   }
 
   /** Starts a member on a free port, with a temporary directory that {@link #close} deletes. */
@@ -66,6 +72,8 @@ public final class EmbeddedMember implements AutoCloseable {
     private @Nullable Path directory;
     private int port = ANY_PORT;
     private Duration tickTime = Duration.ofSeconds(2);
+    private boolean servesHttp;
+    private int httpPort = ANY_PORT;
 
     private Builder() {}
 
@@ -77,6 +85,22 @@ public final class EmbeddedMember implements AutoCloseable {
 
     public Builder port(int fixedPort) {
       port = fixedPort;
+      return this;
+    }
+
+    /**
+     * Also serves the HTTP API, at {@link EmbeddedMember#url}. The member then runs as a child
+     * process, from the artifact {@code io.quorate:quorate-server} on the class path or from the
+     * file that the system property {@code quorate.jar} names.
+     */
+    public Builder http() {
+      return http(ANY_PORT);
+    }
+
+    /** Like {@link #http()}, on a fixed port. */
+    public Builder http(int fixedPort) {
+      servesHttp = true;
+      httpPort = fixedPort;
       return this;
     }
 
@@ -116,15 +140,37 @@ public final class EmbeddedMember implements AutoCloseable {
     return port;
   }
 
-  /** Stops the member and closes its port. Data and sessions are kept for {@link #restart}. */
+  /**
+   * Returns the URL of the HTTP API, for example {@code http://127.0.0.1:8080}.
+   *
+   * @throws IllegalStateException if the member was built without {@link Builder#http}
+   */
+  public synchronized String url() {
+    if (!servesHttp) {
+      throw new IllegalStateException(
+          "this member does not serve HTTP; start it with EmbeddedMember.builder().http()");
+    }
+    return "http://127.0.0.1:" + httpPort;
+  }
+
+  /** Stops the member and closes its ports. Data and sessions are kept for {@link #restart}. */
   public synchronized void stop() {
     if (member != null) {
       member.close();
       member = null;
     }
+    ChildServer running = process;
+    process = null;
+    if (running != null) {
+      try {
+        running.stop();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
   }
 
-  /** Restarts the member on the same port. Clients are disconnected but keep their sessions. */
+  /** Restarts the member on the same ports. Clients are disconnected but keep their sessions. */
   public synchronized void restart() {
     stop();
     try {
@@ -154,6 +200,12 @@ public final class EmbeddedMember implements AutoCloseable {
   }
 
   private void open() throws IOException {
+    if (servesHttp) {
+      process = ChildServer.start(directory, httpPort, port, tickTime);
+      httpPort = process.httpPort();
+      port = process.zooKeeperPort();
+      return;
+    }
     var clock = new GuardedClock(Clock.SYSTEM);
     Member opened;
     try {

@@ -3,17 +3,30 @@ package shop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.Quorate;
+import io.quorate.junit.QuorateExtension;
+import io.quorate.member.EmbeddedMember;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpoint;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.test.context.DynamicPropertyRegistry;
+import org.springframework.test.context.DynamicPropertySource;
 
-/** Tests the application against the running member at {@code -Dquorate.url}. */
+/** Tests the application against an embedded member that serves HTTP. */
 @SpringBootTest(properties = "quorate.lead=/shop/leader")
 class ShopTest {
+  @RegisterExtension
+  static final QuorateExtension QUORATE = new QuorateExtension(EmbeddedMember.builder().http());
+
+  @DynamicPropertySource
+  static void quorate(DynamicPropertyRegistry properties) {
+    properties.add("quorate.url", QUORATE::url);
+  }
+
   @Autowired private Shop shop;
   @Autowired private Quorate quorate;
   @Autowired private HealthEndpoint health;
