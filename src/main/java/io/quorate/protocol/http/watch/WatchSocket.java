@@ -307,6 +307,10 @@ final class WatchSocket implements SocketResource.Socket {
                 sendError(id, failure);
                 return;
               }
+              if (closing) { // the streams were closed, possibly with events unsent
+                writer.releasePermit();
+                return;
+              }
               var pong = SocketMessages.of(id, "pong");
               pong.put("zxid", Json.hex(zxid));
               writer.respond(pong);
