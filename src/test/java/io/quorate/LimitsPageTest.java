@@ -109,7 +109,7 @@ class LimitsPageTest {
       heap budget including replaced | server/limit/HeapBudget RETAINED_EXTRA_PERCENT SMALL_WRITE_BYTES
       changes buffered for the archive | backup/Archive MIN_PENDING_BYTES MAX_PENDING_BYTES
       disk space for a backup | backup/BackupService RESERVE_BYTES
-      memory for an S3 archive | backup/S3ArchiveStore PART_BYTES
+      memory for an S3 archive | backup/AppendableS3File FINAL_PART_BYTES
       memory for an S3 archive | backup/S3Bucket PART_BYTES
       heap | app/RunningMember EXIT_FATAL
       extra carrier threads | app/CarrierThreadMonitor MAX_CARRIERS
