@@ -26,16 +26,16 @@ final class DirectRequestMetrics implements RequestTimer {
     this.registry = registry;
   }
 
-  private record TimerKey(String resource, String method, int status, String exception) {}
+  private record TimerKey(String route, String method, int status, String exception) {}
 
   @Override
   public void recordRequest(
-      String resource, String method, int status, @Nullable Throwable failure, long nanos) {
+      String route, String method, int status, @Nullable Throwable failure, long nanos) {
     TimerKey key =
         failure == null
-            ? new TimerKey(resource, method, status, "none")
+            ? new TimerKey(route, method, status, "none")
             : new TimerKey(
-                resource, method, INTERNAL_SERVER_ERROR, failure.getClass().getSimpleName());
+                route, method, INTERNAL_SERVER_ERROR, failure.getClass().getSimpleName());
     timers.computeIfAbsent(key, this::registerTimer).record(nanos, TimeUnit.NANOSECONDS);
   }
 
@@ -46,7 +46,7 @@ final class DirectRequestMetrics implements RequestTimer {
         .tag("method", key.method)
         .tag("outcome", Outcome.forStatus(key.status).name())
         .tag("status", Integer.toString(key.status))
-        .tag("uri", key.resource + "/**")
+        .tag("uri", key.route)
         .register(registry);
   }
 }

@@ -22,10 +22,10 @@ class DirectRequestMetricsTest {
 
   @Test
   void eachMethodAndStatusHasItsOwnTimer() {
-    metrics.recordRequest("/znodes", "GET", 200, null, 1_000_000);
-    metrics.recordRequest("/znodes", "GET", 200, null, 3_000_000);
-    metrics.recordRequest("/znodes", "GET", 404, null, 1_000_000);
-    metrics.recordRequest("/znodes", "PUT", 503, null, 1_000_000);
+    metrics.recordRequest("/znodes/**", "GET", 200, null, 1_000_000);
+    metrics.recordRequest("/znodes/**", "GET", 200, null, 3_000_000);
+    metrics.recordRequest("/znodes/**", "GET", 404, null, 1_000_000);
+    metrics.recordRequest("/znodes/**", "PUT", 503, null, 1_000_000);
 
     Timer read = timer("GET", "200", "SUCCESS", "none");
     assertThat(read.count()).isEqualTo(2);
@@ -36,7 +36,7 @@ class DirectRequestMetricsTest {
 
   @Test
   void exceptionCountsAsServerError() {
-    metrics.recordRequest("/znodes", "GET", 200, new IOException("interrupted"), 1_000_000);
+    metrics.recordRequest("/znodes/**", "GET", 200, new IOException("interrupted"), 1_000_000);
 
     assertThat(timer("GET", "500", "SERVER_ERROR", "IOException").count()).isOne();
     assertThat(registry.getMeters()).hasSize(1);

@@ -18,6 +18,7 @@ import io.quorate.state.mvcc.Lease;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -28,6 +29,14 @@ import java.util.function.Function;
  */
 final class LeaseLookup {
   private static final long RETRY_DELAY_MS = 20;
+
+  /**
+   * From this number of leases on, a request waits for others. Each would otherwise get its own RPC
+   * and quorum rounds, as long as those are fast.
+   */
+  private static final int MIN_LEASES_TO_BATCH = 500;
+
+  private static final long BATCH_DELAY_MS = 20;
 
   private final Coordinator coordinator;
   private final Clock clock;
@@ -72,7 +81,7 @@ final class LeaseLookup {
       long deadlineMs,
       CompletableFuture<Revisioned<LeaseTtl>> result) {
     batcher
-        .submit(request)
+        .submit(request, sender())
         .thenCompose(
             response ->
                 coordinator
@@ -97,6 +106,12 @@ final class LeaseLookup {
                             "timed out waiting for a leader to report the lease's remaining TTL"));
               }
             });
+  }
+
+  private Executor sender() {
+    return coordinator.state().keys().leases().size() >= MIN_LEASES_TO_BATCH
+        ? coordinator.environment().delayedExecutor(BATCH_DELAY_MS, TimeUnit.MILLISECONDS)
+        : Runnable::run;
   }
 
   private static boolean isRetryable(Throwable failure) {

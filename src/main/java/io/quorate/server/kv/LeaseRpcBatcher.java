@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
  * Sends lease keep-alive and time-to-live requests to the leader. One RPC is in flight at a time,
@@ -28,7 +29,8 @@ final class LeaseRpcBatcher {
   private List<PendingRequest> pending = new ArrayList<>();
   private boolean rpcInFlight;
 
-  private record PendingRequest(LeaseRequest request, CompletableFuture<LeaseResponse> response) {}
+  private record PendingRequest(
+      LeaseRequest request, CompletableFuture<LeaseResponse> response, Executor sender) {}
 
   /** The response for one lease from the leader of {@code term}. */
   record LeaseResponse(long term, TtlResult ttl) {}
@@ -41,13 +43,21 @@ final class LeaseRpcBatcher {
     this.rpcType = rpcType;
   }
 
-  /** Queues a request. Fails with {@link NotAppliedException} if no leader is tracking leases. */
-  CompletableFuture<LeaseResponse> submit(LeaseRequest request) {
+  /**
+   * Queues a request. Fails with {@link NotAppliedException} if no leader is tracking leases.
+   *
+   * @param sender sends the RPC that this request is first in; a delay lets others share it
+   */
+  CompletableFuture<LeaseResponse> submit(LeaseRequest request, Executor sender) {
     var response = new CompletableFuture<LeaseResponse>();
+    boolean isFirst;
     synchronized (lock) {
-      pending.add(new PendingRequest(request, response));
+      isFirst = pending.isEmpty();
+      pending.add(new PendingRequest(request, response, sender));
     }
-    sendNextBatch();
+    if (isFirst) {
+      sender.execute(this::sendNextBatch);
+    }
     return response;
   }
 
@@ -68,15 +78,19 @@ final class LeaseRpcBatcher {
                 rpcType, batch.stream().map(PendingRequest::request).toList()))
         .whenComplete(
             (response, failure) -> {
+              PendingRequest next;
               synchronized (lock) {
                 rpcInFlight = false;
+                next = pending.isEmpty() ? null : pending.getFirst();
               }
               complete(
                   batch,
                   failure == null
                       ? LeaseTracker.decodeResponse(response)
                       : new BatchResponse(OptionalLong.empty(), List.of()));
-              sendNextBatch();
+              if (next != null) {
+                next.sender.execute(this::sendNextBatch);
+              }
             });
   }
 

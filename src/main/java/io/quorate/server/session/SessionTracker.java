@@ -44,6 +44,12 @@ public final class SessionTracker {
 
   private static final int MAX_SESSIONS_PER_REPORT = 100_000;
 
+  /**
+   * From this number of sessions on, keep-alives wait for the next call of {@link #tick}. Each
+   * would otherwise get its own RPC and quorum round, as long as those are fast.
+   */
+  static final int MIN_SESSIONS_TO_BATCH = 500;
+
   private static final long PRUNE_INTERVAL_MS = 5_000;
 
   private final Coordinator coordinator;
@@ -144,7 +150,7 @@ public final class SessionTracker {
     Runnable send;
     synchronized (lock) {
       pendingKeepAlives.add(pending);
-      send = prepareNextReport(coordinator.replicator().leadership().localLeader());
+      send = prepareReportBetweenTicks();
     }
     send.run();
     return pending.acknowledged();
@@ -230,7 +236,7 @@ public final class SessionTracker {
       pendingKeepAlives.addAll(rejectedKeepAlives);
       rejectedKeepAlives.clear();
       overdue = pendingKeepAlives.stream().filter(pending -> pending.deadlineMs() <= now).toList();
-      pendingKeepAlives.removeAll(overdue);
+      pendingKeepAlives.removeIf(pending -> pending.deadlineMs() <= now);
     }
     for (PendingKeepAlive pending : overdue) {
       pending
@@ -258,6 +264,12 @@ public final class SessionTracker {
     pendingKeepAlives = new ArrayList<>();
     var report = new InFlightReport(now, takeHeartbeats(now, batch), batch);
     return leading ? prepareLeadershipCheck(report) : () -> sendToLeader(report);
+  }
+
+  private Runnable prepareReportBetweenTicks() {
+    return coordinator.state().sessions().size() >= MIN_SESSIONS_TO_BATCH
+        ? () -> {}
+        : prepareNextReport(coordinator.replicator().leadership().localLeader());
   }
 
   private long reportIntervalMs() {
@@ -339,7 +351,7 @@ public final class SessionTracker {
         (retriedIds.contains(pending.id()) ? rejectedKeepAlives : completed).add(pending);
       }
       if (!pendingKeepAlives.isEmpty()) {
-        send = prepareNextReport(coordinator.replicator().leadership().localLeader());
+        send = prepareReportBetweenTicks();
       }
     }
     completed.forEach(pending -> pending.acknowledged().complete(null));

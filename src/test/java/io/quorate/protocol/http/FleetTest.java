@@ -74,6 +74,13 @@ class FleetTest {
         assertThat(client.heartbeat()).isEqualTo(204);
       }
     }
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(server.bean(WebServer.RecordingRequestTimer.class).recorded)
+                    .as("heartbeats that bypassed the dispatcher")
+                    .filteredOn("PUT 204"::equals)
+                    .hasSize(3 * survivors.size()));
     for (Client client : survivors) {
       for (int i = 0; i < CLIENTS / SERVICES / 2; i++) {
         client.stream.readUntil("event: deleted");

@@ -8,6 +8,7 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.testing.TestServer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class SessionServiceTest {
@@ -34,6 +35,26 @@ class SessionServiceTest {
 
       get(sessions.abandon(retried));
       assertThat(member.coordinator().state().session(first.id())).isEmpty();
+    }
+  }
+
+  @Test
+  void keepAlivesOfManySessionsShareOneReportPerTick() {
+    try (var member = TestServer.start()) {
+      member.pauseClock();
+      var opened =
+          IntStream.range(0, SessionTracker.MIN_SESSIONS_TO_BATCH)
+              .mapToObj(i -> member.sessions().open(10_000))
+              .toList();
+      var ids = opened.stream().map(session -> get(session).id()).toList();
+      var sessions = new SessionService(member.coordinator(), new TestClock(), 1);
+
+      var keepAlives = ids.stream().map(sessions::keepAlive).toList();
+      member.submit(new Command.Check(ZPath.ROOT, -1)); // time for a report that is in flight
+      assertThat(keepAlives).noneMatch(CompletableFuture::isDone);
+
+      sessions.tracker().tick(true, 0);
+      keepAlives.forEach(SessionServiceTest::get);
     }
   }
 

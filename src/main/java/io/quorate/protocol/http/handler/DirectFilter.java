@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.handler;
 
+import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.ResponseWriter;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
@@ -8,6 +9,8 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.stereotype.Component;
 
@@ -26,12 +29,18 @@ public final class DirectFilter extends HttpFilter {
 
   private static final long serialVersionUID = 1L;
 
-  private final String resource;
+  private final String route;
+  private final transient Predicate<HttpServletRequest> isOnRoute;
   private final transient Map<String, Responder.Handler> handlers;
   private final transient Factory factory;
 
-  private DirectFilter(String resource, Map<String, Responder.Handler> handlers, Factory factory) {
-    this.resource = resource;
+  private DirectFilter(
+      String route,
+      Predicate<HttpServletRequest> isOnRoute,
+      Map<String, Responder.Handler> handlers,
+      Factory factory) {
+    this.route = route;
+    this.isOnRoute = isOnRoute;
     this.handlers = Map.copyOf(handlers);
     this.factory = factory;
   }
@@ -55,7 +64,26 @@ public final class DirectFilter extends HttpFilter {
      */
     public FilterRegistrationBean<DirectFilter> create(
         String resource, Map<String, Responder.Handler> handlers) {
-      var filter = new FilterRegistrationBean<>(new DirectFilter(resource, handlers, this));
+      return register(
+          resource, new DirectFilter(resource + "/**", request -> true, handlers, this));
+    }
+
+    /**
+     * Creates the filter for {@code resource/{id}}.
+     *
+     * @param id matches the IDs to serve, as they are sent; all others go to the dispatcher
+     */
+    public FilterRegistrationBean<DirectFilter> createForId(
+        String resource, String id, Map<String, Responder.Handler> handlers) {
+      Pattern path = Pattern.compile(resource + "/" + id);
+      Predicate<HttpServletRequest> isOnRoute =
+          request -> path.matcher(RequestTarget.rawPath(request)).matches();
+      return register(resource, new DirectFilter(resource + "/{id}", isOnRoute, handlers, this));
+    }
+
+    private static FilterRegistrationBean<DirectFilter> register(
+        String resource, DirectFilter direct) {
+      var filter = new FilterRegistrationBean<>(direct);
       filter.setName("direct" + resource);
       filter.addUrlPatterns(resource, resource + "/*");
       filter.setOrder(ORDER);
@@ -68,7 +96,7 @@ public final class DirectFilter extends HttpFilter {
       HttpServletRequest request, HttpServletResponse response, FilterChain chain)
       throws IOException, ServletException {
     Responder.Handler handler = handlers.get(request.getMethod());
-    if (handler == null) {
+    if (handler == null || !isOnRoute.test(request)) {
       chain.doFilter(request, response);
       return;
     }
@@ -81,8 +109,7 @@ public final class DirectFilter extends HttpFilter {
       throw e;
     } finally {
       long nanos = System.nanoTime() - startNanos;
-      factory.timer.recordRequest(
-          resource, request.getMethod(), response.getStatus(), failure, nanos);
+      factory.timer.recordRequest(route, request.getMethod(), response.getStatus(), failure, nanos);
     }
   }
 }

@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
 public interface RequestTimer {
 
   /**
-   * @param resource a path such as {@code /znodes}
+   * @param route a pattern such as {@code /znodes/**}
    * @param method GET, HEAD, PUT, POST or DELETE
    * @param failure the exception that prevented a response, or null; if set, {@code status} is
    *     meaningless
    * @param nanos the time from reading the request to writing the response
    */
   void recordRequest(
-      String resource, String method, int status, @Nullable Throwable failure, long nanos);
+      String route, String method, int status, @Nullable Throwable failure, long nanos);
 }
