@@ -4,6 +4,7 @@ import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.Txn;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Takes compound commands apart, so that an analysis handles only simple ones. A new kind of
@@ -15,34 +16,51 @@ public final class CommandTraversal {
   private CommandTraversal() {}
 
   /**
+   * A command without its conditions.
+   *
+   * @param branches the alternative lists of znode operations of a compound command
+   * @param rest the simple command that it contains besides, if any
+   */
+  private record Parts(List<List<Command.Op>> branches, @Nullable Command rest) {
+    static Parts simple(Command command) {
+      return new Parts(List.of(), command);
+    }
+  }
+
+  /**
    * Returns the simple commands that {@code command} may execute, from all of its branches and
    * without its conditions. The key part of a {@link Command.Joint} is a {@link Command.OfKeys},
    * and that of a {@link Command.KeySteps} is one without znodes.
    */
   public static List<Command> leaves(Command command) {
-    return switch (command) {
-      case Command.Multi multi -> List.copyOf(multi.ops());
-      case Command.Transaction transaction -> concat(transaction.then(), transaction.otherwise());
-      case Command.Guarded guarded -> leaves(guarded.command());
-      case Command.Promote promote -> leaves(promote.removal());
-      case Command.Joint joint ->
-          concat(
-              leaves(joint.znodes()),
-              List.of(new Command.OfKeys(new KeyCommand.Transact(joint.keys()))));
-      case Command.KeySteps steps ->
-          concat(steps.znodes(), List.of(new Command.KeySteps(List.of(), steps.steps())));
-      case Command.Op op -> List.of(op);
-      case Command.OfKeys keys -> List.of(keys);
-      case Command.OfWaitQueue lock -> List.of(lock);
-      case Command.OfQueue queue -> List.of(queue);
-      case Command.OfSession session -> List.of(session);
-      case Command.OfPolicy policy -> List.of(policy);
-      case Command.OfRules rules -> List.of(rules);
-      case Command.OfCluster cluster -> List.of(cluster);
-      case Command.Purge purge -> List.of(purge);
-      case Command.Reap reap -> List.of(reap);
-      case Command.Migrate migrate -> List.of(migrate);
-    };
+    Parts parts = partsOf(command);
+    var leaves = new ArrayList<Command>(1);
+    parts.branches.forEach(leaves::addAll);
+    if (parts.rest != null) {
+      leaves.add(parts.rest);
+    }
+    return leaves;
+  }
+
+  /**
+   * Like {@link #leaves}, but leaves the compound commands whole that only the cluster proposes.
+   * Neither rules nor the read-only state of a mirror apply to their parts.
+   */
+  public static List<Command> clientLeaves(Command command) {
+    Command inner = unguarded(command);
+    return inner instanceof Command.KeySteps || inner instanceof Command.Promote
+        ? List.of(inner)
+        : leaves(inner);
+  }
+
+  /** Returns the alternative lists of znode operations; none for a simple command. */
+  public static List<List<Command.Op>> branches(Command command) {
+    return partsOf(command).branches;
+  }
+
+  /** Returns the command inside any number of {@link Command.Guarded}. */
+  public static Command unguarded(Command command) {
+    return command instanceof Command.Guarded guarded ? unguarded(guarded.command()) : command;
   }
 
   /** Returns the puts of both branches of {@code txn} and of its nested transactions. */
@@ -61,10 +79,29 @@ public final class CommandTraversal {
     return puts;
   }
 
-  private static List<Command> concat(
-      List<? extends Command> first, List<? extends Command> second) {
-    var all = new ArrayList<Command>(first);
-    all.addAll(second);
-    return all;
+  private static Parts partsOf(Command command) {
+    return switch (command) {
+      case Command.Multi multi -> new Parts(List.of(multi.ops()), null);
+      case Command.Transaction transaction ->
+          new Parts(List.of(transaction.then(), transaction.otherwise()), null);
+      case Command.Guarded guarded -> partsOf(guarded.command());
+      case Command.Promote promote -> partsOf(promote.removal());
+      case Command.Joint joint ->
+          new Parts(
+              branches(joint.znodes()), new Command.OfKeys(new KeyCommand.Transact(joint.keys())));
+      case Command.KeySteps steps ->
+          new Parts(List.of(steps.znodes()), new Command.KeySteps(List.of(), steps.steps()));
+      case Command.Op op -> Parts.simple(op);
+      case Command.OfKeys keys -> Parts.simple(keys);
+      case Command.OfWaitQueue lock -> Parts.simple(lock);
+      case Command.OfQueue queue -> Parts.simple(queue);
+      case Command.OfSession session -> Parts.simple(session);
+      case Command.OfPolicy policy -> Parts.simple(policy);
+      case Command.OfRules rules -> Parts.simple(rules);
+      case Command.OfCluster cluster -> Parts.simple(cluster);
+      case Command.Purge purge -> Parts.simple(purge);
+      case Command.Reap reap -> Parts.simple(reap);
+      case Command.Migrate migrate -> Parts.simple(migrate);
+    };
   }
 }

@@ -134,11 +134,10 @@ public record Migration(
   }
 
   private static boolean writesKeys(Command command) {
-    return switch (command) {
+    return switch (CommandTraversal.unguarded(command)) {
       case Command.OfKeys keys -> true;
       case Command.Joint joint -> !joint.keys().isReadOnly();
       case Command.KeySteps steps -> !steps.steps().isEmpty();
-      case Command.Guarded guarded -> writesKeys(guarded.command());
       default -> false;
     };
   }

@@ -99,22 +99,14 @@ public record WrittenValue(
 
   /** Visits every value of {@code command}, without looking up its rules. */
   public static void forEach(Command command, Consumer<WrittenValue> visitor) {
-    switch (command) {
-      case Command.Create create -> visit(create, create.data(), visitor);
-      case Command.Put put -> visit(put, put.data(), visitor);
-      case Command.SetData set -> visit(set, set.data(), visitor);
-      case Command.Multi multi -> multi.ops().forEach(op -> forEach(op, visitor));
-      case Command.Transaction transaction -> {
-        transaction.then().forEach(op -> forEach(op, visitor));
-        transaction.otherwise().forEach(op -> forEach(op, visitor));
+    for (Command leaf : CommandTraversal.clientLeaves(command)) {
+      switch (leaf) {
+        case Command.Create create -> visit(create, create.data(), visitor);
+        case Command.Put put -> visit(put, put.data(), visitor);
+        case Command.SetData set -> visit(set, set.data(), visitor);
+        case Command.OfKeys(KeyCommand.Transact(Txn txn)) -> forEach(txn, visitor);
+        default -> {} // RuleGuard covers the values that apply computes
       }
-      case Command.Guarded guarded -> forEach(guarded.command(), visitor);
-      case Command.Joint joint -> {
-        forEach(joint.znodes(), visitor);
-        forEach(joint.keys(), visitor);
-      }
-      case Command.OfKeys(KeyCommand.Transact(Txn txn)) -> forEach(txn, visitor);
-      default -> {} // RuleGuard covers the values that apply computes
     }
   }
 
@@ -123,14 +115,10 @@ public record WrittenValue(
   }
 
   private static void forEach(Txn txn, Consumer<WrittenValue> visitor) {
-    for (List<Txn.Op> branch : List.of(txn.success(), txn.failure())) {
-      for (Txn.Op op : branch) {
-        if (op instanceof Txn.Put put && put.value().isPresent()) {
-          visitor.accept(new WrittenValue(null, put.key(), put.value().get(), null, List.of()));
-        } else if (op instanceof Txn.Nested nested) {
-          forEach(nested.txn(), visitor);
-        }
-      }
+    for (Txn.Put put : CommandTraversal.puts(txn)) {
+      put.value()
+          .ifPresent(
+              value -> visitor.accept(new WrittenValue(null, put.key(), value, null, List.of())));
     }
   }
 }

@@ -2,6 +2,7 @@ package io.quorate.server.monitoring;
 
 import io.quorate.config.AuditLevel;
 import io.quorate.state.Command;
+import io.quorate.state.CommandTraversal;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.Outcome;
 import io.quorate.state.Submission;
@@ -148,11 +149,8 @@ public final class AuditLog {
       @Nullable Outcome outcome,
       long zxid,
       String result) {
-    boolean isPurge =
-        (submission.command() instanceof Command.Guarded outer
-                ? outer.command()
-                : submission.command())
-            instanceof Command.Purge; // logged at every level
+    Command command = CommandTraversal.unguarded(submission.command());
+    boolean isPurge = command instanceof Command.Purge; // logged at every level
     if (!isPurge
         && (isInternal(submission.author()) || level == AuditLevel.REFUSED && !isDenial(result))) {
       return;
@@ -161,10 +159,6 @@ public final class AuditLog {
       return; // the etcd handler logs every denied call itself, wherever it was denied
     }
     var writer = new EventWriter(protocol, submission.author(), zxid, result);
-    Command command = submission.command();
-    if (command instanceof Command.Guarded guarded) {
-      command = guarded.command();
-    }
     switch (command) {
       case Command.OfKeys keys -> writer.writeKeyCommand(keys.change(), keyOutcome(outcome));
       case Command.Joint joint -> writer.writeJoint(joint, outcome);

@@ -1,6 +1,7 @@
 package io.quorate.server.rules;
 
 import io.quorate.state.Command;
+import io.quorate.state.CommandTraversal;
 import io.quorate.state.tree.ZPath;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -19,7 +20,7 @@ public final class Folders {
   /** Returns the operations of {@code command} that create a folder, compared by identity. */
   public static Set<Command.Op> createdBy(Command command) {
     Set<Command.Op> creations = Collections.newSetFromMap(new IdentityHashMap<>(0));
-    for (List<Command.Op> branch : branchesOf(command)) {
+    for (List<Command.Op> branch : CommandTraversal.branches(command)) {
       var folders = new Folders();
       for (Command.Op op : branch.reversed()) {
         if (op instanceof Command.Create create
@@ -44,16 +45,6 @@ public final class Folders {
   public boolean contains(ZPath path) {
     String next = descendants.ceiling(path + "/");
     return next != null && next.startsWith(path + "/");
-  }
-
-  private static List<List<Command.Op>> branchesOf(Command command) {
-    return switch (command) {
-      case Command.Multi multi -> List.of(multi.ops());
-      case Command.Transaction transaction -> List.of(transaction.then(), transaction.otherwise());
-      case Command.Guarded guarded -> branchesOf(guarded.command());
-      case Command.Joint joint -> branchesOf(joint.znodes());
-      default -> List.of();
-    };
   }
 
   private static boolean isEmptyAndExact(Command.Create create) {
