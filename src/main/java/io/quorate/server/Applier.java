@@ -385,6 +385,7 @@ final class Applier implements LogConsumer, Loop {
   private boolean process(Task task) throws CorruptEntryException, InterruptedException {
     switch (task) {
       case Task.Apply apply -> {
+        assert apply.entry.index() > appliedIndex : "applied twice: " + apply.entry.index();
         switch (apply.entry) {
           case CommittedEntry.Entry entry -> apply(entry);
           case CommittedEntry.NewTerm term -> apply(term);
@@ -394,6 +395,7 @@ final class Applier implements LogConsumer, Loop {
         }
       }
       case Task.InternalEntry internal -> {
+        assert internal.index > appliedIndex : "applied twice: " + internal.index;
         publish(internal.index, List.of());
         if (!diverged) {
           entryListener.onInternalEntry(internal.index);
@@ -418,6 +420,7 @@ final class Applier implements LogConsumer, Loop {
   }
 
   private void install(Task.Install install) throws InterruptedException {
+    assert install.index >= appliedIndex : "a snapshot precedes the state: " + install.index;
     if (diverged) {
       load(install);
       return;
@@ -545,7 +548,8 @@ final class Applier implements LogConsumer, Loop {
       WorkBudget budget,
       List<HistoryEntry> changes) {
     State before = state;
-    StateMachine.AppliedAll applied = StateMachine.applyAll(state, submissions, stamp, budget);
+    StateMachine.AppliedAll applied =
+        StateMachine.applyAll(state, submissions, stamp, budget, heapBudget.maxHistoryBytes(state));
     state = applied.state();
     for (int i = 0; i < submissions.size(); i++) {
       StateMachine.CommandResult commandResult = applied.results().get(i);
@@ -627,6 +631,7 @@ final class Applier implements LogConsumer, Loop {
       return;
     }
 
+    assert checkContinues(published.state(), changes);
     if (!changes.isEmpty() || state.keys() != publishedKeys) {
       recordDigest();
     }
@@ -642,6 +647,21 @@ final class Applier implements LogConsumer, Loop {
       listener.onChanges(state, changes);
     }
     publishState();
+  }
+
+  /**
+   * Asserts that the state and its changes follow {@code before}, as watches and clients assume.
+   * Returns true, for use in an assertion.
+   */
+  private boolean checkContinues(State before, List<HistoryEntry> changes) {
+    long zxid = before.zxid();
+    for (HistoryEntry change : changes) {
+      assert change.zxid() > zxid : "change " + change.zxid() + " follows zxid " + zxid;
+      zxid = change.zxid();
+    }
+    assert state.zxid() >= zxid : "state " + state.zxid() + " follows zxid " + zxid;
+    assert state.level() >= before.level() : "the format level has decreased";
+    return true;
   }
 
   private void publishState() {

@@ -246,6 +246,15 @@ public final class HeapBudget {
         && !fitsWithRetainedData(state, RETAINED_EXTRA_PERCENT + SMALL_WRITE_EXTRA_PERCENT);
   }
 
+  /**
+   * Returns the size that the znode history may reach while an entry is applied. {@link
+   * ZnodeHistoryTrimmer} keeps it far smaller, but acts only between entries.
+   */
+  public long maxHistoryBytes(State state) {
+    return Math.max(0, state.history().weightBytes() + localUsage(state).freeBytes())
+        + local.size().percent(RETAINED_EXTRA_PERCENT);
+  }
+
   private boolean fitsWithRetainedData(State state, int extraPercent) {
     return retainedBytes.getAsLong()
         < localUsage(state).freeBytes() + local.size().percent(extraPercent);

@@ -3,6 +3,7 @@ package io.quorate.state.apply;
 import io.quorate.state.ApplyResult;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
+import io.quorate.state.CommandTraversal;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.IdempotencyCache;
@@ -122,12 +123,36 @@ public final class StateMachine {
    */
   public static AppliedAll applyAll(
       State state, List<Submission> submissions, LeaderStamp stamp, WorkBudget budget) {
+    return applyAll(state, submissions, stamp, budget, Long.MAX_VALUE);
+  }
+
+  /**
+   * Like {@link #applyAll(State, List, LeaderStamp, WorkBudget)}, with a limit that may differ by
+   * member. No result depends on it.
+   *
+   * @param maxHistoryBytes the size beyond which the oldest changes of znodes are dropped, apart
+   *     from the data that the submissions delete. Even a change of an ACL copies the znode's data
+   *     into the history
+   */
+  public static AppliedAll applyAll(
+      State state,
+      List<Submission> submissions,
+      LeaderStamp stamp,
+      WorkBudget budget,
+      long maxHistoryBytes) {
     WorkBudget before = budget.copy();
     try {
       var draft = new StateDraft(state, budget);
       var results = new ArrayList<CommandResult>(submissions.size());
       for (Submission submission : submissions) {
         results.add(applySubmission(draft, submission, stamp));
+        if (draft.history.weightBytes() > maxHistoryBytes) {
+          long deletedBytes = state.tree().weightBytes() - draft.tree.tree().weightBytes();
+          draft.history =
+              draft.history.trimmedTo(
+                  new History.Limits(
+                      Integer.MAX_VALUE, maxHistoryBytes + Math.max(0, deletedBytes)));
+        }
       }
       return new AppliedAll(draft.state(), results);
     } catch (RuntimeException e) {
@@ -289,14 +314,13 @@ public final class StateMachine {
 
   /** Whether the outcome completes the request, as opposed to a waiting client polling again. */
   private static boolean isFinal(Command command, Outcome outcome) {
-    return switch (command) {
+    return switch (CommandTraversal.unguarded(command)) {
       case Command.TakeItems take ->
           !(outcome instanceof Outcome.MultiResult taken && taken.results().isEmpty());
       // A retry finds the session's lock node for as long as it exists.
       case Command.Enter enter -> false;
       case Command.EnterOnce enter -> false;
       case Command.Meet meet -> !(outcome instanceof Outcome.Found);
-      case Command.Guarded guarded -> isFinal(guarded.command(), outcome);
       default -> true;
     };
   }

@@ -9,6 +9,7 @@ import io.quorate.state.ErrorCode;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.LeaderStamp;
 import io.quorate.state.Outcome;
+import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
@@ -21,7 +22,10 @@ import io.quorate.state.mvcc.KeyValue;
 import io.quorate.state.mvcc.RangeQuery;
 import io.quorate.state.mvcc.Txn;
 import io.quorate.state.mvcc.TxnResult;
+import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Lifetime;
+import io.quorate.state.tree.ZPath;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -48,6 +52,7 @@ class ApplyMemoryTest {
   private static final KeyRange JOBS = KeyRange.ofPrefix(Bytes.utf8("jobs/"));
 
   private State state = State.initial(ClusterSettings.DEFAULT);
+  private long maxHistoryBytes = Long.MAX_VALUE;
   private long allocatedBytes;
 
   @Test
@@ -128,6 +133,40 @@ class ApplyMemoryTest {
     assertThat(outcomes.getLast().isRejection()).as("a cheap command is rejected").isFalse();
   }
 
+  @Test
+  void copiesOfAZnodesDataStayWithinTheMembersLimitOnTheHistory() {
+    apply(
+        new Command.SetData(ZPath.ROOT, Bytes.wrap(new byte[100_000]), null, Precondition.NONE), 1);
+    var setAcl = new Command.SetAcl(ZPath.ROOT, Acl.OPEN, Precondition.NONE);
+    maxHistoryBytes = 4 * MB;
+
+    List<Outcome> outcomes = apply(setAcl, ENTRY_COMMANDS);
+
+    assertThat(outcomes).noneMatch(Outcome::isRejection);
+    assertThat(state.history().weightBytes()).isBetween(3L * MB, 4L * MB);
+  }
+
+  @Test
+  void deletedDataStaysInTheHistoryBeyondTheMembersLimit() {
+    ZPath path = ZPath.of("/large");
+    Bytes data = Bytes.wrap(new byte[MB]);
+    apply(
+        new Command.Put(
+            path,
+            data,
+            null,
+            Precondition.NONE,
+            Acl.OPEN,
+            Lifetime.PERSISTENT,
+            Command.Parents.REQUIRED),
+        1);
+    maxHistoryBytes = MB / 2;
+
+    apply(new Command.Delete(path, Precondition.NONE), 1);
+
+    assertThat(state.history().retainedAfter()).isEqualTo(state.zxid() - 1);
+  }
+
   private void createJobs(int level, int count) {
     apply(new Command.RaiseLevel(level), 1);
     apply(
@@ -157,7 +196,8 @@ class ApplyMemoryTest {
     var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long before = threads.getCurrentThreadAllocatedBytes();
     StateMachine.AppliedAll applied =
-        StateMachine.applyAll(state, submissions, new LeaderStamp(1), new WorkBudget());
+        StateMachine.applyAll(
+            state, submissions, new LeaderStamp(1), new WorkBudget(), maxHistoryBytes);
     allocatedBytes = threads.getCurrentThreadAllocatedBytes() - before;
     state = applied.state();
     return applied.results().stream().map(result -> result.result().outcome()).toList();
