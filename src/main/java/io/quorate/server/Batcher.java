@@ -71,7 +71,10 @@ final class Batcher {
    */
   private final Map<Long, Integer> failingSessions = new HashMap<>();
 
-  /** The batches that are proposed but not yet applied, by ascending sequence number. */
+  /**
+   * The batches that are proposed but not yet applied. They belong to {@link #boot}, and have the
+   * consecutive sequence numbers before {@link #nextSequence}. Only the last can carry a fence.
+   */
   private final ArrayDeque<InFlightBatch> inFlight = new ArrayDeque<>();
 
   private final BatchPacer pacer = new BatchPacer();
@@ -217,8 +220,24 @@ final class Batcher {
       delayNanos = pacer.onStart(inFlight, queue, environment.nanoTime());
       batch = new InFlightBatch(boot, nextSequence++);
       inFlight.add(batch);
+      assert checkInvariants();
     }
     propose(batch, delayNanos);
+  }
+
+  /**
+   * Asserts the invariants that the fields state. Returns true, for use in an assertion. The caller
+   * must hold the lock.
+   */
+  private boolean checkInvariants() {
+    long sequence = nextSequence - inFlight.size();
+    for (InFlightBatch batch : inFlight) {
+      assert batch.sequence == sequence : "batch " + batch.sequence + " in place of " + sequence;
+      assert batch.boot == boot : "a batch of an earlier boot is in flight";
+      assert batch.fence == null || batch == inFlight.getLast() : "a batch follows a fence";
+      sequence++;
+    }
+    return true;
   }
 
   private void checkLinger() {
@@ -302,6 +321,7 @@ final class Batcher {
     var indeterminate = new ArrayList<PendingWrite>();
     List<InFlightBatch> retries;
     synchronized (lock) {
+      assert checkInvariants();
       pacer.tick(latencyNanos);
       overflow = flushDeferred();
       notApplied = queue.takeExpired(now);
@@ -415,6 +435,7 @@ final class Batcher {
       if (batch == null || batch.sequence != sequence) {
         return;
       }
+      assert results.size() == batch.writes.size() : "another batch was applied as " + sequence;
       inFlight.removeFirst();
       scheduleCheck = pacer.onApplied(batch, queue, isSingleVoter.getAsBoolean());
     }

@@ -69,10 +69,21 @@ final class ReplicationPipeline {
   /** Replication progress of one follower in one term: what has been sent and what is in flight. */
   private static final class SendWindow {
     final int term;
+
+    /**
+     * The requests with entries, by ascending last index. None ends after {@link #lastSentIndex}.
+     */
     final ArrayDeque<InFlightRequest> inFlight = new ArrayDeque<>();
+
+    /** The total size of {@link #inFlight}. */
     long inFlightBytes;
+
+    /** At most the leader's last log index. */
     long lastSentIndex;
+
+    /** At most the leader's commit index. */
     long sentCommitIndex;
+
     long sentQuerySequence;
 
     /**
@@ -98,7 +109,10 @@ final class ReplicationPipeline {
 
     long lastProgressNanos;
 
-    /** Positive if entries were lost and the follower has accepted none since. */
+    /**
+     * Positive if entries were lost and the follower has accepted none since. 0 while {@link
+     * #replicating}.
+     */
     long probeBackoffNanos;
 
     long nextProbeNanos;
@@ -161,6 +175,24 @@ final class ReplicationPipeline {
       return lastIndex > lastSentIndex
           || commitIndex > sentCommitIndex
           || querySequence > sentQuerySequence;
+    }
+
+    /** Asserts the invariants that the fields state. Returns true, for use in an assertion. */
+    boolean checkInvariants(RaftState leader) {
+      long previousIndex = 0;
+      long bytes = 0;
+      for (InFlightRequest request : inFlight) {
+        assert request.lastIndex > previousIndex : "an entry is in flight twice: " + inFlight;
+        previousIndex = request.lastIndex;
+        bytes += request.bytes;
+      }
+      assert bytes == inFlightBytes : "inFlightBytes=" + inFlightBytes + ", inFlight=" + inFlight;
+      assert previousIndex <= lastSentIndex
+          : "lastSentIndex=" + lastSentIndex + ", inFlight=" + inFlight;
+      assert lastSentIndex <= leader.log().lastLogOrSnapshotIndex() : "sent an entry after the log";
+      assert sentCommitIndex <= leader.commitIndex() : "sent an uncommitted index as committed";
+      assert !replicating || probeBackoffNanos == 0 : "replicating to a follower that is probed";
+      return true;
     }
   }
 
@@ -328,6 +360,8 @@ final class ReplicationPipeline {
     window.leaderLastIndexAtSend = state.log().lastLogOrSnapshotIndex();
     window.leaderCommitIndexAtSend = state.commitIndex();
     window.sentQuerySequence = Math.max(window.sentQuerySequence, request.getQuerySequenceNumber());
+    assert window.term == state.term() : "a window of another term is in use";
+    assert window.checkInvariants(state);
   }
 
   /**
@@ -350,7 +384,7 @@ final class ReplicationPipeline {
         continue;
       }
       window.acknowledge(follower.matchIndex());
-
+      assert window.checkInvariants(raft.state());
       if (window.replicating) {
         send(raft, leaderState, entry.getKey(), window);
       } else if (window.retryNeeded

@@ -59,6 +59,8 @@ public final class WriteAheadLog implements Closeable {
   private final @Nullable LogReencryptor reencryptor;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
   private final RecordFormat format = new RecordFormat();
+
+  /** Never empty, and numbered consecutively. The last is the active one. */
   private final List<Segment> segments = new ArrayList<>();
 
   private List<LogScanner.RecoveredEntry> recovered = new ArrayList<>();
@@ -69,11 +71,20 @@ public final class WriteAheadLog implements Closeable {
 
   private long readSegmentNumber;
   private long fileBytes;
+
+  /** The end of the records in the active segment, with the buffer; at most {@link #fileBytes}. */
   private long position;
+
   private long nextSequence = 1;
+
+  /** Below {@link #nextSequence}. */
   private long durableSequence;
+
   private long lastIndex;
+
+  /** Includes the buffer; 0 once every record is durable. */
   private long unsyncedBytes;
+
   private boolean failed;
   private boolean closed;
 
@@ -141,6 +152,19 @@ public final class WriteAheadLog implements Closeable {
       recover();
     }
     preallocator.refill();
+    assert checkInvariants();
+  }
+
+  /** Asserts the invariants that the fields state. Returns true, for use in an assertion. */
+  private boolean checkInvariants() {
+    assert activeSegment().number - segments.getFirst().number == segments.size() - 1
+        : "a segment is missing before " + activeSegment().fileName();
+    assert position <= fileBytes : "position=" + position + ", fileBytes=" + fileBytes;
+    assert durableSequence < nextSequence : "an unwritten record counts as durable";
+    assert buffer.position() <= unsyncedBytes : "a buffered record counts as synced";
+    assert durableSequence < nextSequence - 1 || unsyncedBytes == 0
+        : "an unsynced record counts as durable";
+    return true;
   }
 
   /** Visits entries in order. Each payload is read from disk just before its visit. */
@@ -460,6 +484,7 @@ public final class WriteAheadLog implements Closeable {
             roll(padded(length));
           }
           put(kind, index, term, payload, length);
+          assert position + RECORD_HEADER_BYTES <= fileBytes : "no space for the END record";
         });
     return position - padded(RECORD_HEADER_BYTES + payload.length);
   }
@@ -522,12 +547,14 @@ public final class WriteAheadLog implements Closeable {
   private void openNextSegment(int neededBytes) throws IOException {
     Segment next = new Segment(activeSegment().number + 1);
     next.highestIndex = lastIndex;
-    long sizeBytes =
-        Math.max(options.segmentBytes(), neededBytes + SEGMENT_HEADER_BYTES + RECORD_HEADER_BYTES);
+    long minBytes = neededBytes + SEGMENT_HEADER_BYTES + RECORD_HEADER_BYTES;
+    long sizeBytes = Math.max(options.segmentBytes(), minBytes);
     @Nullable String spare = sizeBytes > options.segmentBytes() ? null : preallocator.take();
+    // A spare can be from before the segment size was raised.
     if (spare != null
-        && reencryptor != null
-        && SegmentEncryption.isStale(disk, spare, EncryptionKey.idOf(key))) {
+        && (sizeOf(spare) < minBytes
+            || (reencryptor != null
+                && SegmentEncryption.isStale(disk, spare, EncryptionKey.idOf(key))))) {
       disk.delete(spare);
       spare = null;
     }
@@ -576,6 +603,7 @@ public final class WriteAheadLog implements Closeable {
     }
     try {
       action.run();
+      assert checkInvariants();
     } catch (IOException | RuntimeException | Error e) {
       failed = true;
       throw e;

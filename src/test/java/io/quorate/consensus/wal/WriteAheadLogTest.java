@@ -227,4 +227,18 @@ class WriteAheadLogTest extends WriteAheadLogTestBase {
       assertThat(found.get(i).payload()).as("seed %d", seed).isEqualTo(model.get(i).payload());
     }
   }
+
+  @Test
+  void recordIsNotWrittenToASpareFromBeforeTheSegmentSizeWasRaised() throws IOException {
+    open().close();
+    long raisedBytes = 8 * SMALL.segmentBytes();
+    var raised = new WriteAheadLog.Options(raisedBytes, SMALL.spares(), SMALL.reserveBytes());
+
+    try (var log =
+        WriteAheadLog.open(new FileDisk(directory), raised, Runnable::run, LogMetrics.NONE)) {
+      log.append(1, 1, payload(1, (int) raisedBytes / 2));
+    }
+
+    assertThat(segments().getLast()).hasSize(raisedBytes);
+  }
 }
