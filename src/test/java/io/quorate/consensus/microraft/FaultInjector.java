@@ -268,14 +268,63 @@ final class FaultInjector {
   }
 
   /**
-   * Partitions the leader with one follower, and pauses both while the others elect a successor.
+   * Partitions the leader with one other member, and pauses both while the rest elect a successor.
+   * Both then request a read index, before they can have noticed.
    */
   private void deposeUnnoticed(SimMember.SimProcess leader) {
-    List<SimMember> side =
-        Stream.of(leader.member(), simulation.randomMember()).distinct().toList();
+    SimMember learner = learnerOf(leader);
+    SimMember companion =
+        learner != null && random.nextBoolean() ? learner : simulation.randomMember();
+    if (companion == learner) {
+      simulation.trace.count(RareBranch.DEPOSED_WITH_LEARNER);
+    }
+    List<SimMember> side = Stream.of(leader.member(), companion).distinct().toList();
     long pauseNanos = random.nextLong(1_500 * MS, 4_000 * MS);
     separate(side);
-    side.forEach(member -> ifUp(member, process -> process.pause(pauseNanos)));
+    for (SimMember member : side) {
+      ifUp(
+          member,
+          process -> {
+            process.pause(pauseNanos);
+            timer.schedule(() -> checkReadIndex(process), pauseNanos - 1);
+          });
+    }
+  }
+
+  private @Nullable SimMember learnerOf(SimMember.SimProcess leader) {
+    SimMember subject = simulation.unlistedMember;
+    boolean isLearner =
+        subject != null
+            && leader.replicator.membership().progress().stream()
+                .anyMatch(p -> p.member().id() == subject.id && p.member().role() == Role.OBSERVER);
+    return isLearner ? subject : null;
+  }
+
+  private void checkReadIndex(SimMember.SimProcess process) {
+    long committed =
+        simulation.members.stream()
+            .filter(SimMember::isUp)
+            .mapToLong(member -> member.running().replicator.membership().commitIndex())
+            .max()
+            .orElse(0);
+    process
+        .replicator
+        .readIndex()
+        .thenAccept(
+            index -> {
+              if (index < committed) {
+                simulation.reportViolation(
+                    "read index " + index + " is stale: index " + committed + " was committed");
+              }
+            });
+  }
+
+  /** Requests the addition of the unlisted member as a learner that is never promoted. */
+  void addLearner() {
+    int id = Objects.requireNonNull(simulation.unlistedMember).id;
+    ifUp(
+        simulation.leader(),
+        leader -> leader.replicator.addMember(new Member(id, "member" + id + ":1", Role.OBSERVER)));
   }
 
   /** Requests the addition of the unlisted member or, once it has joined, its removal. */

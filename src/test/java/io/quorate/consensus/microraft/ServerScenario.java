@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A random run of real servers. The seed chooses the configuration, the workloads and the kinds of
- * fault. Safety is checked throughout, and liveness after the faults have stopped.
+ * fault. Safety is checked throughout, and liveness after the faults have stopped and under the
+ * lasting fault of a minority.
  */
 final class ServerScenario implements ServerSetup {
   private static final long EPOCH_MS = 1_800_000_000_000L;
@@ -183,6 +184,10 @@ final class ServerScenario implements ServerSetup {
       // The format level rises only once every member has started, which may be under load.
       simulation.members.stream().filter(member -> !oneIn(12)).forEach(SimMember::start);
       simulation.runFor(1_500);
+      if (simulation.unlistedMember != null && oneIn(2)) {
+        injector.addLearner();
+        faults.add(Fault.LEADER_IN_MINORITY);
+      }
       if (hasSmallHeaps && oneIn(2)) {
         servers()
             .limit(1)
@@ -221,6 +226,9 @@ final class ServerScenario implements ServerSetup {
         checkHeapBudget();
       } else if (voterCount >= 3 && oneIn(6)) {
         checkStall();
+      } else if (voterCount >= 3 && oneIn(2)) {
+        new MinorityFaultCheck(simulation, simulation.members.subList(0, voterCount)).run();
+        recover();
       }
       return clients.acknowledgedWrites();
     } finally {

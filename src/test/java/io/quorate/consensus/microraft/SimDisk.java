@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
@@ -181,6 +182,16 @@ final class SimDisk implements Disk {
         node.durable[offset] ^= bit;
       }
     };
+  }
+
+  /** Flips a bit every {@code stride} bytes of a file, from {@code offset} on. */
+  void rot(String name, int offset, int stride) {
+    Inode node = Objects.requireNonNull(names.get(name));
+    for (byte[] content : List.of(node.current, node.durable)) {
+      for (int i = offset; i < content.length; i += stride) {
+        content[i] ^= 1;
+      }
+    }
   }
 
   void truncate(String name, int size) throws IOException {
