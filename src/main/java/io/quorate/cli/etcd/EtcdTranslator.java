@@ -4,11 +4,13 @@ import io.quorate.cli.client.CliException;
 import io.quorate.config.EtcdFlags;
 import io.quorate.config.TimeSpan;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -76,6 +78,7 @@ public final class EtcdTranslator {
         new SecurityTranslator(etcd, result, clientUrls.stream().anyMatch(EtcdUrl::isTls));
     translateDataDirectory();
     translateClientPort(clientUrls, security.requiresClientCertificates());
+    translateAdvertisedUrls(clientUrls);
     security.translateClients();
     translateMembers(security, secret);
     translateMetricsPort();
@@ -145,13 +148,31 @@ public final class EtcdTranslator {
               + " certificate can connect");
     }
     for (EtcdUrl url : urls) {
-      boolean isHostServed =
-          chosen.isWildcard()
-              || url.host().equals(chosen.host())
-              || url.isLoopback() && chosen.isLoopback();
-      if (!isHostServed || url.port() != chosen.port() || url.isTls() != chosen.isTls()) {
+      if (!chosen.accepts(url)) {
         result.note("listen-client-urls", url + " is not served; its clients must use " + chosen);
       }
+    }
+  }
+
+  /** A URL with a port that etcd does not bind is kept, because it may be a port mapping. */
+  private void translateAdvertisedUrls(List<EtcdUrl> clientUrls) {
+    String flag = "advertise-client-urls";
+    EtcdUrl served = Objects.requireNonNull(listeners.get("listen-client-urls"));
+    var advertised = new ArrayList<String>();
+    for (String text : etcd.list(flag, "")) {
+      EtcdUrl url = etcd.url(flag, text);
+      if (url.isWildcard()) {
+        result.note(flag, url + " is omitted, because no client can connect to it");
+      } else if (url.isTls() != served.isTls()
+          || url.port() != served.port() && clientUrls.stream().anyMatch(url::overlaps)
+          || clientUrls.contains(url) && !served.accepts(url)) {
+        result.note(flag, url + " is omitted, because it is not served");
+      } else {
+        advertised.add(url.toString());
+      }
+    }
+    if (!advertised.isEmpty()) {
+      result.put("quorate.etcd.advertise-urls", String.join(",", advertised));
     }
   }
 

@@ -33,6 +33,13 @@ record EtcdUrl(boolean isTls, String host, int port) {
     return host.equals("0.0.0.0") || host.equals("[::]");
   }
 
+  /** Whether a listener on this URL serves the clients of {@code other}. */
+  boolean accepts(EtcdUrl other) {
+    boolean isHostServed =
+        isWildcard() || host.equals(other.host) || isLoopback() && other.isLoopback();
+    return isHostServed && port == other.port && isTls == other.isTls;
+  }
+
   /** Whether one process cannot bind both addresses. */
   boolean overlaps(EtcdUrl other) {
     return port == other.port && (host.equals(other.host) || isWildcard() || other.isWildcard());

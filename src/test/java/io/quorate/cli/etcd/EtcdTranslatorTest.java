@@ -176,6 +176,26 @@ class EtcdTranslatorTest {
     assertThat(translation.notes()).anyMatch(note -> note.contains("a port of its own"));
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "http://10.1.0.1:2379 | http://10.1.0.1:2379 | http://10.1.0.1:2379",
+        "http://0.0.0.0:2379 | http://nat.example:12379 | http://nat.example:12379",
+        "http://:2379,http://:4001 | http://a:2379,http://a:4001 | http://a:2379",
+        "http://10.0.0.1:1,http://10.1.0.1:1 | http://10.1.0.1:1,http://a:1 | http://a:1",
+        "http://0.0.0.0:2379 | http://0.0.0.0:2379 |"
+      })
+  void onlyServedUrlsAreAdvertised(String bound, String advertised, String expected)
+      throws IOException {
+    Translation translation =
+        translate("--listen-client-urls=" + bound + " --advertise-client-urls=" + advertised);
+
+    assertThat(translation.keys().get("quorate.etcd.advertise-urls")).isEqualTo(expected);
+    assertThat(translation.notes().stream().anyMatch(note -> note.startsWith("advertise-")))
+        .isEqualTo(!advertised.equals(expected));
+  }
+
   @Test
   void oversizedFileIsRejected() {
     assertThatThrownBy(() -> translate("#".repeat(EtcdSettingsFile.MAX_BYTES + 1)))
