@@ -115,16 +115,19 @@ final class DoctorCommand extends CliCommand {
     JsonNode cluster = client().send(Request.of("GET", "/cluster")).json();
     boolean hasLeader = false;
     int voters = 0;
+    boolean isLocal = client().servers().stream().allMatch(url -> isLoopback(url.getAuthority()));
     for (JsonNode member : cluster.path("members")) {
       String name = "member " + member.path("id").asString("");
       hasLeader |= member.path("role").asString("").equals("leader");
       voters += member.path("role").asString("").equals("observer") ? 0 : 1;
       String http = member.path("addresses").path("http").asString("");
       // A stopped member has no HTTP address.
-      isExposed |=
-          !http.isEmpty() && !LOOPBACK.matcher(http.replaceFirst("^https?://", "")).matches();
+      isExposed |= !http.isEmpty() && !isLoopback(http.replaceFirst("^https?://", ""));
       etcdAddress = member.path("addresses").path("etcd").asString(etcdAddress);
       String health = member.path("health").asString("");
+      if (health.equals("ok") && !DoctorAddressCheck.run(member, isLocal, this::report)) {
+        skip("the addresses of " + name, CliException.failed("this machine cannot reach them"));
+      }
       if (health.equals("unreachable")) {
         report(
             name + " is unreachable from the other members",
@@ -162,6 +165,13 @@ final class DoctorCommand extends CliCommand {
           "add a third so that writes survive the loss of one");
     }
     return hasLeader;
+  }
+
+  /**
+   * @param address a host, with or without a port
+   */
+  static boolean isLoopback(String address) {
+    return LOOPBACK.matcher(address).matches();
   }
 
   private void checkServer(URI server) {

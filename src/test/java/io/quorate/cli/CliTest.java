@@ -404,7 +404,8 @@ public class CliTest extends CliTestBase {
       CommandLine single =
           Cli.commandLine(new UnsupportedOfflineCommands(), OutputStream.nullOutputStream(), name);
       assertThat(single.setOut(new PrintWriter(out, true)).execute(name, "--help")).isZero();
-      assertThat(out.toString()).contains("Usage: quorate " + name, "--server");
+      assertThat(out.toString())
+          .contains("Usage: quorate " + name, name.equals("server") ? "--port" : "--server");
       // picocli would wrap a longer line in the middle of an option.
       assertThat(root.getSubcommands().get(name).getCommandSpec().usageMessage().footer())
           .allSatisfy(line -> assertThat(line).hasSizeLessThan(80));

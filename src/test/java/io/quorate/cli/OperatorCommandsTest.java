@@ -44,7 +44,7 @@ class OperatorCommandsTest extends CliTestBase {
   @Test
   void doctorReportsOpenRootUntilAPolicyRestrictsIt() throws IOException {
     try (WebServer dedicated = WebServer.start()) {
-      String open = doctorWithPeer(dedicated, "{\"http\":\"node2:8080\"}");
+      String open = doctorWithPeer(dedicated, "{\"http\":\"node2:0\"}");
 
       Result policy =
           runAt(
@@ -53,7 +53,7 @@ class OperatorCommandsTest extends CliTestBase {
               "/",
               "ip:127.0.0.1:all",
               "world:anyone:r");
-      String restricted = doctorWithPeer(dedicated, "{\"http\":\"node2:8080\"}");
+      String restricted = doctorWithPeer(dedicated, "{\"http\":\"node2:0\"}");
 
       assertThat(policy.status()).as(policy.err()).isZero();
       assertThat(open).contains("! any client can create or delete znodes under /");
@@ -66,12 +66,15 @@ class OperatorCommandsTest extends CliTestBase {
     assertThat(doctorWithPeer(server, "{}")).doesNotContain("any client can");
   }
 
-  /** Runs {@code doctor} through a proxy that adds a member with these addresses to the cluster. */
+  /**
+   * Runs {@code doctor} through a proxy that adds a member with these addresses to the cluster. It
+   * does not connect to port 0.
+   */
   private static String doctorWithPeer(WebServer leader, String addresses) throws IOException {
     String cluster =
         """
         {"members":[
-          {"id":1,"role":"leader","health":"ok","addresses":{"http":"127.0.0.1:8080"}},
+          {"id":1,"role":"leader","health":"ok","addresses":{"http":"127.0.0.1:0"}},
           {"id":2,"role":"observer","health":"ok","addresses":%s}]}
         """
             .formatted(addresses);

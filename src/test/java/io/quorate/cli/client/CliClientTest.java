@@ -101,10 +101,10 @@ class CliClientTest {
     String members =
         """
         {"members":[
-          {"id":1,"role":"leader","health":"ok","addresses":{"http":"localhost:8080"}},
-          {"id":2,"role":"follower","health":"ok","addresses":{"http":"127.0.0.1:8081"}},
+          {"id":1,"role":"leader","health":"ok","addresses":{"http":"localhost:0"}},
+          {"id":2,"role":"follower","health":"ok","addresses":{"http":"127.0.0.1:0"}},
           {"id":3,"role":"follower","health":"unreachable","lag":90000,
-           "addresses":{"http":"[::1]:8082"}}]}
+           "addresses":{"http":"[::1]:0"}}]}
         """;
     try (var member =
         new MockMember(
