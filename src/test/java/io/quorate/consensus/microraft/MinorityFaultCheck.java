@@ -48,6 +48,7 @@ final class MinorityFaultCheck {
 
   private final Simulation simulation;
   private final Random random;
+  private final SimMember leader;
   private final List<SimMember> healthy;
   private final List<SimMember> sick = new ArrayList<>();
   private final List<Runnable> finalChecks = new ArrayList<>();
@@ -58,18 +59,27 @@ final class MinorityFaultCheck {
   MinorityFaultCheck(Simulation simulation, List<SimMember> voters) {
     this.simulation = simulation;
     random = simulation.random;
+    simulation.await("a leader is elected", MAX_OUTAGE_MS, () -> simulation.leader() != null);
+    leader = Objects.requireNonNull(simulation.leader());
     healthy = new ArrayList<>(voters);
   }
 
   /** Leaves the sick members down, and their links blocked. */
-  void run() {
-    SimMember leader = Objects.requireNonNull(simulation.leader());
+  void runWithRandomFaults() {
     for (int left = random.nextInt((healthy.size() - 1) / 2); left >= 0; left--) {
       SimMember victim = healthy.contains(leader) && random.nextInt(4) > 0 ? leader : pick(healthy);
-      healthy.remove(victim);
-      sick.add(victim);
       inject(pick(List.of(LastingFault.values())), victim);
     }
+    checkProgress();
+  }
+
+  /** Like {@link #runWithRandomFaults}, with one fault of the leader. */
+  void runWithSickLeader(LastingFault fault) {
+    inject(fault, leader);
+    checkProgress();
+  }
+
+  private void checkProgress() {
     long checkpointBytes =
         simulation.members.stream().mapToLong(m -> m.snapshotTriggerBytes).max().orElseThrow();
     Submission write = write((int) checkpointBytes / WRITES_PER_CHECKPOINT);
@@ -89,6 +99,8 @@ final class MinorityFaultCheck {
 
   private void inject(LastingFault fault, SimMember member) {
     simulation.trace.add("lasting fault " + fault + " on member " + member.id);
+    healthy.remove(member);
+    sick.add(member);
     SimMember.SimProcess process = member.running();
     SimEnvironment environment = Objects.requireNonNull(process.server).environment;
     List<Integer> others =

@@ -227,7 +227,8 @@ final class ServerScenario implements ServerSetup {
       } else if (voterCount >= 3 && oneIn(6)) {
         checkStall();
       } else if (voterCount >= 3 && oneIn(2)) {
-        new MinorityFaultCheck(simulation, simulation.members.subList(0, voterCount)).run();
+        new MinorityFaultCheck(simulation, simulation.members.subList(0, voterCount))
+            .runWithRandomFaults();
         recover();
       }
       return clients.acknowledgedWrites();

@@ -173,7 +173,7 @@ class KeySpaceTest {
       ops.add(
           switch (random.nextInt(depth > 0 ? 9 : 8)) {
             case 0, 1, 2, 3 ->
-                new Put(randomKey(), Optional.of(randomKey()), noLease(), previous());
+                new Put(randomKey(), Optional.of(randomValue()), noLease(), previous());
             case 4 -> new Put(randomKey(), Optional.empty(), noLease(), previous());
             case 5 -> new DeleteRange(randomRange(), previous());
             case 6, 7 -> new Range(randomQuery(keys));
@@ -221,6 +221,13 @@ class KeySpaceTest {
   /**
    * Returns a key of arbitrary bytes, including negative ones. Some keys are prefixes of others.
    */
+  /** Some are large enough for versions to share them. */
+  private Bytes randomValue() {
+    return random.nextInt(8) == 0
+        ? utf8(String.valueOf(random.nextInt(3)).repeat(600))
+        : randomKey();
+  }
+
   private Bytes randomKey() {
     byte[] key = new byte[1 + random.nextInt(2)];
     for (int i = 0; i < key.length; i++) {
