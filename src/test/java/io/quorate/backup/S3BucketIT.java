@@ -8,7 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.quorate.backup.ArchiveReader.RecoveryTarget;
 import io.quorate.config.BucketUrl;
 import io.quorate.testing.MemberProcess;
-import io.quorate.testing.S3MockServer;
+import io.quorate.testing.ObjectStoreServer;
 import io.quorate.testing.TestKeys;
 import io.quorate.testing.Waits;
 import java.io.IOException;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("campaign")
 class S3BucketIT {
   private static final long MAX_PENDING_BYTES = 64 << 20;
-  private static final String BUCKET_URL = "s3://" + S3MockServer.BUCKET + "/";
+  private static final String BUCKET_URL = "s3://" + ObjectStoreServer.BUCKET + "/";
   private static final Map<String, String> PROPERTIES =
       Map.of(
           "AWS_ENDPOINT_URL_S3", "aws.endpointUrlS3",
@@ -44,13 +44,13 @@ class S3BucketIT {
           "AWS_SECRET_ACCESS_KEY", "aws.secretAccessKey");
 
   @TempDir static Path dir;
-  private static S3MockServer objectStore;
+  private static ObjectStoreServer objectStore;
 
   private final HttpClient client = HttpClient.newHttpClient();
 
   @BeforeAll
   static void start() throws Exception {
-    objectStore = S3MockServer.start(dir.resolve("objects"));
+    objectStore = ObjectStoreServer.start(dir.resolve("objects"));
     objectStore
         .environment()
         .forEach((name, value) -> System.setProperty(PROPERTIES.get(name), value));
@@ -143,7 +143,7 @@ class S3BucketIT {
   @Test
   void deletedOwnerMarkerIsRewrittenUnlessOwnershipWasLost() throws Exception {
     BucketUrl url = BucketUrl.parse(BUCKET_URL + "expired");
-    try (S3Bucket bucket = S3Bucket.open(S3MockServer.BUCKET)) {
+    try (S3Bucket bucket = S3Bucket.open(ObjectStoreServer.BUCKET)) {
       S3ArchiveStore first = S3ArchiveStore.open(bucket, url);
       bucket.delete(url.prefix() + "owner");
       assertThat(first.list()).isEmpty();

@@ -26,7 +26,7 @@ import org.awaitility.core.TerminalFailureException;
  * An S3Mock server with one bucket, in a child process. Clients connect through a TCP proxy, which
  * can simulate an outage.
  */
-public final class S3MockServer implements AutoCloseable {
+public final class ObjectStoreServer implements AutoCloseable {
   public static final String BUCKET = "backups";
 
   private final int port = MemberProcess.freePort();
@@ -36,7 +36,7 @@ public final class S3MockServer implements AutoCloseable {
   private final Process process;
   private volatile boolean isUnavailable;
 
-  private S3MockServer(Path directory) throws IOException {
+  private ObjectStoreServer(Path directory) throws IOException {
     String jar =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
             .filter(entry -> Path.of(entry).getFileName().toString().startsWith("s3mock"))
@@ -71,8 +71,8 @@ public final class S3MockServer implements AutoCloseable {
    *
    * @param directory where the objects are stored
    */
-  public static S3MockServer start(Path directory) throws IOException, InterruptedException {
-    var store = new S3MockServer(Files.createDirectories(directory));
+  public static ObjectStoreServer start(Path directory) throws IOException, InterruptedException {
+    var store = new ObjectStoreServer(Files.createDirectories(directory));
     try {
       await()
           .atMost(Duration.ofMinutes(2))
