@@ -125,7 +125,7 @@ class S3ArchiveStoreTest {
     try (var member = archiveSecret(minio)) {
       member.close();
       member.encryption = TestKeys.create(dir).encryption();
-      String folder = SimulatedBucket.parentOf(keysWithSecret(minio).getFirst());
+      String folder = SimulatedStorage.parentOf(keysWithSecret(minio).getFirst());
       byte[] plaintext = minio.objects.get(keysWithSecret(minio).getFirst());
       minio.upload(folder, out -> member.encryption.write(out, plain -> plain.write(plaintext)));
 

@@ -8,41 +8,23 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 
 /** A bucket in memory, and the archive location in it. Not thread-safe. */
-final class SimulatedBucket implements Bucket, ArchiveLocation {
+final class SimulatedBucket extends SimulatedStorage implements Bucket {
   private static final BucketUrl ROOT = BucketUrl.parse("s3://simulated");
-
-  final NavigableMap<String, byte[]> objects = new TreeMap<>();
 
   /** Whether listings omit {@code a/b} while the object {@code a} exists, as MinIO's do. */
   boolean hidesChildren;
 
-  /** Runs before each request, which fails if it throws. */
-  Hook beforeRequest = () -> {};
-
-  /** Runs after a request has changed an object. The response is lost if it throws. */
-  Hook afterChange = () -> {};
-
   long uploadedBytes;
-
-  interface Hook {
-    void run() throws IOException;
-  }
 
   @Override
   public List<ObjectInfo> list(String prefix) throws IOException {
     beforeRequest.run();
-    return objects.subMap(prefix, prefix + Character.MAX_VALUE).entrySet().stream()
+    return objectsUnder(prefix).entrySet().stream()
         .filter(object -> !hidesChildren || !objects.containsKey(parentOf(object.getKey())))
         .map(object -> new ObjectInfo(object.getKey(), object.getValue().length))
         .toList();
-  }
-
-  static String parentOf(String key) {
-    return key.substring(0, key.lastIndexOf('/'));
   }
 
   @Override
@@ -98,7 +80,4 @@ final class SimulatedBucket implements Bucket, ArchiveLocation {
   public String toString() {
     return ROOT.toString();
   }
-
-  @Override
-  public void close() {}
 }

@@ -1,0 +1,329 @@
+package io.quorate.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.backup.RestoreChecker.Result;
+import io.quorate.server.AppliedEntryListener;
+import io.quorate.server.Clock;
+import io.quorate.server.CommittedEntry;
+import io.quorate.simulation.Trace;
+import io.quorate.state.State;
+import io.quorate.storage.encryption.Encryption;
+import io.quorate.storage.encryption.FileCipher;
+import io.quorate.testing.TestKeys;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The archives of a simulated cluster, in one directory or bucket, with their faults: outages,
+ * failed requests, lost responses, damaged and missing files, and key changes. Restores run
+ * throughout. The seed chooses the configuration and the kinds of fault. Not thread-safe.
+ */
+public final class SimulatedArchives {
+  private final Random random;
+  private final Trace trace;
+  private final TestKeys keys;
+  private final SimulatedStorage storage;
+  private final SyncLedger ledger = new SyncLedger();
+  private final ClusterHistory history = new ClusterHistory();
+  private final SimulatedArchiver.Settings settings;
+  private final RestoreChecker checker;
+  private final List<SimulatedArchiver> archivers = new ArrayList<>();
+  private final int maxMember;
+  private final boolean injectsDamage;
+  private final boolean injectsOutages;
+
+  /** The archive's timers take minutes, so its clock runs this much faster than the cluster's. */
+  private final int clockRate;
+
+  private long skippedMs;
+  private double requestFailureRate;
+  private long outageEndMs;
+  private boolean isEncrypted;
+  private boolean isDamaged;
+  private boolean isInArchiver;
+  private boolean archivesDuringRestore;
+
+  /** The highest log index that a member has reported as archived. */
+  private long promisedIndex = -1;
+
+  public SimulatedArchives(Random random, Trace trace, TestKeys keys) {
+    this.random = random;
+    this.trace = trace;
+    this.keys = keys;
+    var bucket = new SimulatedBucket();
+    bucket.hidesChildren = random.nextBoolean();
+    storage = random.nextBoolean() ? bucket : new SimulatedDirectory(random);
+    storage.beforeRequest = this::onRequest;
+    storage.afterChange = this::failRandomly;
+    settings =
+        new SimulatedArchiver.Settings(
+            storage,
+            ledger,
+            pick(3_000, 30_000, 4 << 20),
+            Duration.ofMinutes(pick(2, 10, 60)),
+            Duration.ofSeconds(pick(3, 3_600, 3_600)));
+    checker = new RestoreChecker(random, trace, storage, history, keys.encryption());
+    maxMember = pick(1, 1, 2, 3, 9);
+    injectsDamage = random.nextBoolean();
+    injectsOutages = random.nextBoolean();
+    clockRate = pick(1, 20, 100);
+    requestFailureRate = pick(0.0, 0.0, 0.02);
+    isEncrypted = oneIn(3);
+    trace.add(
+        "archives of members up to %d in %s, pendingBytes=%d, retention=%s, clockRate=%d"
+            .formatted(
+                maxMember, storage, settings.pendingBytes(), settings.retention(), clockRate));
+  }
+
+  /** Starts archiving in a new process, and returns a listener that also feeds {@code next}. */
+  public AppliedEntryListener attach(
+      int member, Clock clock, BooleanSupplier isAlive, AppliedEntryListener next) {
+    var archiver =
+        new SimulatedArchiver(
+            member,
+            settings,
+            isEncrypted ? keys.encryption() : Encryption.NONE,
+            accelerated(clock),
+            isAlive);
+    if (member <= maxMember) {
+      archivers.removeIf(other -> other.member == member);
+      archivers.add(archiver);
+    }
+    List<AppliedEntryListener> listeners = List.of(next, archiver.listener());
+    return new AppliedEntryListener() {
+      @Override
+      public void onStateReplaced(State state, long index) {
+        history.onState(index, state);
+        listeners.forEach(listener -> listener.onStateReplaced(state, index));
+      }
+
+      @Override
+      public void onStateReleased() {
+        listeners.forEach(AppliedEntryListener::onStateReleased);
+      }
+
+      @Override
+      public void onApplied(CommittedEntry entry, State after) {
+        history.onApplied(entry, after);
+        listeners.forEach(listener -> listener.onApplied(entry, after));
+      }
+
+      @Override
+      public void onInternalEntry(long index) {
+        listeners.forEach(listener -> listener.onInternalEntry(index));
+      }
+    };
+  }
+
+  private Clock accelerated(Clock clock) {
+    return new Clock() {
+      @Override
+      public long wallMs() {
+        return clock.wallMs();
+      }
+
+      @Override
+      public long monotonicMs() {
+        return trace.nowMs() * clockRate + skippedMs;
+      }
+    };
+  }
+
+  /** Lets some members archive, and sometimes injects a fault or restores. */
+  public void step() {
+    archivers.removeIf(archiver -> !archiver.isAlive.getAsBoolean());
+    archiveRandomly();
+    if (injectsOutages && oneIn(60)) {
+      outageEndMs = trace.nowMs() + random.nextInt(8_000);
+      trace.add("the archive is unavailable until " + outageEndMs);
+    }
+    if (oneIn(150)) {
+      changeKeys();
+    }
+    boolean damages = injectsDamage && !storage.objects.isEmpty() && oneIn(40);
+    if (damages) {
+      damage();
+    }
+    if ((damages || oneIn(20)) && history.lastIndex() > 0) {
+      checkRestores();
+    }
+  }
+
+  private void archiveRandomly() {
+    for (SimulatedArchiver archiver : archivers) {
+      if (random.nextBoolean()) {
+        archive(archiver, random.nextBoolean());
+      }
+    }
+  }
+
+  private void archive(SimulatedArchiver archiver, boolean runsJob) {
+    isInArchiver = true;
+    if (runsJob) {
+      archiver.runJob();
+    }
+    promisedIndex = Math.max(promisedIndex, archiver.flush());
+    isInArchiver = false;
+  }
+
+  /** Only the members' requests fail. Between those of a restore, the members may work. */
+  private void onRequest() throws IOException {
+    if (isInArchiver && trace.nowMs() < outageEndMs) {
+      throw new IOException("simulated outage");
+    }
+    failRandomly();
+    if (!isInArchiver && archivesDuringRestore && oneIn(4)) {
+      skippedMs += oneIn(10) ? Duration.ofMinutes(1).toMillis() : 0;
+      archiveRandomly();
+    }
+  }
+
+  private void failRandomly() throws IOException {
+    if (isInArchiver && random.nextDouble() < requestFailureRate) {
+      throw new IOException("simulated failure");
+    }
+  }
+
+  private void changeKeys() {
+    trace.add(isEncrypted ? "the archive's key is rotated" : "members that start use encryption");
+    if (isEncrypted) {
+      keys.rotate();
+    }
+    isEncrypted = true;
+  }
+
+  /** Flips a bit, truncates or deletes an object, or deletes a file. Prefers the newest files. */
+  private void damage() {
+    isDamaged = true;
+    List<String> all = List.copyOf(storage.objects.keySet());
+    String folder = SimulatedArchiver.CLUSTER + "/" + pick(all).split("/")[1] + "/0";
+    List<String> own = List.copyOf(storage.objectsUnder(folder).keySet());
+    if (own.isEmpty()) {
+      return;
+    }
+    String fileKey = fileKeyOf(random.nextBoolean() ? own.getLast() : pick(own));
+    String key = pick(List.copyOf(storage.objectsUnder(fileKey).keySet()));
+    byte[] bytes = Objects.requireNonNull(storage.objects.get(key)).clone();
+    boolean isPart = !key.equals(fileKey);
+    long begin = isPart ? Long.parseLong(key.substring(fileKey.length()).split("-")[1]) : 0;
+    int offset = random.nextInt(Math.max(1, bytes.length));
+    int kind = bytes.length == 0 ? 0 : random.nextInt(6);
+    trace.add("damage of kind " + kind + " to " + key + " at " + offset + " of " + bytes.length);
+    if (kind == 0) {
+      storage.objectsUnder(fileKey).clear();
+      ledger.onDeleted(fileKey);
+    } else if (kind == 1 && isPart) {
+      storage.objects.remove(key);
+      ledger.onDamaged(fileKey, begin, begin + bytes.length);
+    } else if (kind == 2) {
+      storage.objects.put(key, Arrays.copyOf(bytes, offset));
+      ledger.onDamaged(fileKey, begin + offset, begin + bytes.length);
+    } else {
+      bytes[offset] ^= (byte) (1 << random.nextInt(8));
+      storage.objects.put(key, bytes);
+      ledger.onDamaged(fileKey, begin + offset, begin + offset + 1);
+    }
+  }
+
+  private static String fileKeyOf(String key) {
+    return String.join("/", List.of(key.split("/")).subList(0, 3));
+  }
+
+  private void checkRestores() {
+    long promisedZxid = promisedIndex < 0 ? -1 : history.stateAt(promisedIndex).zxid();
+    Result newest = checker.restoreNewest(ledger.visibleIndex());
+    checker.checkLastPoint(newest);
+    checker.checkLastPoint(checker.restoreAnyPoint());
+    if (!storage.objectsUnder(SimulatedArchiver.CLUSTER).isEmpty() && newest.zxid() >= 0) {
+      List<String> problems = checker.checkSpans().problems();
+      if (!isDamaged) {
+        assertThat(problems)
+            .as("problems of an undamaged archive")
+            .allMatch(problem -> !newest.isRestored() && problem.contains("no intact backup"));
+      }
+    }
+    if (!isDamaged) {
+      assertThat(newest.zxid())
+          .as("zxid of an undamaged archive")
+          .isGreaterThanOrEqualTo(promisedZxid);
+      archivesDuringRestore = true;
+      long duringArchiving = checker.restore(ArchiveReader.RecoveryTarget.NEWEST).zxid();
+      archivesDuringRestore = false;
+      assertThat(duringArchiving)
+          .as("zxid of a running archive")
+          .isGreaterThanOrEqualTo(promisedZxid);
+    }
+  }
+
+  /** Stops the faults, after the cluster has stopped. The archive must then become complete. */
+  public void finish() {
+    trace.add("the archive's faults stop");
+    outageEndMs = 0;
+    requestFailureRate = 0;
+    archivers.removeIf(archiver -> !archiver.isAlive.getAsBoolean());
+    for (int round = 0; round < 12; round++) { // beyond every backoff and backup interval
+      skippedMs += Duration.ofMinutes(20).toMillis();
+      for (int job = 0; job < 4; job++) {
+        archivers.forEach(archiver -> archive(archiver, true));
+      }
+    }
+    for (SimulatedArchiver archiver : archivers) {
+      long index = archiver.flush();
+      assertThat(index).as("archived index of member %d", archiver.member).isNotNegative();
+      promisedIndex = Math.max(promisedIndex, index);
+      if (!isDamaged && archiver.encryption.hasKeyFile()) {
+        checkEncrypted(archiver);
+      }
+    }
+    if (!archivers.isEmpty()) {
+      checkRestores();
+    }
+  }
+
+  /** Looks at the objects themselves, including those that listings hide. */
+  private void checkEncrypted(SimulatedArchiver archiver) {
+    storage
+        .objectsUnder(archiver.folder() + "0")
+        .forEach(
+            (key, bytes) -> {
+              if (key.equals(fileKeyOf(key)) || key.matches(".*/\\d+-0-\\d+")) {
+                try {
+                  assertThat(FileCipher.keyIdOf(bytes))
+                      .as("key of %s", key)
+                      .isEqualTo(archiver.encryption.writeKeyId());
+                } catch (IOException e) {
+                  throw new UncheckedIOException(e);
+                }
+              }
+            });
+  }
+
+  public int successfulRestores() {
+    return checker.successes;
+  }
+
+  public int failedRestores() {
+    return checker.failures;
+  }
+
+  private boolean oneIn(int count) {
+    return random.nextInt(count) == 0;
+  }
+
+  @SafeVarargs
+  private <T> T pick(T... choices) {
+    return choices[random.nextInt(choices.length)];
+  }
+
+  private String pick(List<String> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+}
