@@ -938,7 +938,7 @@
             <configuration>
               <oldVersion>
                 <file>
-                  <path>${project.basedir}/src/test/resources/releases/d09f558d/quorate-classes.jar</path>
+                  <path>${project.basedir}/src/test/resources/releases/eaeeaab6/quorate-classes.jar</path>
                 </file>
               </oldVersion>
               <newVersion>

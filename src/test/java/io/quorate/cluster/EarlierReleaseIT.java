@@ -51,6 +51,7 @@ class EarlierReleaseIT {
   private static final String LEVEL_3_RELEASE = "87b010b";
   private static final String LEVEL_4_RELEASE = "8cef8fb";
   private static final String LEVEL_5_RELEASE = "d09f558d";
+  private static final String LEVEL_6_RELEASE = "eaeeaab6";
   private static final String RULE = "{\"schema\":{\"type\":\"integer\"},\"keepVersions\":3}";
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -150,6 +151,39 @@ class EarlierReleaseIT {
     assertThat(get(1, "/keys/entry?key=app/size&revision=5").body()).contains("\"5\"");
     await().ignoreExceptions().until(() -> etcd(1).get("app/size").equals("6"));
     assertThat(member.output()).doesNotContain("ERROR");
+  }
+
+  /** The log after the checkpoint has puts whose lifetime that release ignored. */
+  @Test
+  void putsOfLevelSixKeepTheOldLifetime(@TempDir Path dir) throws Exception {
+    MemberProcess member = open(LEVEL_6_RELEASE, dir);
+
+    assertThat(get(1, "/znodes/app/colour?view=stat").body()).doesNotContain("ttlMs");
+    assertThat(get(1, "/znodes/app/job?view=stat").body()).contains("ttlMs");
+    assertThat(get(1, "/keys/entry?key=app/size").body()).contains("\"2\"");
+    assertThat(send(1, "POST", "/queues/work", "third").statusCode()).isEqualTo(201);
+    assertThat(send(1, "POST", "/queues/work?take=1", "").body()).contains("first");
+    assertThat(member.output()).doesNotContain("ERROR");
+  }
+
+  @Test
+  void lifetimeChangesOnlyOnceAllMembersOfLevelSixAreUpgraded(@TempDir Path dir) throws Exception {
+    List<String> options = startCluster(LEVEL_6_RELEASE, dir);
+    members.get(1).terminate(Waits.TIMEOUT);
+    start(1, dir.resolve("m1"), "", options).awaitReady();
+
+    await().until(() -> send(1, "PUT", "/znodes/job?ttl=1h", "1").statusCode() < 300);
+    assertThat(send(1, "PUT", "/znodes/job?ttl=1h", "2").statusCode()).isEqualTo(200);
+    assertThat(send(1, "PUT", "/znodes/job?ttl=2h", "3").body()).contains("UPGRADING");
+    assertThat(get(2, "/znodes/job").body()).isEqualTo("2");
+
+    for (int id = 2; id <= 3; id++) {
+      members.get(id).terminate(Waits.TIMEOUT);
+      start(id, dir.resolve("m" + id), "", options).awaitReady();
+    }
+    await().until(() -> send(1, "PUT", "/znodes/job?ttl=2h", "3").statusCode() == 200);
+    assertThat(get(3, "/znodes/job?view=stat").body()).contains("7200000");
+    members.values().forEach(member -> assertThat(member.output()).doesNotContain("ERROR"));
   }
 
   /** Old and new members accept each other's tokens, passwords and user changes. */
@@ -398,7 +432,7 @@ class EarlierReleaseIT {
     int port = httpPorts.computeIfAbsent(id, any -> MemberProcess.freePort());
     var allOptions = new ArrayList<>(options);
     allOptions.add("--quorate.id=" + id);
-    if (List.of("", LEVEL_4_RELEASE, LEVEL_5_RELEASE).contains(release)) {
+    if (List.of("", LEVEL_4_RELEASE, LEVEL_5_RELEASE, LEVEL_6_RELEASE).contains(release)) {
       allOptions.add(
           "--quorate.zookeeper.port="
               + zooKeeperPorts.computeIfAbsent(id, any -> MemberProcess.freePort()));
