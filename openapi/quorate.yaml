@@ -7771,8 +7771,11 @@ components:
         parties:
           type: integer
           format: int32
+          maximum: 10000
+          minimum: 1
         ttl:
           type: string
+          description: "Without Quorate-Session: opens a session with this timeout."
           example: 15s
     Busy:
       type: object
@@ -7896,6 +7899,7 @@ components:
         historyEvents:
           type: integer
           format: int32
+          minimum: 0
         historySize:
           type: string
           example: 64MB
@@ -8240,14 +8244,16 @@ components:
       properties:
         id:
           type: string
+          maxLength: 1000
         data:
           type: string
+          maxLength: 1000
         leads:
           type: boolean
           description: "Whether the member is a candidate for leader. Default: true."
         ttl:
           type: string
-          description: Opens a session with this timeout.
+          description: "Without Quorate-Session: opens a session with this timeout."
           example: 15s
     Heap:
       type: object
@@ -8734,6 +8740,7 @@ components:
           type: string
           description: "Name of the holder, visible to other clients."
           example: report@host1
+          maxLength: 1000
         mode:
           type: string
           enum:
@@ -8745,9 +8752,11 @@ components:
           format: int32
           description: Maximum number of concurrent holders; a value above 1 makes
             the lock a semaphore.
+          maximum: 10000
+          minimum: 1
         ttl:
           type: string
-          description: Opens a session with this timeout.
+          description: "Without Quorate-Session: opens a session with this timeout."
           example: 15s
         every:
           type: string
@@ -8759,10 +8768,11 @@ components:
       properties:
         user:
           type: string
-          description: "Up to 1,000 characters; must not contain a colon."
+          description: Must not contain a colon.
+          maxLength: 1000
         password:
           type: string
-          description: "Up to 1,000 characters."
+          maxLength: 1000
       required:
       - password
       - user
@@ -8877,10 +8887,12 @@ components:
           type: string
           description: "The ensemble's client addresses, or etcd's client URLs."
           example: "zk1:2181,zk2:2181,zk3:2181"
+          maxLength: 4096
         quorum:
           type: string
           description: The ensemble's quorum addresses. Needed only if the ensemble
             does not report them.
+          maxLength: 4096
         tls:
           type: boolean
           description: Whether the ensemble has sslQuorum=true.
@@ -8891,15 +8903,19 @@ components:
         user:
           type: string
           description: "etcd only: NAME:PASSWORD of a user with the role root."
+          maxLength: 256
         cacert:
           type: string
           description: "etcd only: path of the CA file on every member."
+          maxLength: 1024
         cert:
           type: string
           description: "etcd only: path of the client certificate on every member."
+          maxLength: 1024
         key:
           type: string
           description: "etcd only: path of the certificate's key on every member."
+          maxLength: 1024
     MigrationStatus:
       type: object
       description: The status of a migration.
@@ -9249,6 +9265,7 @@ components:
           type: integer
           format: int32
           description: "sequence: the next sequence number."
+          minimum: 0
         keyBase64:
           type: string
           description: "put, deleteKey: a binary key in Base64; put or deleteKey must\
@@ -9566,6 +9583,8 @@ components:
           - integer
           - "null"
           format: int32
+          maximum: 1000000
+          minimum: 0
         dead:
           type:
           - string
@@ -9575,13 +9594,17 @@ components:
         maxItems:
           type: integer
           format: int32
+          maximum: 10000000
+          minimum: 1
     QuorumLogin:
       type: object
       properties:
         user:
           type: string
+          maxLength: 256
         password:
           type: string
+          maxLength: 256
     RecentSpan:
       type: object
       properties:
@@ -9671,6 +9694,8 @@ components:
           type: integer
           format: int32
           description: The number of versions that outlive the history.
+          maximum: 1000
+          minimum: 0
     RuleSet:
       type: object
       properties:

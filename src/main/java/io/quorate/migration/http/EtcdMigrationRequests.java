@@ -1,29 +1,16 @@
 package io.quorate.migration.http;
 
-import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.state.EtcdMigration;
 import io.quorate.state.EtcdMigration.Member;
-import io.quorate.state.EtcdMigration.TlsPaths;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import tools.jackson.databind.JsonNode;
 
 /** Parses the parts of {@code /migration} requests that are specific to etcd. */
 final class EtcdMigrationRequests {
-  static final Set<String> START_FIELDS = Set.of("kind", "from", "user", "cacert", "cert", "key");
-
-  private static final int MAX_PATH_LENGTH = 1_024;
 
   private EtcdMigrationRequests() {}
-
-  static TlsPaths tlsPaths(JsonNode json) {
-    return new TlsPaths(
-        JsonFields.text(json, "cacert", "", MAX_PATH_LENGTH),
-        JsonFields.text(json, "cert", "", MAX_PATH_LENGTH),
-        JsonFields.text(json, "key", "", MAX_PATH_LENGTH));
-  }
 
   /** Resolves the names or hexadecimal IDs of the members that the operator declares stopped. */
   static List<Long> stoppedMembers(JsonNode array, EtcdMigration etcd) {

@@ -1,10 +1,15 @@
 package io.quorate.migration.http;
 
+import static io.quorate.migration.http.MigrationSchemas.ETCD;
+import static io.quorate.migration.http.MigrationSchemas.ZOOKEEPER;
 import static io.quorate.protocol.http.connection.RequestThread.await;
+import static java.util.Objects.requireNonNullElse;
 
 import io.quorate.migration.MigrationMonitor;
 import io.quorate.migration.etcd.EtcdMigrationService;
+import io.quorate.migration.http.MigrationSchemas.MigrationSource;
 import io.quorate.migration.http.MigrationSchemas.MigrationStatus;
+import io.quorate.migration.http.MigrationSchemas.QuorumLogin;
 import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
@@ -12,6 +17,7 @@ import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -21,6 +27,7 @@ import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.WriteResult;
 import io.quorate.state.EtcdMigration;
+import io.quorate.state.EtcdMigration.TlsPaths;
 import io.quorate.state.Migration;
 import io.quorate.state.Migration.Stage;
 import io.quorate.state.Outcome;
@@ -28,10 +35,8 @@ import io.quorate.state.State;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.springframework.stereotype.Controller;
@@ -44,8 +49,6 @@ import tools.jackson.databind.JsonNode;
 @Controller
 class MigrationController implements MigrationApi {
   private static final int MAX_BODY_BYTES = 16 * 1024;
-  private static final int MAX_ADDRESSES_LENGTH = 4096;
-  private static final int MAX_CREDENTIAL_LENGTH = 256;
   private static final int MAX_STOPPED_SERVERS = 255;
   private static final long POLL_INTERVAL_MS = 100;
 
@@ -54,9 +57,6 @@ class MigrationController implements MigrationApi {
 
   /** How long a request that abandons a migration waits for the leader to unfreeze etcd. */
   private static final long UNFREEZE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(8);
-
-  private static final Set<String> ZOOKEEPER_FIELDS =
-      Set.of("kind", "from", "quorum", "tls", "sasl");
 
   private static final String LOCKED_OUT =
       "the migration from etcd was abandoned, and etcd clients are still locked out so that none"
@@ -96,36 +96,32 @@ class MigrationController implements MigrationApi {
   @Override
   public Response start(HttpServletRequest request) {
     requireOperator(request);
-    var fields = new HashSet<>(ZOOKEEPER_FIELDS);
-    fields.addAll(EtcdMigrationRequests.START_FIELDS);
-    JsonNode json = readBody(request, fields);
-    String from = JsonFields.text(json, "from", "", MAX_ADDRESSES_LENGTH);
-    String kind = JsonFields.text(json, "kind", "", MAX_CREDENTIAL_LENGTH);
-    if (kind.isEmpty() && EtcdDetector.isEtcd(from)) {
+    JsonNode json = readBody(request);
+    MigrationSource source = JsonRecords.read(json, "the body", MigrationSource.class);
+    if (source.kind().isEmpty() && EtcdDetector.isEtcd(source.from())) {
       throw Problem.badArguments(
           "\"from\" names etcd, not ZooKeeper: add \"kind\":\"etcd\" (quorate migrate --kind"
               + " etcd)");
     }
     CompletableFuture<WriteResult> started =
-        switch (kind) {
-          case "", "zookeeper" -> startFromZooKeeper(json, from);
-          case "etcd" -> startFromEtcd(json, from);
+        switch (source.kind()) {
+          case "", ZOOKEEPER -> startFromZooKeeper(json, source);
+          case ETCD -> startFromEtcd(json, source);
           default -> throw Problem.badArguments("\"kind\" must be \"zookeeper\" or \"etcd\"");
         };
     requireAccepted(request, await(started));
     return statusResponse(202);
   }
 
-  private CompletableFuture<WriteResult> startFromEtcd(JsonNode json, String from) {
-    JsonFields.requireObject(json, "a migration from etcd", EtcdMigrationRequests.START_FIELDS);
+  private CompletableFuture<WriteResult> startFromEtcd(JsonNode json, MigrationSource source) {
+    JsonFields.requireObject(
+        json, "a migration from etcd", JsonRecords.names(MigrationSource.class, ETCD));
     if (coordinator.state().migration().isInProgress()) {
       throw new Problem(409, "CONFLICT", "another migration is in progress; see GET /migration");
     }
     try {
       return etcdMigrations.start(
-          from,
-          JsonFields.text(json, "user", "", MAX_CREDENTIAL_LENGTH),
-          EtcdMigrationRequests.tlsPaths(json));
+          source.from(), source.user(), new TlsPaths(source.cacert(), source.cert(), source.key()));
     } catch (IllegalArgumentException e) {
       throw Problem.badArguments(String.valueOf(e.getMessage()));
     } catch (IOException e) {
@@ -137,26 +133,18 @@ class MigrationController implements MigrationApi {
     }
   }
 
-  private CompletableFuture<WriteResult> startFromZooKeeper(JsonNode json, String clientAddresses) {
-    JsonFields.requireObject(json, "a migration from ZooKeeper", ZOOKEEPER_FIELDS);
-    if (clientAddresses.isBlank()) {
+  private CompletableFuture<WriteResult> startFromZooKeeper(JsonNode json, MigrationSource source) {
+    JsonFields.requireObject(
+        json, "a migration from ZooKeeper", JsonRecords.names(MigrationSource.class, ZOOKEEPER));
+    if (source.from().isBlank()) {
       throw Problem.badArguments(
           "\"from\" must list the ensemble's servers, such as \"zk1:2181,zk2:2181,zk3:2181\"");
     }
-    String quorum = JsonFields.text(json, "quorum", "", MAX_ADDRESSES_LENGTH);
-    JsonNode sasl = json.path("sasl");
-    if (!sasl.isMissingNode()) {
-      JsonFields.requireObject(sasl, "\"sasl\"", Set.of("user", "password"));
-    }
-    var source =
-        new Migration.Source(
-            clientAddresses,
-            quorum,
-            JsonFields.flag(json, "tls", false),
-            JsonFields.text(sasl, "user", "", MAX_CREDENTIAL_LENGTH),
-            JsonFields.text(sasl, "password", "", MAX_CREDENTIAL_LENGTH));
+    QuorumLogin sasl = requireNonNullElse(source.sasl(), new QuorumLogin("", ""));
     try {
-      return migrations.start(source);
+      return migrations.start(
+          new Migration.Source(
+              source.from(), source.quorum(), source.tls(), sasl.user(), sasl.password()));
     } catch (IllegalArgumentException e) {
       throw Problem.badArguments(String.valueOf(e.getMessage()));
     }
@@ -216,16 +204,16 @@ class MigrationController implements MigrationApi {
   @Override
   public Response finish(HttpServletRequest request) {
     requireOperator(request);
-    JsonNode json = readBody(request, Set.of("unproven", "stopped"));
-    boolean unproven = JsonFields.flag(json, "unproven", false);
+    var end = JsonRecords.read(readBody(request), "the body", MigrationSchemas.MigrationEnd.class);
+    boolean unproven = end.unproven();
     EtcdMigration etcd = latestMigration().etcd();
     if (etcd != null && unproven) {
       throw Problem.badArguments("\"unproven\" applies only to ZooKeeper; etcd is always verified");
     }
     List<Long> stopped =
         etcd == null
-            ? parseStoppedServers(json.path("stopped"))
-            : EtcdMigrationRequests.stoppedMembers(json.path("stopped"), etcd);
+            ? parseStoppedServers(end.stopped())
+            : EtcdMigrationRequests.stoppedMembers(end.stopped(), etcd);
     MigrationMonitor.Status status = await(migrations.confirmStopped(stopped));
     if (status.state().migration().stage() == Stage.FOLLOWING && !status.problems().isEmpty()) {
       throw new Problem(409, "CONFLICT", status.problems().getFirst())
@@ -310,12 +298,12 @@ class MigrationController implements MigrationApi {
     operators.require(request, "migrates the cluster");
   }
 
-  private JsonNode readBody(HttpServletRequest request, Set<String> knownFields) {
+  private JsonNode readBody(HttpServletRequest request) {
     byte[] body = bodyReader.read(request, MAX_BODY_BYTES);
     if (body.length > 0) {
       ContentTypes.requireJson(request);
     }
-    return JsonFields.dropNulls(JsonFields.read(body, knownFields));
+    return JsonFields.dropNulls(JsonFields.parse(body));
   }
 
   private void requireAccepted(HttpServletRequest request, WriteResult result) {

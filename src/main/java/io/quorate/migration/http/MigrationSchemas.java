@@ -1,12 +1,21 @@
 package io.quorate.migration.http;
 
 import io.quorate.protocol.http.description.Api;
+import io.quorate.protocol.http.exchange.JsonRecords.For;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** Request and response bodies of the migration API. */
 final class MigrationSchemas {
+  static final String ZOOKEEPER = "zookeeper";
+  static final String ETCD = "etcd";
+
+  private static final int MAX_ADDRESSES_LENGTH = 4096;
+  private static final int MAX_CREDENTIAL_LENGTH = 256;
+  private static final int MAX_PATH_LENGTH = 1_024;
+
   private MigrationSchemas() {}
 
   @Api.Sample(name = "three servers", value = "{\"from\":\"zk1:2181,zk2:2181,zk3:2181\"}")
@@ -16,29 +25,51 @@ final class MigrationSchemas {
   record MigrationSource(
       @Schema(
               description = "The default is zookeeper.",
-              allowableValues = {"zookeeper", "etcd"})
+              allowableValues = {ZOOKEEPER, ETCD})
+          @For({ZOOKEEPER, ETCD})
           String kind,
       @Schema(
               description = "The ensemble's client addresses, or etcd's client URLs.",
-              example = "zk1:2181,zk2:2181,zk3:2181")
+              example = "zk1:2181,zk2:2181,zk3:2181",
+              maxLength = MAX_ADDRESSES_LENGTH)
+          @For({ZOOKEEPER, ETCD})
           String from,
       @Schema(
               description =
                   "The ensemble's quorum addresses. Needed only if the ensemble does not report"
-                      + " them.")
+                      + " them.",
+              maxLength = MAX_ADDRESSES_LENGTH)
+          @For(ZOOKEEPER)
           String quorum,
-      @Schema(description = "Whether the ensemble has sslQuorum=true.") boolean tls,
+      @Schema(description = "Whether the ensemble has sslQuorum=true.") @For(ZOOKEEPER) boolean tls,
       @Schema(description = "Credentials for quorum SASL authentication, if the ensemble uses it.")
-          QuorumLogin sasl,
-      @Schema(description = "etcd only: NAME:PASSWORD of a user with the role root.") String user,
-      @Schema(description = "etcd only: path of the CA file on every member.") String cacert,
-      @Schema(description = "etcd only: path of the client certificate on every member.")
+          @For(ZOOKEEPER)
+          @Nullable QuorumLogin sasl,
+      @Schema(
+              description = "etcd only: NAME:PASSWORD of a user with the role root.",
+              maxLength = MAX_CREDENTIAL_LENGTH)
+          @For(ETCD)
+          String user,
+      @Schema(
+              description = "etcd only: path of the CA file on every member.",
+              maxLength = MAX_PATH_LENGTH)
+          @For(ETCD)
+          String cacert,
+      @Schema(
+              description = "etcd only: path of the client certificate on every member.",
+              maxLength = MAX_PATH_LENGTH)
+          @For(ETCD)
           String cert,
-      @Schema(description = "etcd only: path of the certificate's key on every member.")
+      @Schema(
+              description = "etcd only: path of the certificate's key on every member.",
+              maxLength = MAX_PATH_LENGTH)
+          @For(ETCD)
           String key) {}
 
   @Schema(name = "QuorumLogin")
-  record QuorumLogin(String user, String password) {}
+  record QuorumLogin(
+      @Schema(maxLength = MAX_CREDENTIAL_LENGTH) String user,
+      @Schema(maxLength = MAX_CREDENTIAL_LENGTH) String password) {}
 
   @Api.Sample(
       name = "status",
@@ -104,6 +135,7 @@ final class MigrationSchemas {
                   "IDs of ZooKeeper servers that have stopped permanently, for cases where Quorate"
                       + " cannot detect it. For etcd, the members' names or hexadecimal IDs as"
                       + " strings.",
-              example = "[2,3]")
-          List<Object> stopped) {}
+              example = "[2,3]",
+              implementation = Object[].class)
+          JsonNode stopped) {}
 }

@@ -1,8 +1,8 @@
 package io.quorate.migration.mirror;
 
 import io.quorate.protocol.http.access.OperatorAuthorizer;
-import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
@@ -11,7 +11,6 @@ import io.quorate.server.Coordinator;
 import io.quorate.server.QuorateServer;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.Set;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
 
@@ -19,7 +18,6 @@ import tools.jackson.databind.JsonNode;
 @Controller
 class MirrorController implements MirrorApi {
   private static final int MAX_BODY_BYTES = 16 * 1024;
-  private static final Set<String> KNOWN_FIELDS = Set.of("from", "path", "into", "user");
 
   private final BodyReader bodyReader;
   private final OperatorAuthorizer operators;
@@ -40,26 +38,26 @@ class MirrorController implements MirrorApi {
   @Override
   public Response mirror(HttpServletRequest request) {
     operators.require(request, "mirrors other clusters");
-    ContentTypes.requireJson(request);
-    JsonNode body = JsonFields.read(bodyReader.read(request, MAX_BODY_BYTES), KNOWN_FIELDS);
+    JsonNode body = JsonFields.parse(bodyReader.readJson(request, MAX_BODY_BYTES));
+    var source = JsonRecords.read(body, "the body", MirrorSchemas.MirrorRequest.class);
     return respond(
         202,
         mirrors.start(
             Mirror.initial(
-                SourceCluster.parseUrl(JsonFields.text(body, "from", "")),
-                path(body, "path"),
-                path(body, "into"),
-                JsonFields.text(body, "user", ""))));
+                SourceCluster.parseUrl(source.from()),
+                path(body, "path", source.path()),
+                path(body, "into", source.into()),
+                source.user())));
   }
 
   /**
    * Rejects an empty path, so that an unset variable in a script does not select the whole tree.
    */
-  private static ZPath path(JsonNode body, String field) {
-    if (body.has(field) && JsonFields.text(body, field, "").isEmpty()) {
+  private static ZPath path(JsonNode body, String field, String text) {
+    if (body.has(field) && text.isEmpty()) {
       throw Problem.badArguments("\"" + field + "\" must not be empty; omit it to select /");
     }
-    return ZPath.of(JsonFields.text(body, field, "/"));
+    return text.isEmpty() ? ZPath.ROOT : ZPath.of(text);
   }
 
   @Override

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Checks that every operation accepts what the OpenAPI document describes, and ignores nothing. */
 class DeclaredRequestsTest extends WebServerTestBase {
@@ -34,6 +35,16 @@ class DeclaredRequestsTest extends WebServerTestBase {
           "lendOrSet", List.of("item"),
           "policies", List.of("path"),
           "rules", List.of("path", "prefix", "prefixBase64"));
+
+  /** The fields that the described body lacks or has in addition, because of a second body type. */
+  private static final Map<String, List<String>> OTHER_FORM =
+      Map.of(
+          "restore",
+          List.of("prefix", "prefixBase64", "allKeys", "revision"),
+          "restoreKeys",
+          List.of("path"),
+          "setRules",
+          List.of("rules"));
 
   private static JsonNode api;
 
@@ -58,10 +69,31 @@ class DeclaredRequestsTest extends WebServerTestBase {
               .filter(parameter -> !nameOf(parameter).equals(name))
               .map(DeclaredRequestsTest::example)
               .collect(Collectors.joining("&"));
-      JsonNode json = description.at("/requestBody/content/application~1json/examples");
       return send(
-          examples + "&" + name + "=" + value,
-          json.isMissingNode() ? null : json.findValue("value").toString());
+          examples + "&" + name + "=" + value, hasJsonBody() ? exampleBody().toString() : null);
+    }
+
+    boolean hasJsonBody() {
+      return !jsonContent().isMissingNode();
+    }
+
+    JsonNode jsonContent() {
+      return description.at("/requestBody/content/application~1json");
+    }
+
+    ObjectNode exampleBody() {
+      return (ObjectNode) jsonContent().path("examples").findValue("value").deepCopy();
+    }
+
+    Set<String> describedFields() {
+      return fieldsOf(jsonContent().at("/schema/$ref").asString());
+    }
+
+    /** Sends the examples, with the field {@code name} set to a value that no field accepts. */
+    RawResponse sendWithField(String name) {
+      String json = exampleBody().put(name, 0.5).toString();
+      return send(
+          query().map(DeclaredRequestsTest::example).collect(Collectors.joining("&")), json);
     }
 
     RawResponse send(String query, @Nullable String json) {
@@ -142,6 +174,92 @@ class DeclaredRequestsTest extends WebServerTestBase {
         });
   }
 
+  @Test
+  void acceptedFieldsAreTheDescribedOnes() {
+    assertThat(operations.stream().filter(Operation::hasJsonBody)).hasSizeGreaterThan(20);
+    assertSoftly(
+        softly -> {
+          for (Operation operation : operations.stream().filter(Operation::hasJsonBody).toList()) {
+            RawResponse response = operation.sendWithField("no-such");
+
+            if (operation.id().equals("updateMember")) {
+              softly.assertThat(detail(response)).isEqualTo("only \"address\" can be changed");
+              continue;
+            }
+            var accepted = new TreeSet<>(expectedNames(response));
+            Set<String> described = operation.describedFields();
+            OTHER_FORM
+                .getOrDefault(operation.id(), List.of())
+                .forEach(
+                    name -> {
+                      accepted.add(name);
+                      described.add(name);
+                    });
+            softly.assertThat(accepted).as(operation.id()).isEqualTo(described);
+          }
+        });
+  }
+
+  @Test
+  void invalidValueOfEveryFieldIsRejected() {
+    assertSoftly(
+        softly -> {
+          for (Operation operation : operations.stream().filter(Operation::hasJsonBody).toList()) {
+            for (String field : operation.describedFields()) {
+              softly
+                  .assertThat(operation.sendWithField(field).status())
+                  .as(operation.id() + " " + field)
+                  .isEqualTo(400);
+            }
+          }
+        });
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "if, Condition, path holding key",
+    "then, Operation, create set setAcl delete check get done add sequence put deleteKey"
+  })
+  void acceptedFieldsOfTransactionElementsAreTheDescribedOnes(
+      String list, String schema, String kinds) {
+    var accepted = new TreeSet<String>();
+
+    for (String kind : kinds.split(" ")) {
+      String json = "{'%s':[{'%s':'/a','no-such':1}],'else':[]}".formatted(list, kind);
+      accepted.addAll(expectedNames(http().post("/txn", json.replace('\'', '"'))));
+    }
+
+    assertThat(accepted).isEqualTo(fieldsOf("#/components/schemas/" + schema));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          POST | /txn                | {"if":[{"holding":"/a","fence":"1","exists":true}],"then":[]}     | exists
+          POST | /txn                | {"if":[{"path":"/a","exists":false,"fence":"1"}],"then":[]}       | fence
+          POST | /rules/validate-all | {"values":[{"path":"/a","data":"x","dataBase64":"eQ=="}]}         | data
+          PUT  | /acl?path=/app      | [{"scheme":"world","user":"ann","perms":["all"]}]                 | user
+          PUT  | /policies?path=/a   | {"grants":[{"who":"world:anyone","perms":["all"],"path":"/a/b"}]} | path
+          """)
+  void nestedFieldWithoutEffectIsRejected(String method, String target, String json, String field) {
+    RawResponse response = http().send(method, target, json.getBytes(UTF_8));
+
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(detail(response)).contains('"' + field + '"');
+  }
+
+  @Test
+  void aclAndPolicyResponsesCanBeSentBack() {
+    String grants = "{\"grants\":[{\"who\":\"world:anyone\",\"perms\":[\"all\"]}]}";
+    String policy = http().put("/policies?path=/sent-back", grants).text();
+    String acl = http().get("/acl?path=/app").text();
+
+    assertThat(http().put("/policies?path=/sent-back", policy).status()).isEqualTo(200);
+    assertThat(http().put("/acl?path=/app", acl).status()).isEqualTo(200);
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -205,6 +323,10 @@ class DeclaredRequestsTest extends WebServerTestBase {
       return nameOf(parameter) + "=" + parameter.path("example").asString();
     }
     return nameOf(parameter).equals("key") ? "key=app/config" : "";
+  }
+
+  private static Set<String> fieldsOf(String reference) {
+    return new TreeSet<>(api.at(reference.substring(1)).path("properties").propertyNames());
   }
 
   private static String nameOf(JsonNode parameter) {

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.cluster;
 
 import static io.quorate.protocol.http.connection.RequestThread.await;
+import static java.util.Objects.requireNonNullElse;
 
 import io.quorate.config.MemberAddress;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
@@ -11,9 +12,9 @@ import io.quorate.protocol.http.cluster.ClusterSchemas.Member;
 import io.quorate.protocol.http.connection.LimitedHttpProtocol;
 import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.connection.RequestThread;
-import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
@@ -151,22 +152,24 @@ class ClusterController implements ClusterApi {
   @Override
   public Response add(HttpServletRequest request) {
     requireOperator(request);
-    JsonNode body = readBody(request);
-    String address = parseAddress(body);
+    var member = JsonRecords.read(readBody(request), "the body", ClusterSchemas.NewMember.class);
+    String address = parseAddress(member.address());
     ClusterAdmin.Role role =
-        switch (body.path("role").asString("voter")) {
+        switch (requireNonNullElse(member.role(), "voter")) {
           case "voter", "follower" -> ClusterAdmin.Role.FOLLOWER;
           case "observer" -> ClusterAdmin.Role.OBSERVER;
           default -> throw Problem.badArguments("\"role\" must be voter or observer");
         };
-    return clusterResponse(awaitChange(cluster.add(parseMemberId(body), address, role)), 201);
+    return clusterResponse(
+        awaitChange(cluster.add(parseMemberId(member.id()), address, role)), 201);
   }
 
   @Override
   public Response update(HttpServletRequest request, String id) {
     requireOperator(request);
     JsonNode body = readBody(request);
-    String address = parseAddress(body);
+    String address =
+        parseAddress(JsonRecords.bind(body, ClusterSchemas.MemberUpdate.class).address());
     if (body.size() > 1) {
       throw Problem.badArguments("only \"address\" can be changed");
     }
@@ -191,8 +194,9 @@ class ClusterController implements ClusterApi {
   @Override
   public Response lead(HttpServletRequest request) {
     requireOperator(request);
+    var leader = JsonRecords.read(readBody(request), "the body", ClusterSchemas.Leader.class);
     return clusterResponse(
-        awaitChange(cluster.transferLeadership(parseMemberId(readBody(request)))), 200);
+        awaitChange(cluster.transferLeadership(parseMemberId(leader.id()))), 200);
   }
 
   @Override
@@ -223,20 +227,18 @@ class ClusterController implements ClusterApi {
   }
 
   private JsonNode readBody(HttpServletRequest request) {
-    ContentTypes.requireJson(request);
-    return JsonFields.dropNulls(Json.parse(bodyReader.read(request, MAX_BODY_BYTES)));
+    return JsonFields.dropNulls(Json.parse(bodyReader.readJson(request, MAX_BODY_BYTES)));
   }
 
-  private static String parseAddress(JsonNode body) {
-    String address = body.path("address").asString("");
+  private static String parseAddress(String address) {
     if (!MemberAddress.isValid(address)) {
       throw Problem.badArguments("\"address\" must be a replication address, e.g. host:9641");
     }
     return address;
   }
 
-  private static int parseMemberId(JsonNode body) {
-    int id = body.path("id").asInt(0);
+  private static int parseMemberId(JsonNode json) {
+    int id = json.asInt(0);
     if (id < 1 || id > MAX_MEMBER_ID) {
       throw Problem.badArguments("\"id\" must be a member ID from 1 to " + MAX_MEMBER_ID);
     }

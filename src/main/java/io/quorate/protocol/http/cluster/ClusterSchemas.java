@@ -1,10 +1,12 @@
 package io.quorate.protocol.http.cluster;
 
 import io.quorate.protocol.http.description.Api;
+import io.quorate.protocol.http.exchange.JsonRecords.OrInteger;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** Request and response bodies of the cluster endpoints. */
 final class ClusterSchemas {
@@ -52,12 +54,12 @@ final class ClusterSchemas {
               + "\"minSessionTimeout\":\"4s\",\"maxSessionTimeout\":\"40s\",\"enforceQuota\":false}")
   @Schema(name = "ClusterSettings")
   record ClusterSettings(
-      @Schema(example = "1MB") String maxDataSize,
-      int historyEvents,
-      @Schema(example = "64MB") String historySize,
-      @Schema(example = "4s") String minSessionTimeout,
-      @Schema(example = "40s") String maxSessionTimeout,
-      boolean enforceQuota) {}
+      @Schema(example = "1MB") @OrInteger String maxDataSize,
+      @Schema(minimum = "0") @Nullable Integer historyEvents,
+      @Schema(example = "64MB") @OrInteger String historySize,
+      @Schema(example = "4s") @OrInteger @Nullable String minSessionTimeout,
+      @Schema(example = "40s") @OrInteger @Nullable String maxSessionTimeout,
+      @Nullable Boolean enforceQuota) {}
 
   @Schema(name = "Addresses")
   record Addresses(
@@ -116,9 +118,9 @@ final class ClusterSchemas {
   @Api.Sample(name = "voter", value = "{\"id\":4,\"address\":\"host4:9641\",\"role\":\"voter\"}")
   @Schema(name = "NewMember")
   record NewMember(
-      int id,
+      @Schema(implementation = int.class) JsonNode id,
       @Schema(example = "host3:9641") String address,
-      @Schema(allowableValues = {"voter", "observer"}) String role) {}
+      @Schema(allowableValues = {"voter", "observer"}) @Nullable String role) {}
 
   @Api.Sample(name = "to another host", value = "{\"address\":\"host5:9641\"}")
   @Schema(name = "MemberUpdate")
@@ -126,5 +128,5 @@ final class ClusterSchemas {
 
   @Api.Sample(name = "to member 1", value = "{\"id\":1}")
   @Schema(name = "Leader")
-  record Leader(@Schema(example = "1") int id) {}
+  record Leader(@Schema(example = "1", implementation = int.class) JsonNode id) {}
 }

@@ -1,9 +1,10 @@
 package io.quorate.protocol.http.cluster;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.quorate.config.ByteSize;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
-import io.quorate.protocol.http.exchange.ContentTypes;
-import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
@@ -16,9 +17,8 @@ import io.quorate.state.Command;
 import io.quorate.state.State;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.OptionalLong;
-import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
-import tools.jackson.databind.JsonNode;
 
 /**
  * Serves {@code /cluster/settings}. The settings are part of the replicated state, so updates go
@@ -32,14 +32,6 @@ class SettingsController implements SettingsApi {
   private static final long MAX_HISTORY_BYTES = 1L << 40;
   private static final int MIN_TIMEOUT_MS = 200;
   private static final int MAX_TIMEOUT_MS = 1_200_000;
-  private static final Set<String> FIELDS =
-      Set.of(
-          "maxDataSize",
-          "historyEvents",
-          "historySize",
-          "minSessionTimeout",
-          "maxSessionTimeout",
-          "enforceQuota");
 
   private final BodyReader bodyReader;
   private final StateReader stateReader;
@@ -67,39 +59,49 @@ class SettingsController implements SettingsApi {
   public Response change(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
     operatorAuthorizer.require(request, "changes the cluster settings");
-    ContentTypes.requireJson(request);
-    byte[] body = bodyReader.read(request, MAX_BODY_BYTES);
-    JsonNode patch = JsonFields.read(body, FIELDS);
+    byte[] body = bodyReader.readJson(request, MAX_BODY_BYTES);
+    var patch = JsonRecords.read(body, ClusterSchemas.ClusterSettings.class);
     ClusterSettings updated = applyPatch(stateReader.linearizableState().settings(), patch);
     WriteResult result = submitter.submit(request, target, body, new Command.Configure(updated));
     return Response.of(200, result).json(document(result.state().settings()));
   }
 
-  private static ClusterSettings applyPatch(ClusterSettings current, JsonNode patch) {
-    int minTimeoutMs = parseTimeoutMs(patch, "minSessionTimeout", current.minSessionTimeoutMs());
-    int maxTimeoutMs = parseTimeoutMs(patch, "maxSessionTimeout", current.maxSessionTimeoutMs());
+  private static ClusterSettings applyPatch(
+      ClusterSettings current, ClusterSchemas.ClusterSettings patch) {
+    int minTimeoutMs =
+        parseTimeoutMs(
+            patch.minSessionTimeout(), "minSessionTimeout", current.minSessionTimeoutMs());
+    int maxTimeoutMs =
+        parseTimeoutMs(
+            patch.maxSessionTimeout(), "maxSessionTimeout", current.maxSessionTimeoutMs());
     if (minTimeoutMs > maxTimeoutMs) {
       throw Problem.badArguments("\"minSessionTimeout\" must not exceed \"maxSessionTimeout\"");
     }
     return new ClusterSettings(
-        (int) size(patch, "maxDataSize", current.maxDataBytes(), MIN_DATA_BYTES, MAX_DATA_BYTES),
-        JsonFields.number(patch, "historyEvents", current.historyMaxEvents(), 0, Integer.MAX_VALUE),
-        size(patch, "historySize", current.historyMaxBytes(), 0, MAX_HISTORY_BYTES),
+        (int)
+            size(
+                patch.maxDataSize(),
+                "maxDataSize",
+                current.maxDataBytes(),
+                MIN_DATA_BYTES,
+                MAX_DATA_BYTES),
+        requireNonNullElse(patch.historyEvents(), current.historyMaxEvents()),
+        size(patch.historySize(), "historySize", current.historyMaxBytes(), 0, MAX_HISTORY_BYTES),
         minTimeoutMs,
         maxTimeoutMs,
         current.maxDeleteTree(),
         current.keyMinAgeMs(),
         current.maxKeys(),
         current.maxKeyBytes(),
-        JsonFields.flag(patch, "enforceQuota", current.quotaEnforced()),
+        requireNonNullElse(patch.enforceQuota(), current.quotaEnforced()),
         current.revision());
   }
 
-  private static int parseTimeoutMs(JsonNode patch, String name, int defaultValue) {
-    long ms = JsonFields.duration(patch, name).map(duration -> duration.toMillis()).orElse(-1L);
-    if (ms < 0) {
+  private static int parseTimeoutMs(@Nullable String text, String name, int defaultValue) {
+    if (text == null) {
       return defaultValue;
     }
+    long ms = RequestTarget.duration(name, text).toMillis();
     if (ms < MIN_TIMEOUT_MS || ms > MAX_TIMEOUT_MS) {
       throw Problem.badArguments(
           "\"" + name + "\" must be a duration from " + MIN_TIMEOUT_MS + "ms to 20 minutes");
@@ -107,11 +109,7 @@ class SettingsController implements SettingsApi {
     return (int) ms;
   }
 
-  private static long size(JsonNode patch, String name, long defaultValue, long min, long max) {
-    String text =
-        patch.path(name).isIntegralNumber()
-            ? patch.path(name).asString("")
-            : JsonFields.text(patch, name, "");
+  private static long size(String text, String name, long defaultValue, long min, long max) {
     if (text.isEmpty()) {
       return defaultValue;
     }

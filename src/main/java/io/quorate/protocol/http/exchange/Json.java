@@ -152,6 +152,9 @@ public final class Json {
    */
   public static Acl readAcl(JsonNode json) {
     Acl acl = readStoredAcl(json);
+    for (JsonNode entry : entries(json)) {
+      JsonRecords.requireFields(entry, "an ACL entry", AclEntry.class);
+    }
     acl.entries().forEach(Json::requireHash);
     return acl;
   }
@@ -172,7 +175,7 @@ public final class Json {
    * stored.
    */
   public static Acl readStoredAcl(JsonNode json) {
-    JsonNode list = json.isObject() && json.has("acl") ? json.get("acl") : json;
+    JsonNode list = entries(json);
     if (!list.isArray()) {
       throw Problem.badArguments(
           "an ACL must be a list, such as"
@@ -185,6 +188,10 @@ public final class Json {
       entries.add(new Acl.Entry(readPermissions(entry.path("perms")), scheme, id));
     }
     return new Acl(entries);
+  }
+
+  private static JsonNode entries(JsonNode acl) {
+    return acl.has("acl") ? acl.get("acl") : acl;
   }
 
   /** Parses a list of permission names, which may include {@code all}, into a bit mask. */

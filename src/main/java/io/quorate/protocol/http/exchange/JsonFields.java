@@ -13,16 +13,9 @@ import tools.jackson.databind.node.ObjectNode;
 public final class JsonFields {
   private JsonFields() {}
 
-  /**
-   * Parses a body as a JSON object. An empty body is an empty object.
-   *
-   * @param allowed the allowed field names; others are rejected, so that a typo is not silently
-   *     ignored
-   */
-  public static JsonNode read(byte[] body, Set<String> allowed) {
-    JsonNode object = body.length == 0 ? Json.MAPPER.createObjectNode() : Json.parse(body);
-    requireObject(object, "the body", allowed);
-    return object;
+  /** Parses a body. An empty body is an empty object. */
+  public static JsonNode parse(byte[] body) {
+    return body.length == 0 ? Json.MAPPER.createObjectNode() : Json.parse(body);
   }
 
   /**
@@ -119,6 +112,15 @@ public final class JsonFields {
     return value.intValue();
   }
 
+  public static long requireLong(JsonNode object, String name) {
+    JsonNode value = object.path(name);
+    if (!value.isIntegralNumber() || !value.canConvertToLong()) {
+      throw Problem.badArguments(
+          "\"" + name + "\" must be a 64-bit integer, e.g. {\"" + name + "\":5}");
+    }
+    return value.longValue();
+  }
+
   /**
    * Reads a duration of at least 1 ms, given as a string such as {@code "15s"} or as milliseconds.
    */
@@ -131,9 +133,13 @@ public final class JsonFields {
         value.isIntegralNumber() && value.canConvertToLong()
             ? Duration.ofMillis(value.asLong())
             : RequestTarget.duration(name, value.asString(""));
+    return Optional.of(requirePositive(name, duration));
+  }
+
+  public static Duration requirePositive(String name, Duration duration) {
     if (duration.toMillis() < 1) {
       throw Problem.badArguments("\"" + name + "\" must be at least 1 ms");
     }
-    return Optional.of(duration);
+    return duration;
   }
 }

@@ -36,6 +36,12 @@ public final class BodyReader {
     return body;
   }
 
+  /** Like {@link #read}, for a body whose media type must be JSON. */
+  public byte[] readJson(HttpServletRequest request, int limit) {
+    ContentTypes.requireJson(request);
+    return read(request, limit);
+  }
+
   /** Reads a body that is a znode's data. */
   public byte[] readData(HttpServletRequest request) {
     return read(request, maxDataBytes());

@@ -5,9 +5,8 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.SecretMasks;
-import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
-import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.LargeResponseLimiter;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
@@ -26,9 +25,7 @@ import io.quorate.state.mvcc.KeyValue;
 import io.quorate.state.tree.Bytes;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
-import java.util.Set;
 import org.springframework.stereotype.Controller;
-import tools.jackson.databind.JsonNode;
 
 /**
  * Serves {@code /keys}: reads of etcd keys, authorized with the caller's permissions, and etcd user
@@ -149,14 +146,14 @@ class KeysController implements KeysApi {
 
   @Override
   public Response login(HttpServletRequest request) {
-    ContentTypes.requireJson(request);
-    JsonNode body =
-        JsonFields.read(bodyReader.read(request, MAX_LOGIN_BYTES), Set.of("name", "password"));
-    String name = JsonFields.text(body, "name", "");
-    String password = JsonFields.text(body, "password", "");
+    var user =
+        JsonRecords.read(bodyReader.readJson(request, MAX_LOGIN_BYTES), KeySchemas.EtcdLogin.class);
     try {
       String token =
-          await(kvStore.logins().login(name, password, HttpCaller.client(request), () -> false));
+          await(
+              kvStore
+                  .logins()
+                  .login(user.name(), user.password(), HttpCaller.client(request), () -> false));
       return Response.of(200).json(new KeySchemas.EtcdToken(token));
     } catch (KeyErrorException e) {
       throw e.error() == KeyError.AUTH_NOT_ENABLED

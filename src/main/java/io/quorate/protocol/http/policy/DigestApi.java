@@ -28,8 +28,9 @@ interface DigestApi {
       name = "Login",
       requiredProperties = {"user", "password"})
   record Login(
-      @Schema(description = "Up to 1,000 characters; must not contain a colon.") String user,
-      @Schema(description = "Up to 1,000 characters.") String password) {}
+      @Schema(description = "Must not contain a colon.", maxLength = DigestController.MAX_CHARS)
+          String user,
+      @Schema(maxLength = DigestController.MAX_CHARS) String password) {}
 
   @Api.Sample(
       name = "alice",

@@ -1,9 +1,9 @@
 package io.quorate.protocol.http.policy;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
-import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -71,8 +71,7 @@ class PolicyController implements PolicyApi {
   public Response set(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = requirePath(target);
-    ContentTypes.requireJson(request);
-    byte[] body = bodyReader.read(request, MAX_BODY_BYTES);
+    byte[] body = bodyReader.readJson(request, MAX_BODY_BYTES);
     Acl grants = parseGrants(Json.parse(body));
     lockoutGuard.requireNoPolicyLockout(request, target, path, grants);
     WriteResult result =
@@ -128,17 +127,19 @@ class PolicyController implements PolicyApi {
   }
 
   private static Acl parseGrants(JsonNode body) {
-    JsonNode array = body.path("grants");
+    JsonNode array = JsonRecords.bind(body, PolicySchemas.Grants.class).grants();
     if (!array.isArray()) {
       throw Problem.badArguments(
           "\"grants\" must be an array; expected a policy such as"
               + " {\"grants\":[{\"who\":\"group:payments\",\"perms\":[\"all\"]}]}");
     }
+    JsonRecords.requireFields(body, "the body", PolicySchemas.Grants.class);
     var entries = new ArrayList<Acl.Entry>();
     for (JsonNode grant : array) {
       Identity grantee = parseIdentity(grant.path("who").asString(""));
       var entry =
           new Acl.Entry(Json.readPermissions(grant.path("perms")), grantee.scheme(), grantee.id());
+      JsonRecords.requireFields(grant, "a grant", PolicySchemas.Grant.class);
       Json.requireHash(entry);
       entries.add(entry);
     }

@@ -1,8 +1,10 @@
 package io.quorate.protocol.http.policy;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.quorate.protocol.http.description.Api;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
+import tools.jackson.databind.JsonNode;
 
 /** Request and response bodies of the policy endpoints. */
 final class PolicySchemas {
@@ -32,7 +34,8 @@ final class PolicySchemas {
           "{\"grants\":[{\"who\":\"group:payments\",\"perms\":[\"all\"]},"
               + "{\"who\":\"world:anyone\",\"perms\":[\"read\",\"admin\"]}]}")
   @Schema(name = "Grants")
-  record Grants(List<Grant> grants) {}
+  @JsonIgnoreProperties("path")
+  record Grants(@Schema(implementation = Grant[].class) JsonNode grants) {}
 
   @Api.Sample(name = "team", value = POLICY)
   @Schema(name = "Policy")

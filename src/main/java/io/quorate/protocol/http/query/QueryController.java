@@ -5,6 +5,7 @@ import io.quorate.protocol.http.access.SecretMasks;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
@@ -20,7 +21,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
 import org.springframework.stereotype.Controller;
@@ -113,9 +113,9 @@ class QueryController implements QueryApi {
     if (!text.startsWith("{")) {
       return new Query(text, List.of());
     }
-    bodyReader.json(request, body);
-    JsonNode json = JsonFields.dropNulls(JsonFields.read(body, Set.of("sql", "parameters")));
-    JsonNode parameterArray = json.path("parameters");
+    JsonNode json = JsonFields.dropNulls(bodyReader.json(request, body));
+    var query = JsonRecords.read(json, "the body", QuerySchemas.Query.class);
+    JsonNode parameterArray = query.parameters();
     if (!parameterArray.isMissingNode() && !parameterArray.isArray()
         || parameterArray.size() > MAX_PARAMETERS) {
       throw Problem.badArguments(
@@ -125,7 +125,7 @@ class QueryController implements QueryApi {
     for (JsonNode parameter : parameterArray) {
       parameters.add(parameterValue(parameter));
     }
-    return new Query(JsonFields.text(json, "sql", ""), parameters);
+    return new Query(query.sql(), parameters);
   }
 
   private static @Nullable Object parameterValue(JsonNode parameter) {

@@ -3,10 +3,11 @@ package io.quorate.protocol.http.query;
 import io.quorate.protocol.http.description.Api;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
+import tools.jackson.databind.JsonNode;
 
 /**
- * OpenAPI schemas of the query endpoints. Used only for the API description; responses are not
- * built from these records.
+ * Request and response bodies of the query endpoints. Responses are streamed, so their records only
+ * describe them.
  */
 final class QuerySchemas {
   static final String RESULT_EXAMPLE =
@@ -23,7 +24,7 @@ final class QuerySchemas {
   @Schema(name = "Query")
   record Query(
       @Schema(description = "One SELECT statement; ? is a parameter placeholder.") String sql,
-      List<Object> parameters) {}
+      @Schema(implementation = Object[].class) JsonNode parameters) {}
 
   @Schema(name = "QueryColumn")
   record QueryColumn(

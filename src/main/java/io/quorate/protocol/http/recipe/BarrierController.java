@@ -1,7 +1,6 @@
 package io.quorate.protocol.http.recipe;
 
-import io.quorate.protocol.http.exchange.ContentTypes;
-import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
@@ -10,19 +9,16 @@ import io.quorate.protocol.http.recipe.RecipeSchemas.Barrier;
 import io.quorate.server.recipes.RecipeService;
 import io.quorate.server.recipes.RecipeService.BarrierResult;
 import io.quorate.state.Command;
-import io.quorate.state.LockNode;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.Set;
+import java.util.Optional;
 import org.springframework.stereotype.Controller;
-import tools.jackson.databind.JsonNode;
 
 /** Serves the barrier recipe at {@code /barriers/<path>} or {@code /barriers?path=}. */
 @Controller
 class BarrierController implements BarrierApi {
   private static final String RESOURCE = "/barriers";
-  private static final Set<String> ENTER_FIELDS = Set.of("parties", "ttl");
 
   private final BodyReader bodyReader;
   private final LockRequests lockRequests;
@@ -38,10 +34,9 @@ class BarrierController implements BarrierApi {
   public Response enter(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
-    ContentTypes.requireJson(request);
-    byte[] body = bodyReader.read(request, LockRequests.MAX_BODY_BYTES);
-    JsonNode json = JsonFields.read(body, ENTER_FIELDS);
-    int parties = JsonFields.number(json, "parties", 0, 1, LockNode.MAX_LIMIT);
+    byte[] body = bodyReader.readJson(request, LockRequests.MAX_BODY_BYTES);
+    var party = JsonRecords.read(body, RecipeSchemas.BarrierRequest.class);
+    int parties = party.parties();
     if (parties == 0) {
       throw Problem.badArguments(
           "\"parties\" is required: the number of clients that must enter the barrier");
@@ -52,7 +47,7 @@ class BarrierController implements BarrierApi {
             request,
             target,
             body,
-            JsonFields.duration(json, "ttl"),
+            Optional.ofNullable(party.ttl()),
             requester ->
                 recipes.enterBarrier(
                     requester.submission(command), LockRequests.requestedWait(request)));

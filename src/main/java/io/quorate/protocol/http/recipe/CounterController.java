@@ -1,8 +1,7 @@
 package io.quorate.protocol.http.recipe;
 
-import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.Json;
-import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -10,6 +9,7 @@ import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.protocol.http.recipe.RecipeSchemas.Counter;
+import io.quorate.protocol.http.recipe.RecipeSchemas.CounterRequest;
 import io.quorate.protocol.http.recipe.RecipeSchemas.CounterValue;
 import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
@@ -18,9 +18,8 @@ import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.Set;
+import java.util.function.ToLongFunction;
 import org.springframework.stereotype.Controller;
-import tools.jackson.databind.JsonNode;
 
 /** Serves the counter recipe at {@code /counters/<path>} or {@code /counters?path=}. */
 @Controller
@@ -42,33 +41,26 @@ class CounterController implements CounterApi {
 
   @Override
   public Response add(HttpServletRequest request) {
-    return update(request, "add", Command.CountMode.ADD);
+    return update(
+        request, body -> JsonRecords.read(body, CounterRequest.class).add(), Command.CountMode.ADD);
   }
 
   @Override
   public Response set(HttpServletRequest request) {
-    return update(request, "value", Command.CountMode.SET);
+    return update(
+        request, body -> JsonRecords.read(body, CounterValue.class).value(), Command.CountMode.SET);
   }
 
-  private Response update(HttpServletRequest request, String field, Command.CountMode mode) {
+  private Response update(
+      HttpServletRequest request, ToLongFunction<byte[]> operandOf, Command.CountMode mode) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
-    ContentTypes.requireJson(request);
-    byte[] body = bodyReader.read(request, LockRequests.MAX_BODY_BYTES);
-    long operand = parseLong(JsonFields.read(body, Set.of(field)), field);
+    byte[] body = bodyReader.readJson(request, LockRequests.MAX_BODY_BYTES);
+    long operand = operandOf.applyAsLong(body);
     WriteResult result =
         submitter.submit(request, target, body, new Command.Count(path, operand, mode));
     Outcome.Counted counted = (Outcome.Counted) result.outcome();
     return Response.of(200, result).json(new Counter(counted.value(), counted.previous()));
-  }
-
-  static long parseLong(JsonNode json, String field) {
-    JsonNode amount = json.path(field);
-    if (!amount.isIntegralNumber() || !amount.canConvertToLong()) {
-      throw Problem.badArguments(
-          "\"" + field + "\" must be a 64-bit integer, e.g. {\"" + field + "\":5}");
-    }
-    return amount.longValue();
   }
 
   @Override

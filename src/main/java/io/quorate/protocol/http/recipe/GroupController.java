@@ -1,10 +1,11 @@
 package io.quorate.protocol.http.recipe;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.quorate.protocol.http.access.HttpAuthenticator;
-import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
-import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
@@ -16,9 +17,8 @@ import io.quorate.state.State;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.Set;
+import java.util.Optional;
 import org.springframework.stereotype.Controller;
-import tools.jackson.databind.JsonNode;
 
 /**
  * Serves group membership and leader election at {@code /groups/<path>} or {@code /groups?path=}.
@@ -26,7 +26,6 @@ import tools.jackson.databind.JsonNode;
 @Controller
 class GroupController implements GroupApi {
   private static final String RESOURCE = "/groups";
-  private static final Set<String> JOIN_FIELDS = Set.of("id", "data", "leads", "ttl");
   static final int MAX_ID_CHARS = 1_000;
 
   /**
@@ -55,25 +54,21 @@ class GroupController implements GroupApi {
   public Response join(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
-    ContentTypes.requireJson(request);
-    byte[] body = bodyReader.read(request, LockRequests.MAX_BODY_BYTES);
-    JsonNode json = JsonFields.read(body, JOIN_FIELDS);
-    Bytes id =
-        json.hasNonNull("id") ? Bytes.utf8(JsonFields.text(json, "id", "", MAX_ID_CHARS)) : null;
-    String data = JsonFields.text(json, "data", "", MAX_DATA_CHARS);
+    byte[] body = bodyReader.readJson(request, LockRequests.MAX_BODY_BYTES);
+    var member = JsonRecords.read(body, RecipeSchemas.GroupRequest.class);
     var enter =
         new Command.Enter(
             path,
-            JsonFields.flag(json, "leads", true) ? LockNode.Mode.LATCH : LockNode.Mode.MEMBER,
-            id,
-            LockNodeDocuments.memberContentType(data),
+            requireNonNullElse(member.leads(), true) ? LockNode.Mode.LATCH : LockNode.Mode.MEMBER,
+            member.id() == null ? null : Bytes.utf8(member.id()),
+            LockNodeDocuments.memberContentType(member.data()),
             Command.WaitMode.WAITS);
     LockRequests.Submitted<AcquireResult> submitted =
         lockRequests.submit(
             request,
             target,
             body,
-            JsonFields.duration(json, "ttl"),
+            Optional.ofNullable(member.ttl()),
             requester -> recipes.acquire(requester.submission(enter), RecipeService.Wait.NONE));
     return toResponse(submitted.requester(), submitted.result());
   }

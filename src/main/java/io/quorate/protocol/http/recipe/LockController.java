@@ -1,15 +1,18 @@
 package io.quorate.protocol.http.recipe;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.quorate.protocol.http.access.HttpAuthenticator;
-import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.recipe.RecipeSchemas.HeldLock;
+import io.quorate.protocol.http.recipe.RecipeSchemas.LockRequest;
 import io.quorate.server.recipes.AcquisitionTimes;
 import io.quorate.server.recipes.RecipeService;
 import io.quorate.server.recipes.RecipeService.AcquireResult;
@@ -22,10 +25,7 @@ import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
-import tools.jackson.databind.JsonNode;
 
 /**
  * Serves exclusive locks, read-write locks and semaphores at {@code /locks/<path>} or {@code
@@ -34,8 +34,6 @@ import tools.jackson.databind.JsonNode;
 @Controller
 class LockController implements LockApi {
   private static final String RESOURCE = "/locks";
-  private static final Set<String> LOCK_FIELDS = Set.of("owner", "mode", "permits", "ttl", "every");
-  private static final int MAX_OWNER_CHARS = 1_000;
 
   private final HttpAuthenticator httpAuthenticator;
   private final BodyReader bodyReader;
@@ -58,54 +56,43 @@ class LockController implements LockApi {
   public Response lock(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
-    ContentTypes.requireJson(request);
-    byte[] body = bodyReader.read(request, LockRequests.MAX_BODY_BYTES);
-    JsonNode json = JsonFields.read(body, LOCK_FIELDS);
+    byte[] body = bodyReader.readJson(request, LockRequests.MAX_BODY_BYTES);
+    LockRequest lock = JsonRecords.read(body, LockRequest.class);
     RecipeService.Wait wait = LockRequests.requestedWait(request);
     Command command =
         acquireCommand(
             path,
-            json,
+            lock,
             wait == RecipeService.Wait.NONE ? Command.WaitMode.NONE : Command.WaitMode.WAITS);
     LockRequests.Submitted<AcquireResult> submitted =
         lockRequests.submit(
             request,
             target,
             body,
-            JsonFields.duration(json, "ttl"),
+            Optional.ofNullable(lock.ttl()),
             requester -> recipes.acquire(requester.submission(command), wait));
     return toResponse(submitted.requester(), path, command, submitted.result());
   }
 
-  /** Builds the acquire command from the JSON of an HTTP or WebSocket request. */
-  static Command acquireCommand(ZPath path, JsonNode json, Command.WaitMode waitPolicy) {
-    LockNode.Mode lockType = parseLockType(json);
-    Optional<Duration> period = JsonFields.duration(json, "every");
-    period.ifPresent(
-        ignored -> RequestTarget.coarseDuration("every", json.path("every").asString("")));
-    if (period.isEmpty()) {
-      return new Command.Enter(path, lockType, parseOwner(json), null, waitPolicy);
+  /** Builds the acquire command of an HTTP or WebSocket request. */
+  static Command acquireCommand(ZPath path, LockRequest lock, Command.WaitMode waitPolicy) {
+    LockNode.Mode lockType = parseLockType(lock);
+    // Without an owner, a repeated request keeps the owner of its existing lock node.
+    Bytes owner = lock.owner() == null ? null : Bytes.utf8(lock.owner());
+    if (lock.every() == null) {
+      return new Command.Enter(path, lockType, owner, null, waitPolicy);
     }
+    Duration period =
+        JsonFields.requirePositive("every", RequestTarget.coarseDuration("every", lock.every()));
     if (!lockType.equals(LockNode.Mode.LOCK)) {
       throw Problem.badArguments("\"every\" requires an exclusive lock with a single permit");
     }
-    return new Command.EnterOnce(
-        path, parseOwner(json), Math.min(period.get().toMillis(), Lifetime.MAX_TTL_MS));
+    return new Command.EnterOnce(path, owner, Math.min(period.toMillis(), Lifetime.MAX_TTL_MS));
   }
 
-  /**
-   * Returns the owner name, or null if the request has none; a repeated request then keeps the
-   * owner of its existing lock node.
-   */
-  private static @Nullable Bytes parseOwner(JsonNode json) {
-    return json.hasNonNull("owner")
-        ? Bytes.utf8(JsonFields.text(json, "owner", "", MAX_OWNER_CHARS))
-        : null;
-  }
-
-  private static LockNode.Mode parseLockType(JsonNode json) {
-    int permits = JsonFields.number(json, "permits", 1, 1, LockNode.MAX_LIMIT);
-    String mode = JsonFields.text(json, "mode", "exclusive");
+  private static LockNode.Mode parseLockType(LockRequest lock) {
+    int permits = requireNonNullElse(lock.permits(), 1);
+    String mode = requireNonNullElse(lock.mode(), "exclusive");
     if (permits > 1 && !mode.equals("exclusive")) {
       throw Problem.badArguments("\"permits\" above 1 requires the mode exclusive");
     }

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.recipe;
 
 import static io.quorate.protocol.http.connection.RequestThread.await;
+import static java.util.Objects.requireNonNullElse;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.connection.LimitedHttpProtocol;
@@ -8,7 +9,7 @@ import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
-import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -36,12 +37,10 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
-import tools.jackson.databind.JsonNode;
 
 /**
  * Serves the work queue recipe at {@code /queues/<path>} or {@code /queues?path=}, and at {@code
@@ -51,12 +50,9 @@ import tools.jackson.databind.JsonNode;
 class QueueController implements QueueApi {
   private static final String RESOURCE = "/queues";
   private static final int MAX_LISTED_QUEUES = 10_000;
-  private static final Set<String> SETTINGS_FIELDS = Set.of("maxAttempts", "dead", "maxItems");
 
   private static final int DEFAULT_PRIORITY = 5;
 
-  private static final int MAX_ATTEMPTS = 1_000_000;
-  private static final int MAX_ITEMS = 10_000_000;
   private static final String DEFAULT_LEASE = "30s";
 
   private final HttpAuthenticator httpAuthenticator;
@@ -269,11 +265,10 @@ class QueueController implements QueueApi {
 
   private Response configure(HttpServletRequest request, RequestTarget target) {
     ZPath path = target.znode(RESOURCE);
-    ContentTypes.requireJson(request);
-    byte[] body = bodyReader.read(request, LockRequests.MAX_BODY_BYTES);
-    JsonNode json = JsonFields.read(body, SETTINGS_FIELDS);
-    int maxAttempts = JsonFields.number(json, "maxAttempts", 0, 0, MAX_ATTEMPTS);
-    String deadLetterQueue = JsonFields.text(json, "dead", "");
+    byte[] body = bodyReader.readJson(request, LockRequests.MAX_BODY_BYTES);
+    QueueSettings requested = JsonRecords.read(body, QueueSettings.class);
+    int maxAttempts = requireNonNullElse(requested.maxAttempts(), 0);
+    String deadLetterQueue = requireNonNullElse(requested.dead(), "");
     if (deadLetterQueue.isEmpty() != (maxAttempts == 0)) {
       throw Problem.badArguments(
           "\"maxAttempts\" and \"dead\" (the dead-letter queue for items that reach that many"
@@ -284,7 +279,7 @@ class QueueController implements QueueApi {
             path,
             maxAttempts,
             deadLetterQueue.isEmpty() ? null : RequestTarget.path(deadLetterQueue),
-            JsonFields.number(json, "maxItems", ItemQueue.Config.DEFAULT_MAX_ITEMS, 1, MAX_ITEMS));
+            requireNonNullElse(requested.maxItems(), ItemQueue.Config.DEFAULT_MAX_ITEMS));
     WriteResult result = submitter.submit(request, target, body, command);
     return Response.of(200, result)
         .json(settings(command.maxAttempts(), command.deadLetterQueue(), command.maxItems()));

@@ -6,7 +6,10 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.description.ApiSchemas;
 import io.quorate.protocol.http.description.ApiSchemas.OpenedSession;
+import io.quorate.protocol.http.exchange.JsonRecords.OrInteger;
+import io.quorate.state.LockNode;
 import io.swagger.v3.oas.annotations.media.Schema;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +30,8 @@ final class RecipeSchemas {
   private static final String DEAD_LETTER_QUEUE =
       "Path of the dead-letter queue, which receives an item after maxAttempts attempts.";
 
+  private static final String TTL = "Without Quorate-Session: opens a session with this timeout.";
+
   private RecipeSchemas() {}
 
   @Api.Sample(
@@ -36,21 +41,26 @@ final class RecipeSchemas {
   record LockRequest(
       @Schema(
               description = "Name of the holder, visible to other clients.",
-              example = "report@host1")
-          String owner,
-      @Schema(allowableValues = {"exclusive", "shared", "write"}) String mode,
+              example = "report@host1",
+              maxLength = 1_000)
+          @Nullable String owner,
+      @Schema(allowableValues = {"exclusive", "shared", "write"}) @Nullable String mode,
       @Schema(
               description =
                   "Maximum number of concurrent holders; a value above 1 makes the lock a"
-                      + " semaphore.")
-          int permits,
-      @Schema(description = "Opens a session with this timeout.", example = "15s") String ttl,
+                      + " semaphore.",
+              minimum = "1",
+              maximum = "" + LockNode.MAX_LIMIT)
+          @Nullable Integer permits,
+      @Schema(description = TTL, example = "15s", implementation = String.class)
+          @Nullable Duration ttl,
       @Schema(
               description =
                   "Grants the lock at most once per this period; further requests in the period are"
                       + " rejected with DONE.",
               example = "12h")
-          String every) {}
+          @OrInteger
+          @Nullable String every) {}
 
   @Api.Sample(
       name = "held",
@@ -133,11 +143,12 @@ final class RecipeSchemas {
       value = "{\"id\":\"host1\",\"data\":\"http://host1:9000\",\"leads\":true,\"ttl\":\"15s\"}")
   @Schema(name = "GroupRequest")
   record GroupRequest(
-      String id,
-      String data,
+      @Schema(maxLength = GroupController.MAX_ID_CHARS) @Nullable String id,
+      @Schema(maxLength = GroupController.MAX_DATA_CHARS) String data,
       @Schema(description = "Whether the member is a candidate for leader. Default: true.")
-          boolean leads,
-      @Schema(description = "Opens a session with this timeout.", example = "15s") String ttl) {}
+          @Nullable Boolean leads,
+      @Schema(description = TTL, example = "15s", implementation = String.class)
+          @Nullable Duration ttl) {}
 
   @Api.Sample(
       name = "joined",
@@ -210,10 +221,11 @@ final class RecipeSchemas {
       value = "{\"maxAttempts\":5,\"dead\":\"/mail-dead\",\"maxItems\":100000}")
   @Schema(name = "QueueSettings")
   record QueueSettings(
-      @Schema(nullable = true) @JsonInclude(ALWAYS) @Nullable Integer maxAttempts,
+      @Schema(nullable = true, minimum = "0", maximum = "1000000") @JsonInclude(ALWAYS)
+          @Nullable Integer maxAttempts,
       @Schema(description = DEAD_LETTER_QUEUE, nullable = true) @JsonInclude(ALWAYS)
           @Nullable String dead,
-      int maxItems) {}
+      @Schema(minimum = "1", maximum = "10000000") @Nullable Integer maxItems) {}
 
   @Api.Sample(name = "added", value = "{\"path\":\"/jobs\",\"item\":\"5-0000000000000014\"}")
   @Schema(name = "AddedItem")
@@ -272,7 +284,10 @@ final class RecipeSchemas {
 
   @Api.Sample(name = "5 parties", value = "{\"parties\":5,\"ttl\":\"15s\"}")
   @Schema(name = "BarrierRequest")
-  record BarrierRequest(int parties, @Schema(example = "15s") String ttl) {}
+  record BarrierRequest(
+      @Schema(minimum = "1", maximum = "" + LockNode.MAX_LIMIT) int parties,
+      @Schema(description = TTL, example = "15s", implementation = String.class)
+          @Nullable Duration ttl) {}
 
   @Api.Sample(name = "passed", value = "{\"present\":5,\"timeoutMs\":15000}")
   @Schema(name = "Barrier")

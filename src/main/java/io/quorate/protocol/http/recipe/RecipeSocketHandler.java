@@ -4,6 +4,7 @@ import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.connection.VirtualThreadExecutor;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -124,7 +125,12 @@ final class RecipeSocketHandler implements SocketResource.MessageHandler {
     ZPath path = requests.parse(request, () -> path(message));
     Command enter =
         requests.parse(
-            request, () -> LockController.acquireCommand(path, message, Command.WaitMode.WAITS));
+            request,
+            () ->
+                LockController.acquireCommand(
+                    path,
+                    JsonRecords.bind(message, RecipeSchemas.LockRequest.class),
+                    Command.WaitMode.WAITS));
     requests.execute(
         request,
         session -> {
@@ -387,9 +393,7 @@ final class RecipeSocketHandler implements SocketResource.MessageHandler {
             request,
             () ->
                 new Command.Count(
-                    path(message),
-                    CounterController.parseLong(message, "add"),
-                    Command.CountMode.ADD));
+                    path(message), JsonFields.requireLong(message, "add"), Command.CountMode.ADD));
     requests.submit(
         request,
         count,

@@ -5,10 +5,9 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
-import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.EtagHash;
 import io.quorate.protocol.http.exchange.HttpCaller;
-import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -47,7 +46,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -93,8 +91,7 @@ class RuleController implements RuleApi {
     RequestTarget target = RequestTarget.of(request);
     RuleScope scope = scope(target);
     boolean isDryRun = target.flag("dryRun");
-    ContentTypes.requireJson(request);
-    byte[] body = bodyReader.read(request, MAX_RULES_BYTES);
+    byte[] body = bodyReader.readJson(request, MAX_RULES_BYTES);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
     requireChangeable(state, scope, caller);
@@ -297,8 +294,7 @@ class RuleController implements RuleApi {
 
   @Override
   public Response validateAll(HttpServletRequest request) {
-    ContentTypes.requireJson(request);
-    byte[] bytes = bodyReader.read(request, bodyReader.maxDataBytes() * VALUES_SIZE_FACTOR);
+    byte[] bytes = bodyReader.readJson(request, bodyReader.maxDataBytes() * VALUES_SIZE_FACTOR);
     List<Map.Entry<ZPath, Bytes>> proposed = readValues(bodyReader.json(request, bytes));
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
@@ -328,21 +324,22 @@ class RuleController implements RuleApi {
   }
 
   private static List<Map.Entry<ZPath, Bytes>> readValues(JsonNode body) {
-    JsonFields.requireObject(body, "the body", Set.of("values"));
-    if (!body.path("values").isArray() || body.path("values").size() > MAX_VALUES) {
+    JsonNode list = JsonRecords.read(body, "the body", RuleSchemas.Values.class).values();
+    if (!list.isArray() || list.size() > MAX_VALUES) {
       throw Problem.badArguments(
           "\"values\" must be a list of at most "
               + MAX_VALUES
               + " objects such as {\"path\":\"/a\",\"data\":\"text\"}");
     }
     var values = new ArrayList<Map.Entry<ZPath, Bytes>>();
-    for (JsonNode value : body.path("values")) {
-      JsonFields.requireObject(value, "a value", Set.of("path", "data", "dataBase64"));
-      Bytes data =
-          value.hasNonNull("dataBase64")
-              ? base64("dataBase64", JsonFields.text(value, "dataBase64", ""))
-              : Bytes.utf8(JsonFields.text(value, "data", ""));
-      values.add(Map.entry(ZPath.of(JsonFields.text(value, "path", "")), data));
+    for (JsonNode element : list) {
+      var value = JsonRecords.read(element, "a value", RuleSchemas.Value.class);
+      String encoded = value.dataBase64();
+      if (encoded != null && !value.data().isEmpty()) {
+        throw Problem.badArguments("\"data\" and \"dataBase64\" are mutually exclusive");
+      }
+      Bytes data = encoded == null ? Bytes.utf8(value.data()) : base64("dataBase64", encoded);
+      values.add(Map.entry(ZPath.of(value.path()), data));
     }
     return values;
   }

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.rules;
 
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.state.rules.Glob;
@@ -12,19 +13,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.util.RawValue;
 
 /** Converts rules from and to JSON. */
 public final class RuleDocuments {
-  private static final Set<String> RULE_FIELDS =
-      Set.of("match", "format", "schema", "secret", "keepVersions");
-
-  /** The fields of {@link #write}, so that the result of a GET can be sent back. */
-  private static final Set<String> SET_FIELDS =
-      Set.of("rules", "path", "prefix", "prefixBase64", "version");
 
   private RuleDocuments() {}
 
@@ -32,7 +26,8 @@ public final class RuleDocuments {
   public static List<Rule> read(RuleScope scope, JsonNode body) {
     JsonNode list = body;
     if (JsonFields.dropNulls(body).has("rules")) {
-      JsonFields.requireObject(body, "the body", SET_FIELDS);
+      // The result of a GET can be sent back.
+      JsonRecords.requireFields(body, "the body", RuleSchemas.RuleSet.class);
       list = body.get("rules");
     }
     try {
@@ -47,14 +42,14 @@ public final class RuleDocuments {
     }
   }
 
-  private static Rule readRule(JsonNode rule) {
-    JsonFields.requireObject(JsonFields.dropNulls(rule), "a rule", RULE_FIELDS);
+  private static Rule readRule(JsonNode json) {
+    var rule = JsonRecords.read(JsonFields.dropNulls(json), "a rule", RuleSchemas.Rule.class);
     return new Rule(
-        rule.has("match") ? Glob.parse(JsonFields.text(rule, "match", "")) : null,
-        rule.has("format") ? readFormat(JsonFields.text(rule, "format", "")) : null,
-        readSchema(rule.path("schema")),
-        JsonFields.flag(rule, "secret", false),
-        JsonFields.number(rule, "keepVersions", 0, 0, Rule.MAX_KEEP_VERSIONS));
+        rule.match() == null ? null : Glob.parse(rule.match()),
+        rule.format() == null ? null : readFormat(rule.format()),
+        readSchema((JsonNode) rule.schema()),
+        rule.secret(),
+        rule.keepVersions());
   }
 
   private static Rule.Format readFormat(String name) {
@@ -64,8 +59,8 @@ public final class RuleDocuments {
         .orElseThrow(() -> Problem.badArguments("\"format\" must be json, yaml or properties"));
   }
 
-  private static @Nullable String readSchema(JsonNode schema) {
-    if (schema.isMissingNode()) {
+  private static @Nullable String readSchema(@Nullable JsonNode schema) {
+    if (schema == null) {
       return null;
     }
     if (!schema.isObject() && !schema.isBoolean()) {

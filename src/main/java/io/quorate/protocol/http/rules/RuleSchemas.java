@@ -1,5 +1,7 @@
 package io.quorate.protocol.http.rules;
 
+import static io.quorate.state.rules.Rule.MAX_KEEP_VERSIONS;
+
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Violations.InvalidValueDocument;
 import io.quorate.protocol.http.exchange.Violations.ViolationDocument;
@@ -7,6 +9,7 @@ import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** Request and response bodies of the rule endpoints. */
 final class RuleSchemas {
@@ -41,7 +44,8 @@ final class RuleSchemas {
       @Schema(description = SCHEMA, types = "object", additionalPropertiesSchema = Object.class)
           @Nullable Object schema,
       @Schema(description = SECRET) boolean secret,
-      @Schema(description = KEEP_VERSIONS) int keepVersions) {}
+      @Schema(description = KEEP_VERSIONS, minimum = "0", maximum = "" + MAX_KEEP_VERSIONS)
+          int keepVersions) {}
 
   @Api.Sample(name = "yaml", value = RULE)
   @Schema(name = "NewRules")
@@ -138,12 +142,12 @@ final class RuleSchemas {
   @Schema(
       name = "ValuesToValidate",
       requiredProperties = {"values"})
-  record Values(List<Value> values) {}
+  record Values(@Schema(implementation = Value[].class) JsonNode values) {}
 
   @Schema(
       name = "ValueToValidate",
       requiredProperties = {"path"})
-  record Value(String path, String data, String dataBase64) {}
+  record Value(String path, String data, @Nullable String dataBase64) {}
 
   @Api.Sample(name = "one", value = "{\"invalidCount\":1," + INVALID + "}")
   @Schema(

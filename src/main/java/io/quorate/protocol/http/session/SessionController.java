@@ -1,14 +1,14 @@
 package io.quorate.protocol.http.session;
 
 import static io.quorate.protocol.http.connection.RequestThread.await;
+import static java.util.Objects.requireNonNullElse;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
 import io.quorate.protocol.http.description.ApiSchemas.OpenedSession;
-import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.IdempotencyKeys;
 import io.quorate.protocol.http.exchange.Json;
-import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -27,7 +27,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
-import java.util.Set;
 import org.springframework.stereotype.Controller;
 
 /**
@@ -67,11 +66,10 @@ class SessionController implements SessionApi {
   @Override
   public Response open(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
-    ContentTypes.requireJson(request);
-    byte[] body = bodyReader.read(request, MAX_BODY_BYTES);
+    byte[] body = bodyReader.readJson(request, MAX_BODY_BYTES);
     Duration timeout =
-        JsonFields.duration(JsonFields.read(body, Set.of("timeout")), "timeout")
-            .orElse(DEFAULT_TIMEOUT);
+        requireNonNullElse(
+            JsonRecords.read(body, SessionSchemas.SessionRequest.class).timeout(), DEFAULT_TIMEOUT);
     SessionService.SessionHandle session =
         await(
             httpSessions.open(

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.session;
 
 import io.quorate.protocol.http.description.Api;
 import io.swagger.v3.oas.annotations.media.Schema;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +12,8 @@ final class SessionSchemas {
 
   @Api.Sample(name = "30-second timeout", value = "{\"timeout\":\"30s\"}")
   @Schema(name = "SessionRequest")
-  record SessionRequest(@Schema(example = "30s") String timeout) {}
+  record SessionRequest(
+      @Schema(example = "30s", implementation = String.class) @Nullable Duration timeout) {}
 
   @Api.Sample(
       name = "session",

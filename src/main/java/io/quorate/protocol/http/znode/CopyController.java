@@ -1,11 +1,10 @@
 package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
-import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.IdempotencyKeys;
 import io.quorate.protocol.http.exchange.Json;
-import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
@@ -19,15 +18,12 @@ import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
-import tools.jackson.databind.JsonNode;
 
 /** Serves {@code POST /copy}: copies or moves a subtree in one transaction. */
 @Controller
 class CopyController implements CopyApi {
-  private static final Set<String> FIELDS = Set.of("from", "to", "move", "dryRun");
 
   private final HttpAuthenticator httpAuthenticator;
   private final BodyReader bodyReader;
@@ -51,13 +47,12 @@ class CopyController implements CopyApi {
   @Override
   public Response copy(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
-    ContentTypes.requireJson(request);
-    byte[] body = bodyReader.read(request, SubtreeTransaction.MAX_BODY_BYTES);
-    JsonNode json = JsonFields.read(body, FIELDS);
-    ZPath from = ZPath.of(JsonFields.text(json, "from", ""));
-    ZPath to = ZPath.of(JsonFields.text(json, "to", ""));
-    boolean isMove = JsonFields.flag(json, "move", false);
-    boolean isDryRun = JsonFields.flag(json, "dryRun", false);
+    byte[] body = bodyReader.readJson(request, SubtreeTransaction.MAX_BODY_BYTES);
+    var copy = JsonRecords.read(body, ZnodeSchemas.CopyRequest.class);
+    ZPath from = ZPath.of(copy.from());
+    ZPath to = ZPath.of(copy.to());
+    boolean isMove = copy.move();
+    boolean isDryRun = copy.dryRun();
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
     if (!isDryRun && IdempotencyKeys.isRetry(request, target, body, caller, state)) {

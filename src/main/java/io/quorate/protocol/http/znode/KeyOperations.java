@@ -2,7 +2,10 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.etcd.EtcdServer;
 import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.znode.ZnodeSchemas.Condition;
+import io.quorate.protocol.http.znode.ZnodeSchemas.Operation;
 import io.quorate.state.mvcc.KeyError;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.Txn;
@@ -13,20 +16,14 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /** Parses the conditions and operations on etcd keys in a {@code POST /txn} body. */
 final class KeyOperations {
   static final String PUT = "put";
   static final String DELETE = "deleteKey";
-
-  private static final Set<String> CONDITION_FIELDS =
-      Set.of("key", "keyBase64", "version", "created", "modified", "exists");
-  private static final Set<String> PUT_FIELDS =
-      Set.of(PUT, "keyBase64", "value", "valueBase64", "lease");
-  private static final Set<String> DELETE_FIELDS = Set.of(DELETE, "keyBase64");
 
   private KeyOperations() {}
 
@@ -87,41 +84,44 @@ final class KeyOperations {
   }
 
   private static Txn.Compare parseCondition(JsonNode json) {
-    JsonFields.requireObject(json, "a condition on a key", CONDITION_FIELDS);
-    KeyRange key = KeyRange.of(parseBytes(json, "key", "keyBase64"));
+    Condition condition = JsonRecords.read(json, "a condition on a key", Condition.class, "key");
+    KeyRange key =
+        KeyRange.of(parseBytes("key", condition.key(), "keyBase64", condition.keyBase64()));
     int operands = json.size() - (json.has("key") ? 1 : 0) - (json.has("keyBase64") ? 1 : 0);
     if (operands != 1) {
       throw Problem.badArguments(
           "a condition on a key must have exactly one of \"version\", \"created\", \"modified\","
               + " \"exists\"");
     }
-    if (json.has("exists")) {
+    if (condition.exists() != null) {
       return new Txn.Compare(
           key,
-          JsonFields.flag(json, "exists", false) ? Txn.Relation.GREATER : Txn.Relation.EQUAL,
+          condition.exists() ? Txn.Relation.GREATER : Txn.Relation.EQUAL,
           new Txn.Operand.Version(0));
     }
     return new Txn.Compare(
         key,
         Txn.Relation.EQUAL,
-        json.has("version")
-            ? new Txn.Operand.Version(parseLong(json, "version"))
-            : json.has("created")
-                ? new Txn.Operand.CreateRevision(parseLong(json, "created"))
-                : new Txn.Operand.ModRevision(parseLong(json, "modified")));
+        condition.created() != null
+            ? new Txn.Operand.CreateRevision(condition.created())
+            : condition.modified() != null
+                ? new Txn.Operand.ModRevision(condition.modified())
+                : new Txn.Operand.Version(JsonFields.requireLong(json, "version")));
   }
 
   private static Txn.Op parseOperation(JsonNode json) {
-    if (json.has(DELETE)) {
-      JsonFields.requireObject(json, "an operation", DELETE_FIELDS);
+    String kind = json.has(DELETE) ? DELETE : PUT;
+    Operation op = JsonRecords.read(json, "an operation", Operation.class, kind);
+    if (kind.equals(DELETE)) {
       return new Txn.DeleteRange(
-          KeyRange.of(parseBytes(json, DELETE, "keyBase64")), Txn.Previous.OMIT);
+          KeyRange.of(parseBytes(DELETE, op.deleteKey(), "keyBase64", op.keyBase64())),
+          Txn.Previous.OMIT);
     }
-    JsonFields.requireObject(json, "an operation", PUT_FIELDS);
+
     return new Txn.Put(
-        parseBytes(json, PUT, "keyBase64"),
-        Optional.of(parseBytes(json, "value", "valueBase64")),
-        OptionalLong.of(parseLeaseId(JsonFields.text(json, "lease", "0"))),
+        parseBytes(PUT, op.put(), "keyBase64", op.keyBase64()),
+        Optional.of(parseBytes("value", op.value(), "valueBase64", op.valueBase64())),
+        OptionalLong.of(op.lease() == null ? 0 : parseLeaseId(op.lease())),
         Txn.Previous.OMIT);
   }
 
@@ -136,21 +136,13 @@ final class KeyOperations {
     }
   }
 
-  private static long parseLong(JsonNode json, String name) {
-    JsonNode number = json.path(name);
-    if (!number.isIntegralNumber() || !number.canConvertToLong()) {
-      throw Problem.badArguments("\"" + name + "\" must be an integer");
-    }
-    return number.longValue();
-  }
-
   /**
    * Reads bytes from a string field or its Base64 alternative. With Base64, the string field must
    * be absent or empty.
    */
-  private static Bytes parseBytes(JsonNode json, String textField, String base64Field) {
-    String text = JsonFields.text(json, textField, "");
-    if (!json.has(base64Field)) {
+  private static Bytes parseBytes(
+      String textField, String text, String base64Field, @Nullable String base64) {
+    if (base64 == null) {
       return Bytes.utf8(text);
     }
     if (!text.isEmpty()) {
@@ -158,7 +150,7 @@ final class KeyOperations {
           "\"" + textField + "\" and \"" + base64Field + "\" are mutually exclusive");
     }
     try {
-      return Bytes.wrap(Base64.getDecoder().decode(JsonFields.text(json, base64Field, "")));
+      return Bytes.wrap(Base64.getDecoder().decode(base64));
     } catch (IllegalArgumentException e) {
       throw Problem.badArguments("\"" + base64Field + "\" is not valid Base64");
     }

@@ -2,7 +2,6 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
-import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.LargeResponseLimiter;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
@@ -10,6 +9,7 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.protocol.http.znode.RestoreApi.KeyRestoreChange;
+import io.quorate.protocol.http.znode.RestoreApi.KeyRestoreRequest;
 import io.quorate.protocol.http.znode.RestoreApi.KeyRestoreResponse;
 import io.quorate.server.WriteResult;
 import io.quorate.server.history.KeptKeys;
@@ -31,7 +31,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +44,6 @@ import tools.jackson.databind.JsonNode;
  * restoring one would grant a lock to a client that has released it.
  */
 final class KeyRestorer {
-  /** The request fields that select a restore of keys rather than znodes. */
-  static final Set<String> FIELDS = Set.of("prefix", "prefixBase64", "allKeys", "revision");
 
   /** Limit on the total size of keys and values, which are written as a single log entry. */
   private static final int MAX_BYTES = 4 << 20;
@@ -82,26 +79,27 @@ final class KeyRestorer {
    *
    * @throws Problem 400 unless {@code body} specifies exactly one prefix and one target
    */
-  KeyRestorer(JsonNode body) {
+  KeyRestorer(KeyRestoreRequest body) {
     prefix = parsePrefix(body);
     range = KeyRange.ofPrefix(prefix);
-    at = JsonFields.text(body, "at", "");
-    JsonNode revisionField = body.path("revision");
-    if (body.hasNonNull("revision") != at.isEmpty()) {
+    at = body.at();
+    JsonNode revisionField = body.revision();
+    if ((revisionField != null) != at.isEmpty()) {
       throw Problem.badArguments("restoring keys requires either \"revision\" or \"at\"");
     }
     // etcd's JSON gateway returns revisions as strings.
-    String digits = revisionField.isValueNode() ? revisionField.asString("") : "";
+    String digits =
+        revisionField != null && revisionField.isValueNode() ? revisionField.asString("") : "";
     if (at.isEmpty() && !digits.matches("[1-9]\\d{0,17}")) {
       throw Problem.badArguments("\"revision\" must be a positive integer, not " + revisionField);
     }
     revision = at.isEmpty() ? Long.parseLong(digits) : 0;
   }
 
-  private static Bytes parsePrefix(JsonNode body) {
-    String text = JsonFields.text(body, "prefix", "");
-    String base64 = JsonFields.text(body, "prefixBase64", "");
-    boolean isAll = JsonFields.flag(body, "allKeys", false);
+  private static Bytes parsePrefix(KeyRestoreRequest body) {
+    String text = body.prefix();
+    String base64 = body.prefixBase64();
+    boolean isAll = body.allKeys();
     if ((text.isEmpty() ? 0 : 1) + (base64.isEmpty() ? 0 : 1) + (isAll ? 1 : 0) != 1) {
       throw Problem.badArguments(
           "restoring keys requires exactly one of a non-empty \"prefix\", a non-empty"

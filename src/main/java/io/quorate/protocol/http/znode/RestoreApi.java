@@ -11,6 +11,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.web.bind.annotation.PostMapping;
+import tools.jackson.databind.JsonNode;
 
 /** Routes and OpenAPI description of {@code POST /restore} and {@code POST /keys/restore}. */
 @Tag(name = "history")
@@ -93,7 +94,8 @@ interface RestoreApi {
       @Schema(description = "Alternative to prefix for binary prefixes, in Base64.")
           String prefixBase64,
       @Schema(description = "Restores every key.") boolean allKeys,
-      @Schema(description = "The target revision.") long revision,
+      @Schema(description = "The target revision.", implementation = long.class)
+          @Nullable JsonNode revision,
       @Schema(
               description =
                   "Alternative to revision: a zxid, or a time such as 2026-12-01T10:00:00Z.")

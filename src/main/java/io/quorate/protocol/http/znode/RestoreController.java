@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
-import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.IdempotencyKeys;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.LargeResponseLimiter;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -26,6 +26,8 @@ import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
@@ -36,8 +38,17 @@ import tools.jackson.databind.JsonNode;
  */
 @Controller
 class RestoreController implements RestoreApi {
+  /** Either route recognizes the fields of the other. */
   private static final Set<String> FIELDS =
-      Set.of("path", "at", "dryRun", "prefix", "prefixBase64", "allKeys", "revision");
+      Stream.of(RestoreRequest.class, KeyRestoreRequest.class)
+          .flatMap(type -> JsonRecords.names(type).stream())
+          .collect(Collectors.toSet());
+
+  /** The fields that select a restore of keys rather than znodes. */
+  private static final List<String> KEY_FIELDS =
+      FIELDS.stream()
+          .filter(name -> !JsonRecords.names(RestoreRequest.class).contains(name))
+          .toList();
 
   private final HttpAuthenticator httpAuthenticator;
   private final BodyReader bodyReader;
@@ -60,22 +71,23 @@ class RestoreController implements RestoreApi {
 
   @Override
   public Response restore(HttpServletRequest request) {
-    byte[] body = readBody(request);
-    JsonNode json = JsonFields.read(body, FIELDS);
-    return KeyRestorer.FIELDS.stream().anyMatch(json::hasNonNull)
+    byte[] body = bodyReader.readJson(request, SubtreeTransaction.MAX_BODY_BYTES);
+    JsonNode json = parse(body);
+    return KEY_FIELDS.stream().anyMatch(json::hasNonNull)
         ? restoreKeyRange(request, body, json)
         : restoreSubtree(request, body, json);
   }
 
   @Override
   public Response restoreKeys(HttpServletRequest request) {
-    byte[] body = readBody(request);
-    return restoreKeyRange(request, body, JsonFields.read(body, FIELDS));
+    byte[] body = bodyReader.readJson(request, SubtreeTransaction.MAX_BODY_BYTES);
+    return restoreKeyRange(request, body, parse(body));
   }
 
-  private byte[] readBody(HttpServletRequest request) {
-    ContentTypes.requireJson(request);
-    return bodyReader.read(request, SubtreeTransaction.MAX_BODY_BYTES);
+  private static JsonNode parse(byte[] body) {
+    JsonNode json = JsonFields.parse(body);
+    JsonFields.requireObject(json, "the body", FIELDS);
+    return json;
   }
 
   private Response restoreKeyRange(HttpServletRequest request, byte[] body, JsonNode json) {
@@ -85,10 +97,11 @@ class RestoreController implements RestoreApi {
           "\"path\" with \"at\" restores znodes, and \"prefix\" with \"revision\" or \"at\""
               + " restores etcd keys; send separate requests");
     }
-    var restorer = new KeyRestorer(json);
+    KeyRestoreRequest restore = JsonRecords.bind(json, KeyRestoreRequest.class);
+    var restorer = new KeyRestorer(restore);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
-    if (JsonFields.flag(json, "dryRun", false)) {
+    if (restore.dryRun()) {
       return restorer.preview(state, caller, command -> submitter.dryRun(request, state, command));
     }
     if (IdempotencyKeys.isRetry(request, target, body, caller, state)) {
@@ -103,12 +116,11 @@ class RestoreController implements RestoreApi {
    * Parses the path. An omitted path means the root; a null or empty one is rejected, since it
    * usually comes from an unset variable.
    */
-  private static ZPath parsePath(JsonNode json) {
-    String path = JsonFields.text(json, "path", "");
+  private static ZPath parsePath(String path, JsonNode json) {
     if (!path.isEmpty()) {
       return ZPath.of(path);
     }
-    if (json.has("path") || KeyRestorer.FIELDS.stream().anyMatch(json::has)) {
+    if (json.has("path") || KEY_FIELDS.stream().anyMatch(json::has)) {
       throw Problem.badArguments(
           "\"path\" or \"prefix\" is null or empty; to restore the whole tree, send"
               + " \"path\":\"/\"");
@@ -118,11 +130,12 @@ class RestoreController implements RestoreApi {
 
   private Response restoreSubtree(HttpServletRequest request, byte[] body, JsonNode json) {
     RequestTarget target = RequestTarget.of(request);
-    ZPath path = parsePath(json);
-    boolean isDryRun = JsonFields.flag(json, "dryRun", false);
+    RestoreRequest restore = JsonRecords.bind(json, RestoreRequest.class);
+    ZPath path = parsePath(restore.path(), json);
+    boolean isDryRun = restore.dryRun();
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
-    String atText = JsonFields.text(json, "at", "");
+    String atText = restore.at();
     String keys = KeyRestorer.hasRelatedKeys(path, state, caller) ? "not restored" : null;
     if (!isDryRun && IdempotencyKeys.isRetry(request, target, body, caller, state)) {
       return replayResponse(

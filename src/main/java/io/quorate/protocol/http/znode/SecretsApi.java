@@ -8,13 +8,16 @@ import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.springframework.web.bind.annotation.PostMapping;
+import tools.jackson.databind.JsonNode;
 
 /** Route and OpenAPI description of {@code POST /secrets/match}. */
 @Tag(name = "znodes")
 interface SecretsApi {
   @Api.Sample(name = "two paths", value = "{\"paths\":[\"/app/config\",\"/app/password\"]}")
   @Schema(name = "SecretCandidates", requiredProperties = "paths")
-  record Candidates(@Schema(description = "At most 1000 znode paths.") List<String> paths) {}
+  record Candidates(
+      @Schema(description = "At most 1000 znode paths.", implementation = String[].class)
+          JsonNode paths) {}
 
   @Api.Sample(name = "one secret", value = "{\"secret\":[\"/app/password\"]}")
   @Schema(name = "SecretMatches", requiredProperties = "secret")

@@ -1,8 +1,7 @@
 package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
-import io.quorate.protocol.http.exchange.ContentTypes;
-import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
@@ -12,7 +11,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
-import java.util.Set;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
 
@@ -36,10 +34,10 @@ class SecretsController implements SecretsApi {
   @Override
   public Response match(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
-    ContentTypes.requireJson(request);
+
     httpAuthenticator.authenticate(request);
     JsonNode paths =
-        JsonFields.read(bodyReader.read(request, MAX_BODY_BYTES), Set.of("paths")).path("paths");
+        JsonRecords.read(bodyReader.readJson(request, MAX_BODY_BYTES), Candidates.class).paths();
     if (!paths.isArray()
         || paths.size() > MAX_PATHS
         || !paths.valueStream().allMatch(JsonNode::isString)) {

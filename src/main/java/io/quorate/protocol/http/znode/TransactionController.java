@@ -2,10 +2,10 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.description.Api;
-import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
@@ -84,21 +84,21 @@ class TransactionController implements TransactionApi {
   @Override
   public Response transact(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
-    ContentTypes.requireJson(request);
-    byte[] body = bodyReader.read(request, bodyReader.maxDataBytes() * BODY_SIZE_FACTOR);
+    byte[] body = bodyReader.readJson(request, bodyReader.maxDataBytes() * BODY_SIZE_FACTOR);
     JsonNode document = bodyReader.json(request, body);
     for (String list : List.of("if", "then", "else")) {
       document.path(list).forEach(JsonFields::dropNulls);
     }
     HttpCaller caller = httpAuthenticator.authenticate(request);
     CommandSubmitter.WriteOptions writeContext = submitter.writeOptions(request, target, body);
+    var transaction = JsonRecords.read(document, "a transaction", ZnodeSchemas.Transaction.class);
     Command command =
-        new TransactionReader(writeContext.session(), defaultAcls, caller).read(document);
+        new TransactionReader(writeContext.session(), defaultAcls, caller).read(transaction);
     if (command instanceof Command.Joint joint) {
       KeyOperations.checkSize(joint.keys(), bodyReader.maxDataBytes());
     }
     requireNoLockout(request, target, command);
-    boolean isDryRun = JsonFields.flag(document, "dryRun", false);
+    boolean isDryRun = transaction.dryRun();
     WriteResult writeResult =
         isDryRun
             ? submitter.predict(writeContext, stateReader.linearizableState(), command)

@@ -2,13 +2,16 @@ package io.quorate.protocol.http.znode;
 
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.ALWAYS;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Json.AclEntry;
+import io.quorate.protocol.http.exchange.JsonRecords.For;
 import io.quorate.state.tree.Stat;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Request and response bodies of znodes, transactions, copies and the history. {@link Tree} and
@@ -135,7 +138,8 @@ final class ZnodeSchemas {
       name = "open",
       value = "{\"acl\":[{\"scheme\":\"world\",\"id\":\"anyone\",\"perms\":[\"all\"]}]}")
   @Schema(name = "NewAcl", requiredProperties = "acl")
-  record NewAcl(List<AclEntry> acl) {}
+  @JsonIgnoreProperties("aversion")
+  record NewAcl(@Schema(implementation = AclEntry[].class) JsonNode acl) {}
 
   @Api.Sample(name = "acl", value = ACL_EXAMPLE)
   @Schema(
@@ -258,20 +262,24 @@ final class ZnodeSchemas {
               + " fence.")
   record Condition(
       String path,
-      boolean exists,
-      int version,
-      String etag,
+      @For({"path", "key"}) @Nullable Boolean exists,
+      @Schema(implementation = int.class) @For({"path", "key"}) @Nullable JsonNode version,
+      @For("path") @Nullable String etag,
       @Schema(
               description =
                   "Alternative to path: a lock that must still be held with the fencing token in"
                       + " fence.")
           String holding,
-      @Schema(description = "The fencing token of the lock in holding.") String fence,
+      @Schema(description = "The fencing token of the lock in holding.") @For("holding")
+          String fence,
       @Schema(description = "Alternative to path: an etcd key.") String key,
-      @Schema(description = "Alternative to key for binary keys, in Base64.") String keyBase64,
+      @Schema(description = "Alternative to key for binary keys, in Base64.") @For("key")
+          @Nullable String keyBase64,
       @Schema(description = "For a key: the expected create_revision; 0 if the key must not exist.")
-          long created,
-      @Schema(description = "For a key: the expected mod_revision.") long modified) {}
+          @For("key")
+          @Nullable Long created,
+      @Schema(description = "For a key: the expected mod_revision.") @For("key")
+          @Nullable Long modified) {}
 
   @Api.Sample(
       name = "create if absent",
@@ -282,9 +290,9 @@ final class ZnodeSchemas {
               + "\"else\":[{\"get\":\"/app/config\"}]}")
   @Schema(name = "Transaction")
   record Transaction(
-      @Schema(name = "if") List<Condition> conditions,
-      List<Operation> then,
-      @Schema(name = "else") List<Operation> otherwise,
+      @Schema(name = "if", implementation = Condition[].class) JsonNode conditions,
+      @Schema(implementation = Operation[].class) JsonNode then,
+      @Schema(name = "else", implementation = Operation[].class) JsonNode otherwise,
       @Schema(
               description =
                   "Applies nothing. The response is the transaction's error, or has no results.")
@@ -310,36 +318,54 @@ final class ZnodeSchemas {
           String sequence,
       @Schema(description = "Writes this etcd key.") String put,
       @Schema(description = "Deletes this etcd key.") String deleteKey,
-      @Schema(description = "create, set: the value as text.") String data,
-      @Schema(description = "create, set: the value in Base64, instead of data.") String dataBase64,
+      @Schema(description = "create, set: the value as text.") @For({"create", "set"})
+          @Nullable String data,
+      @Schema(description = "create, set: the value in Base64, instead of data.")
+          @For({"create", "set"})
+          @Nullable String dataBase64,
       @Schema(description = "create, set: the content type to store with the value.")
+          @For({"create", "set"})
           String contentType,
-      @Schema(description = "set, delete, check: the expected version; -1 matches any version.")
-          int version,
-      @Schema(description = "set, delete: the expected ETag, instead of version.") String etag,
+      @Schema(
+              description = "set, delete, check: the expected version; -1 matches any version.",
+              implementation = int.class)
+          @For({"set", "delete", "check"})
+          @Nullable JsonNode version,
+      @Schema(description = "set, delete: the expected ETag, instead of version.")
+          @For({"set", "delete"})
+          @Nullable String etag,
       @Schema(
               description =
                   "create, set: the mode, as in a PUT. A new znode is persistent by default.",
               allowableValues = {"persistent", "ephemeral", "container"})
-          String mode,
-      @Schema(description = "create, set: a TTL, e.g. 30s.") String ttl,
+          @For({"create", "set"})
+          @Nullable String mode,
+      @Schema(description = "create, set: a TTL, e.g. 30s.") @For({"create", "set"})
+          @Nullable String ttl,
       @Schema(description = "create: appends a 10-digit sequence number to the name.")
+          @For("create")
           boolean sequential,
-      @Schema(description = "create: creates missing parents.") boolean parents,
-      @Schema(description = "create, setAcl: the ACL.") List<AclEntry> acl,
-      @Schema(description = "delete: deletes the subtree.") boolean recursive,
-      @Schema(description = "done: the name of the item.") String item,
-      @Schema(description = "done: the fencing token of the item.") String fence,
-      @Schema(description = "add: the amount; may be negative.") long amount,
-      @Schema(description = "sequence: the next sequence number.") int next,
+      @Schema(description = "create: creates missing parents.") @For("create") boolean parents,
+      @Schema(description = "create, setAcl: the ACL.", implementation = AclEntry[].class)
+          @For({"create", "setAcl"})
+          JsonNode acl,
+      @Schema(description = "delete: deletes the subtree.") @For("delete") boolean recursive,
+      @Schema(description = "done: the name of the item.") @For("done") String item,
+      @Schema(description = "done: the fencing token of the item.") @For("done") String fence,
+      @Schema(description = "add: the amount; may be negative.") @For("add") @Nullable Long amount,
+      @Schema(description = "sequence: the next sequence number.", minimum = "0") @For("sequence")
+          @Nullable Integer next,
       @Schema(
               description =
                   "put, deleteKey: a binary key in Base64; put or deleteKey must then be an empty"
                       + " string.")
-          String keyBase64,
-      @Schema(description = "put: the value as text.") String value,
-      @Schema(description = "put: the value in Base64, instead of value.") String valueBase64,
-      @Schema(description = "put: ID of the lease to attach the key to.") String lease) {}
+          @For({"put", "deleteKey"})
+          @Nullable String keyBase64,
+      @Schema(description = "put: the value as text.") @For("put") String value,
+      @Schema(description = "put: the value in Base64, instead of value.") @For("put")
+          @Nullable String valueBase64,
+      @Schema(description = "put: ID of the lease to attach the key to.") @For("put")
+          @Nullable String lease) {}
 
   @Schema(name = "TransactionResult")
   record TransactionResult(

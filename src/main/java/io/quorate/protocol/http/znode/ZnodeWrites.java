@@ -6,6 +6,7 @@ import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.IdempotencyKeys;
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -35,6 +36,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
+import tools.jackson.databind.JsonNode;
 
 /** Handles PUT, POST and DELETE of a znode. */
 @Component
@@ -141,9 +143,13 @@ final class ZnodeWrites {
   private Response putAcl(HttpServletRequest request, RequestTarget target) {
     ZPath path = target.znode();
     Precondition precondition = ConditionalHeaders.writePrecondition(request, target);
-    ContentTypes.requireJson(request);
-    byte[] body = bodyReader.read(request, MAX_ACL_BYTES);
-    Acl acl = Json.readAcl(Json.parse(body));
+    byte[] body = bodyReader.readJson(request, MAX_ACL_BYTES);
+    JsonNode json = Json.parse(body);
+    Acl acl =
+        Json.readAcl(
+            json.has("acl")
+                ? JsonRecords.read(json, "the body", ZnodeSchemas.NewAcl.class).acl()
+                : json);
     lockoutGuard.requireNoLockout(request, target, path, acl);
     WriteResult result =
         submitter.submit(request, target, body, new Command.SetAcl(path, acl, precondition));

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.node.LongNode;
 
 /**
  * Tests {@code POST /restore} for etcd keys, and for requests that do not specify what to restore.
@@ -203,7 +204,8 @@ class KeyRestorerTest extends WebServerTestBase {
     deletePrefix("race/");
     var restore =
         new KeyRestorer(
-            Json.MAPPER.createObjectNode().put("prefix", "race/").put("revision", good));
+            new RestoreApi.KeyRestoreRequest(
+                "race/", "", false, LongNode.valueOf(good), "", false));
 
     assertThatThrownBy(
             () ->
