@@ -9,7 +9,6 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -87,11 +86,10 @@ public final class MirroredTree {
    * Returns the rejection of {@code command} on a standby that mirrors keys, or null if allowed.
    */
   public static @Nullable Rejected checkKeysWritable(Command command) {
-    return switch (command) {
+    return switch (CommandTraversal.unguarded(command)) {
       case Command.OfKeys keys ->
           keys.change() instanceof KeyCommand.SetRetention ? null : KEYS_READ_ONLY;
       case Command.Joint joint -> joint.keys().isReadOnly() ? null : KEYS_READ_ONLY;
-      case Command.Guarded guarded -> checkKeysWritable(guarded.command());
       default -> null;
     };
   }
@@ -115,8 +113,9 @@ public final class MirroredTree {
 
   /** Returns the rejection of a client write to the mirrored subtree, or null if allowed. */
   public static @Nullable Rejected checkWritable(ZPath root, Submission submission) {
-    Command command = submission.command();
-    return submission.isMirrorUpdate() || !modifies(root, command)
+    return submission.isMirrorUpdate()
+            || CommandTraversal.clientLeaves(submission.command()).stream()
+                .noneMatch(leaf -> modifies(root, leaf))
         ? null
         : Rejected.of(
             ErrorCode.NOTREADONLY,
@@ -125,10 +124,6 @@ public final class MirroredTree {
                 + root
                 + " is a read-only mirror of another cluster: write to the source, or promote the"
                 + " mirror");
-  }
-
-  private static boolean modifies(ZPath root, List<Command.Op> ops) {
-    return ops.stream().anyMatch(op -> modifies(root, op));
   }
 
   private static boolean modifies(ZPath root, Command command) {
@@ -142,13 +137,8 @@ public final class MirroredTree {
       case Command.SetQueue set ->
           isMirrored(root, set.queue())
               || (set.deadLetterQueue() != null && isMirrored(root, set.deadLetterQueue()));
-      case Command.Multi multi -> modifies(root, multi.ops());
-      case Command.Transaction transaction ->
-          modifies(root, transaction.then()) || modifies(root, transaction.otherwise());
-      case Command.Guarded guarded -> modifies(root, guarded.command());
       case Command.OfPolicy policy -> false;
       case Command.OfRules rules -> false; // the mirror copies them separately
-      case Command.Joint joint -> modifies(root, joint.znodes());
       case Command.OfKeys keys -> false;
       case Command.KeySteps steps -> false; // only the cluster itself proposes them
       case Command.Migrate migrate -> !(migrate.step() instanceof Migration.Step.OfEtcd);
