@@ -137,14 +137,15 @@ public final class LongPoll implements SmartLifecycle {
     }
   }
 
-  /**
-   * Returns the seconds in {@code Prefer: wait=}, capped at the maximum; empty if the request is no
-   * long poll.
-   */
+  /** Returns the wait of a conditional read; empty if the read is no long poll. */
+  public static Optional<Integer> pollSeconds(HttpServletRequest request) {
+    return request.getHeader("If-None-Match") == null
+        ? Optional.empty()
+        : requestedWaitSeconds(request);
+  }
+
+  /** Returns the seconds in {@code Prefer: wait=}, capped at the maximum; empty if absent. */
   public static Optional<Integer> requestedWaitSeconds(HttpServletRequest request) {
-    if (request.getHeader("If-None-Match") == null) {
-      return Optional.empty();
-    }
     List<String> preferences = Collections.list(request.getHeaders("Prefer"));
     Matcher matcher = WAIT_PREFERENCE.matcher(String.join(",", preferences));
     int maxSeconds =

@@ -301,7 +301,7 @@ final class LockRequests {
   Response read(
       HttpServletRequest request, RequestTarget target, ZPath path, Function<State, View<?>> view) {
     HttpCaller caller = httpAuthenticator.authenticate(request);
-    Optional<Integer> seconds = LongPoll.requestedWaitSeconds(request);
+    Optional<Integer> seconds = LongPoll.pollSeconds(request);
     if (seconds.isEmpty()) {
       return respond(request, caller, path, stateReader.state(request, target), view);
     }

@@ -191,7 +191,7 @@ class RuleController implements RuleApi {
   public Response rules(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
-    Optional<Integer> seconds = LongPoll.requestedWaitSeconds(request);
+    Optional<Integer> seconds = LongPoll.pollSeconds(request);
     RuleScope scope =
         SCOPE.stream().allMatch(name -> target.parameter(name) == null) ? null : scope(target);
     return seconds.isEmpty()

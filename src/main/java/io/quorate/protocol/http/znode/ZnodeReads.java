@@ -129,7 +129,7 @@ final class ZnodeReads {
       // A past state and the snapshot of a paged listing do not change.
       return at.isPresent() || target.parameter("page") != null
           ? Optional.empty()
-          : LongPoll.requestedWaitSeconds(request);
+          : LongPoll.pollSeconds(request);
     }
 
     /** A stat counts children, so it depends on one more level than the view shows. */
