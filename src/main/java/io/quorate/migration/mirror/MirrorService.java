@@ -196,7 +196,9 @@ final class MirrorService {
   }
 
   MirrorStatus status() {
-    requireMirror(coordinator.state());
+    if (Mirror.id(coordinator.state()) == 0) {
+      requireMirror(linearizableState()); // this member may lag behind the start of the mirror
+    }
     JsonNode status = leaderStatus();
     State state = coordinator.state();
     return statusDocument(requireMirror(state), state, status);

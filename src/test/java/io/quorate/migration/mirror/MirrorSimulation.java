@@ -99,7 +99,7 @@ final class MirrorSimulation {
         new SimCluster.Config(
             1,
             pick(1, 3, 3),
-            settings(pick(20, 200, 5_000), 1_000),
+            settings(pick(20, 20, 60, 5_000), 1_000),
             pick(RevisionRetention.DEFAULT, new RevisionRetention(pick(3, 30), 100_000)),
             Finalization.AUTO);
     var standbyConfig =
@@ -134,12 +134,12 @@ final class MirrorSimulation {
     try (standby;
         threads) {
       startMirror();
-      int lastStep = oneIn(2) ? steps : random.nextInt(steps);
+      int lastStep = random.nextInt(steps + 1);
       for (int step = 0; step < lastStep && !isBeyondGuarantees; step++) {
         step();
       }
       if (!isBeyondGuarantees) {
-        finish(lastStep == steps);
+        finish(oneIn(2));
       }
     } finally {
       source.close();
@@ -173,11 +173,11 @@ final class MirrorSimulation {
       case 0, 1, 2, 3, 4 -> {
         trace.add("the link fails for longer than the history reaches");
         link.setUp(false);
-        write(150);
+        write(100);
         link.setUp(true);
       }
       case 5 -> replaceSource("wiped", null);
-      case 6 -> replaceSource("restored", restoredState());
+      case 6, 19 -> replaceSource("restored", restoredState());
       case 7, 8 -> rollBackSource();
       case 9, 10, 11, 12 -> oldVolumes = source.copyVolumes();
       case 13 -> resync(true);
@@ -200,7 +200,7 @@ final class MirrorSimulation {
         trace.add("the link fails");
         link.setUp(false);
       }
-      case 5, 6, 7 -> link.stallOneStream();
+      case 5, 6, 7 -> link.stallOneStream(3_000);
       default -> {}
     }
   }
@@ -295,8 +295,12 @@ final class MirrorSimulation {
   private void finish(boolean isPlanned) {
     if (isPlanned) {
       settle();
+      if (oneIn(2)) {
+        link.stallOneStream(15_000); // often longer than a promotion waits
+      }
       write(random.nextInt(10));
     }
+    link.setUp(!oneIn(5));
     NextRevision nextRevision =
         mirror().hasKeys() ? pick(NextRevision.values()) : NextRevision.CONSECUTIVE;
     await(
@@ -343,7 +347,12 @@ final class MirrorSimulation {
         name + " on member " + node.id() + ": " + (failure == null ? response.join() : failure));
     return switch (failure) {
       case null -> response.join();
-      case Problem problem -> null;
+      case Problem problem -> {
+        assertThat(problem.status() != 404 || model.isPromoted())
+            .as("the mirror is found")
+            .isTrue();
+        yield null;
+      }
       case NotAppliedException rejected -> null;
       case IndeterminateException unknown -> null;
       default -> throw new AssertionError(name + " failed", failure);

@@ -70,10 +70,10 @@ final class SimLink implements Source.Connector {
   }
 
   /** Delays one stream, so that the other runs ahead of it. */
-  void stallOneStream() {
+  void stallOneStream(int maxMs) {
     if (!connections.isEmpty()) {
       connections.get(random.nextInt(connections.size())).stalledUntilMs =
-          nowMs.getAsLong() + random.nextInt(3_000);
+          nowMs.getAsLong() + random.nextInt(maxMs);
     }
   }
 
