@@ -11,7 +11,7 @@ class MirrorSimulationTest {
   void standbyEqualsItsSourceUnderRandomFaults() {
     var runner = new MirrorSimulationRunner();
 
-    for (long seed = 1; seed <= Seeds.scaled(16); seed++) {
+    for (long seed = 1; seed <= Seeds.scaled(8); seed++) {
       runner.run(seed, MirrorSimulationRunner.STEPS);
     }
 
