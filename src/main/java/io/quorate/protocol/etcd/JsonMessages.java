@@ -4,7 +4,12 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.quorate.protocol.etcd.rpc.EtcdException;
+import io.quorate.server.rules.SyntaxHints;
+import io.quorate.server.rules.SyntaxHints.Hint;
 import io.vertx.grpc.common.GrpcStatus;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Converts between protobuf messages and JSON. Bytes are Base64, 64-bit integers are strings, empty
@@ -21,6 +26,24 @@ final class JsonMessages {
 
   /** Heap used per JSON value during parsing. */
   private static final long HEAP_BYTES_PER_VALUE = 120;
+
+  private static final String NOT_BASE64 = "a key or a value must be a string in Base64";
+  private static final SyntaxHints HINTS =
+      new SyntaxHints(
+          "JSON",
+          List.of(
+              new Hint(" at line ", "the body is not JSON"),
+              new Hint(
+                  "oneof", "an operation or a comparison must have only one of its alternatives"),
+              new Hint("already been set", "a field must not be defined twice"),
+              new Hint("Illegal base64", NOT_BASE64),
+              new Hint("Last unit", NOT_BASE64),
+              new Hint("Input byte", NOT_BASE64),
+              new Hint(
+                  "",
+                  "a field has a value of the wrong type; compare the body with etcd's rpc.proto")));
+
+  private static final Pattern POSITION = Pattern.compile(" at line \\d+ column \\d+");
 
   private JsonMessages() {}
 
@@ -53,7 +76,11 @@ final class JsonMessages {
     try {
       PARSER.merge(json, builder);
     } catch (InvalidProtocolBufferException e) {
-      throw new EtcdException(GrpcStatus.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+      // The parser's message quotes the input, which may be a secret.
+      Matcher position = POSITION.matcher(String.valueOf(e.getMessage()));
+      throw new EtcdException(
+          GrpcStatus.INVALID_ARGUMENT,
+          HINTS.hint(e.getMessage()) + (position.find() ? position.group() : ""));
     }
     return (M) builder.build();
   }

@@ -1,7 +1,5 @@
 package io.quorate.server.rules;
 
-import io.quorate.server.rules.SyntaxHints.Hint;
-import java.util.List;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -18,25 +16,6 @@ final class JsonValueParser {
   private static final JsonFactory FACTORY =
       JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES).build();
 
-  private static final SyntaxHints HINTS =
-      new SyntaxHints(
-          "JSON",
-          List.of(
-              new Hint("end-of-input", "the text ends early; expected a closing quote, } or ]"),
-              new Hint("comment", "comments are not allowed"),
-              new Hint("to start property name", "expected a field name in double quotes"),
-              new Hint("expecting comma", "expected a comma, } or ]"),
-              new Hint("expecting a colon", "expected a colon after the field name"),
-              new Hint("close marker", "the closing bracket does not match"),
-              new Hint("escape", "invalid escape or unescaped control character in a string"),
-              new Hint("Number value length", "the number is too long; write it as a string"),
-              new Hint("Name length", "the field name is too long"),
-              new Hint("numeric value", "malformed number"),
-              new Hint(
-                  "",
-                  "expected an object, an array, a string in double quotes, a number, true, false"
-                      + " or null")));
-
   private final JsonParser parser;
   private final TreeBuilder builder;
 
@@ -51,8 +30,9 @@ final class JsonValueParser {
     } catch (JacksonException e) {
       TokenStreamLocation location = e.getLocation();
       throw location == null
-          ? HINTS.error(e.getOriginalMessage(), 0, 0)
-          : HINTS.error(e.getOriginalMessage(), location.getLineNr(), location.getColumnNr());
+          ? SyntaxHints.JSON.error(e.getOriginalMessage(), 0, 0)
+          : SyntaxHints.JSON.error(
+              e.getOriginalMessage(), location.getLineNr(), location.getColumnNr());
     }
   }
 

@@ -5,6 +5,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.config.HashedPassword;
+import io.quorate.server.rules.SyntaxHints;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.swagger.v3.oas.annotations.media.Schema;
@@ -66,6 +67,7 @@ public final class Json {
     return MAPPER.convertValue(document, new TypeReference<>() {});
   }
 
+  /** Parses JSON. An error gives the position, but never the text, which may be a secret. */
   public static JsonNode parse(byte[] text) {
     try {
       JsonNode node = MAPPER.readTree(text);
@@ -74,8 +76,7 @@ public final class Json {
       }
       return node;
     } catch (JacksonException e) {
-      // Strip Jackson's own location note: "(start marker at [Source: REDACTED …])".
-      String reason = e.getOriginalMessage().replaceAll("(?s) ?\\(start marker at .*", "");
+      String reason = SyntaxHints.JSON.hint(e.getOriginalMessage());
       throw Problem.badArguments(
           "the body is not JSON: " + reason + describeLocation(e.getLocation()));
     }
