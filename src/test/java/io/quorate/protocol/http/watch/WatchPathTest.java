@@ -3,6 +3,7 @@ package io.quorate.protocol.http.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import org.junit.jupiter.api.Test;
 
 /** Tests that {@code /watch/<path>} is {@code /watch?path=}. */
@@ -29,6 +30,20 @@ class WatchPathTest extends WatchTestBase {
 
       assertThat(client.await("event").path("path").asString()).isEqualTo(path);
     }
+  }
+
+  @Test
+  void socketRejectsDuration() {
+    RawResponse response =
+        http()
+            .with("Upgrade", "WebSocket")
+            .with("Connection", "Upgrade")
+            .with("Sec-WebSocket-Version", "13")
+            .with("Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ==")
+            .get("/watch?duration=5s");
+
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(response.text()).contains("applies only to server-sent events");
   }
 
   @Test
