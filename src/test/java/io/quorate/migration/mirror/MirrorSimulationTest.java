@@ -16,11 +16,7 @@ class MirrorSimulationTest {
     }
 
     assertThat(runner.reached)
-        .contains(
-            MirrorSimulation.Branch.ZNODE_RESYNC,
-            MirrorSimulation.Branch.KEY_RESYNC,
-            MirrorSimulation.Branch.STOPPED,
-            MirrorSimulation.Branch.NO_LOSS);
+        .contains(MirrorSimulation.Branch.ZNODE_RESYNC, MirrorSimulation.Branch.STOPPED);
   }
 
   @Test

@@ -236,12 +236,6 @@ final class StandbyModel implements SimCluster.Listener {
       State before) {
     State standby = Objects.requireNonNull(promoted);
     boolean isBumped = nextRevision == MirrorService.NextRevision.BUMPED;
-    if (isBumped) {
-      assertThat(standby.keys().revision())
-          .as("bumped revision")
-          .isStrictlyBetween(source.latest().keys().revision(), MAX_REVISION);
-    }
-    assertThat(standby.zxid()).as("zxid after the promotion").isGreaterThan(source.latest().zxid());
     Long missing = response.missing();
     if (!response.phase().equals("following")) {
       reached.add(MirrorSimulation.Branch.PROMOTED_WHILE_COPYING);
@@ -250,6 +244,16 @@ final class StandbyModel implements SimCluster.Listener {
     }
     long zxid = Long.decode(response.zxid());
     requireEqualAt(zxid, standby, isBumped ? Set.of(REVISION) : Set.of());
+    // A cluster that the standby never followed may have been restored with a faster clock.
+    for (SourceHistory followed : candidates) {
+      State last = followed.latest();
+      assertThat(standby.zxid()).as("zxid after the promotion").isGreaterThan(last.zxid());
+      if (isBumped) {
+        assertThat(standby.keys().revision())
+            .as("bumped revision")
+            .isStrictlyBetween(last.keys().revision(), MAX_REVISION);
+      }
+    }
     if (missing == null) {
       reached.add(MirrorSimulation.Branch.LOSS_UNKNOWN);
       return;
