@@ -213,7 +213,7 @@ public final class SimulatedArchives {
     String key = pick(List.copyOf(storage.objectsUnder(fileKey).keySet()));
     byte[] bytes = Objects.requireNonNull(storage.objects.get(key)).clone();
     boolean isPart = !key.equals(fileKey);
-    long begin = isPart ? Long.parseLong(key.substring(fileKey.length()).split("-")[1]) : 0;
+    long begin = beginOf(key);
     int offset = random.nextInt(Math.max(1, bytes.length));
     int kind = bytes.length == 0 ? 0 : random.nextInt(6);
     trace.add("damage of kind " + kind + " to " + key + " at " + offset + " of " + bytes.length);
@@ -233,6 +233,31 @@ public final class SimulatedArchives {
     }
   }
 
+  /** Restores while a bit of the newest changes file is flipped, and then repairs it. */
+  private void restoreWithFlippedBit() {
+    List<String> parts =
+        storage.objects.keySet().stream().filter(key -> key.contains(".changes")).toList();
+    if (parts.isEmpty()) {
+      return;
+    }
+    String key = pick(List.copyOf(storage.objectsUnder(fileKeyOf(parts.getLast())).keySet()));
+    byte[] bytes = Objects.requireNonNull(storage.objects.get(key));
+    if (bytes.length > 0) {
+      int offset = random.nextInt(bytes.length);
+      byte bit = (byte) (1 << random.nextInt(8));
+      trace.add("a bit flips for one restore in " + key + " at " + offset + " of " + bytes.length);
+      bytes[offset] ^= bit;
+      checker.restoreNewest(ledger.visibleIndexWithout(fileKeyOf(key), beginOf(key) + offset));
+      bytes[offset] ^= bit;
+    }
+  }
+
+  /** Returns the offset of an object in its file. */
+  private static long beginOf(String key) {
+    String part = key.substring(fileKeyOf(key).length());
+    return part.isEmpty() ? 0 : Long.parseLong(part.split("-")[1]);
+  }
+
   private static String fileKeyOf(String key) {
     return String.join("/", List.of(key.split("/")).subList(0, 3));
   }
@@ -242,6 +267,7 @@ public final class SimulatedArchives {
     Result newest = checker.restoreNewest(ledger.visibleIndex());
     checker.checkLastPoint(newest);
     checker.checkLastPoint(checker.restoreAnyPoint());
+    restoreWithFlippedBit();
     if (!storage.objectsUnder(SimulatedArchiver.CLUSTER).isEmpty() && newest.zxid() >= 0) {
       List<String> problems = checker.checkSpans().problems();
       if (!isDamaged) {

@@ -39,6 +39,23 @@ final class SyncLedger {
     return files.values().stream().mapToLong(File::visibleIndex).max().orElse(0);
   }
 
+  /** Returns what {@link #visibleIndex} would be if one more byte were damaged. */
+  long visibleIndexWithout(String fileKey, long offset) {
+    File file = files.get(fileKey);
+    if (file == null) {
+      return visibleIndex();
+    }
+    var copy = new File();
+    copy.syncs.addAll(file.syncs);
+    copy.headerBytes = file.headerBytes;
+    copy.hasLostHeader = file.hasLostHeader;
+    files.put(fileKey, copy);
+    onDamaged(fileKey, offset, offset + 1);
+    long index = visibleIndex();
+    files.put(fileKey, file);
+    return index;
+  }
+
   void onDamaged(String fileKey, long begin, long end) {
     File file = files.get(fileKey);
     if (file != null) {
