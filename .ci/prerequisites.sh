@@ -32,4 +32,5 @@ python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv)
 { has go && [[ $(GOTOOLCHAIN=local go env GOVERSION) =~ ^go1\.([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 26 ]; } ||
   install_conda go 'go-nocgo>=1.26'
 has helm || install_conda helm kubernetes-helm
+has minio || install_conda minio minio-server
 has actionlint || install_conda actionlint actionlint

@@ -12,6 +12,7 @@ import io.quorate.testing.ObjectStoreServer;
 import io.quorate.testing.TestKeys;
 import io.quorate.testing.Waits;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -19,6 +20,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,10 +31,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests archiving to an S3-compatible object store that runs as a separate process. */
 @Tag("campaign")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class S3BucketIT {
   private static final long MAX_PENDING_BYTES = 64 << 20;
   private static final String BUCKET_URL = "s3://" + ObjectStoreServer.BUCKET + "/";
@@ -44,20 +48,24 @@ class S3BucketIT {
           "AWS_SECRET_ACCESS_KEY", "aws.secretAccessKey");
 
   @TempDir static Path dir;
-  private static ObjectStoreServer objectStore;
+  private ObjectStoreServer objectStore;
 
   private final HttpClient client = HttpClient.newHttpClient();
 
+  ObjectStoreServer startStore(Path directory) throws Exception {
+    return ObjectStoreServer.startMock(directory);
+  }
+
   @BeforeAll
-  static void start() throws Exception {
-    objectStore = ObjectStoreServer.start(dir.resolve("objects"));
+  void start() throws Exception {
+    objectStore = startStore(dir.resolve("objects"));
     objectStore
         .environment()
         .forEach((name, value) -> System.setProperty(PROPERTIES.get(name), value));
   }
 
   @AfterAll
-  static void stop() throws Exception {
+  void stop() throws Exception {
     PROPERTIES.values().forEach(System::clearProperty);
     objectStore.close();
   }
@@ -66,7 +74,10 @@ class S3BucketIT {
   void everyPointSurvivesEncryptionRotationAndDecryption() throws Exception {
     try (var member = new ArchivedMember(BUCKET_URL + "encrypted", dir, MAX_PENDING_BYTES)) {
       EncryptedArchiveTest.checkKeyLifecycle(
-          member, TestKeys.create(dir), dir.resolve("objects"), 2);
+          member,
+          TestKeys.create(dir),
+          dir.resolve("objects").resolve(ObjectStoreServer.BUCKET),
+          2);
     }
   }
 
@@ -92,6 +103,26 @@ class S3BucketIT {
       for (int i : List.of(0, 7, 19, 24, 39)) {
         assertThat(member.restore(new RecoveryTarget(zxids.get(i), Long.MAX_VALUE)).tree().digest())
             .isEqualTo(member.digests.get(zxids.get(i)));
+      }
+    }
+  }
+
+  @Test
+  void readerContinuesAfterItsPartsAreMergedAndDeleted() throws Exception {
+    var name = new ArchiveFileName(1, 1, Instant.EPOCH, ArchiveFileName.Kind.CHANGES);
+    try (var location = ArchiveLocation.of(BUCKET_URL + "merged");
+        var store = location.open("a-cluster", 1, dir)) {
+      ArchiveStore.AppendableFile file = store.createAppendable(name);
+      for (byte part = 1; part <= 3; part++) {
+        file.append(new byte[] {part, part});
+        file.force();
+      }
+      try (InputStream in = store.read(name)) {
+        in.skipNBytes(1);
+        file.close();
+        store.list();
+
+        assertThat(in.readAllBytes()).containsExactly(1, 2, 2, 3, 3);
       }
     }
   }

@@ -8,26 +8,32 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
 import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.core.TerminalFailureException;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.BucketAlreadyOwnedByYouException;
 
 /**
- * An S3Mock server with one bucket, in a child process. Clients connect through a TCP proxy, which
- * can simulate an outage.
+ * An S3Mock or MinIO server with one bucket, in a child process. Clients connect through a TCP
+ * proxy, which can simulate an outage.
  */
 public final class ObjectStoreServer implements AutoCloseable {
   public static final String BUCKET = "backups";
+  private static final String REGION = "eu-central-1";
+  private static final String ACCESS_KEY = "somebody";
+  private static final String SECRET_KEY = "test-secret";
 
   private final int port = MemberProcess.freePort();
   private final ServerSocket proxySocket =
@@ -36,49 +42,86 @@ public final class ObjectStoreServer implements AutoCloseable {
   private final Process process;
   private volatile boolean isUnavailable;
 
-  private ObjectStoreServer(Path directory) throws IOException {
-    String jar =
-        Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-            .filter(entry -> Path.of(entry).getFileName().toString().startsWith("s3mock"))
-            .findFirst()
-            .orElseThrow();
+  private ObjectStoreServer(Path directory, IntFunction<ProcessBuilder> command)
+      throws IOException {
     process =
-        new ProcessBuilder(
-                List.of(
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                    "-Xmx256m",
-                    "-XX:TieredStopAtLevel=1",
-                    "-jar",
-                    jar,
-                    "--server.port=0",
-                    "--server.address=127.0.0.1",
-                    "--http.port=" + port,
-                    "--spring.main.lazy-initialization=true",
-                    "--com.adobe.testing.s3mock.store.root=" + directory,
-                    "--com.adobe.testing.s3mock.store.initialBuckets=" + BUCKET))
+        command
+            .apply(port)
             .redirectErrorStream(true)
             .redirectOutput(output(directory).toFile())
             .start();
     Thread.ofVirtual().start(this::accept);
   }
 
+  /** Starts S3Mock, with the objects in {@code directory}, and waits until it responds. */
+  public static ObjectStoreServer startMock(Path directory)
+      throws IOException, InterruptedException {
+    String jar =
+        Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
+            .filter(entry -> Path.of(entry).getFileName().toString().startsWith("s3mock"))
+            .findFirst()
+            .orElseThrow();
+    return start(
+        directory,
+        port ->
+            new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx256m",
+                "-XX:TieredStopAtLevel=1",
+                "-jar",
+                jar,
+                "--server.port=0",
+                "--server.address=127.0.0.1",
+                "--http.port=" + port,
+                "--spring.main.lazy-initialization=true",
+                "--com.adobe.testing.s3mock.store.root=" + directory));
+  }
+
+  /** Like {@link #startMock}, for {@link Prerequisite#MINIO}. */
+  public static ObjectStoreServer startMinio(Path directory)
+      throws IOException, InterruptedException {
+    return start(
+        directory,
+        port -> {
+          var minio =
+              new ProcessBuilder(
+                  "minio",
+                  "server",
+                  "--quiet",
+                  "--address=127.0.0.1:" + port,
+                  directory.toString());
+          minio.environment().keySet().retainAll(Set.of("PATH"));
+          minio
+              .environment()
+              .putAll(
+                  Map.of(
+                      "HOME",
+                      directory.resolveSibling("minio-home").toString(),
+                      "MINIO_ROOT_USER",
+                      ACCESS_KEY,
+                      "MINIO_ROOT_PASSWORD",
+                      SECRET_KEY,
+                      "MINIO_UPDATE",
+                      "off", // no request beyond loopback
+                      "MINIO_BROWSER",
+                      "off"));
+          return minio;
+        });
+  }
+
   private static Path output(Path directory) {
     return directory.resolveSibling("object-store.out");
   }
 
-  /**
-   * Starts the server and waits until it responds.
-   *
-   * @param directory where the objects are stored
-   */
-  public static ObjectStoreServer start(Path directory) throws IOException, InterruptedException {
-    var store = new ObjectStoreServer(Files.createDirectories(directory));
+  private static ObjectStoreServer start(Path directory, IntFunction<ProcessBuilder> command)
+      throws IOException, InterruptedException {
+    var store = new ObjectStoreServer(Files.createDirectories(directory), command);
     try {
       await()
           .atMost(Duration.ofMinutes(2))
           .pollInterval(Waits.SLOW_POLL)
           .failFast(() -> !store.process.isAlive())
-          .until(store::isResponding);
+          .until(store::createBucket);
     } catch (ConditionTimeoutException | TerminalFailureException e) {
       store.close();
       throw new IllegalStateException(Files.readString(output(directory)), e);
@@ -86,14 +129,20 @@ public final class ObjectStoreServer implements AutoCloseable {
     return store;
   }
 
-  private boolean isResponding() throws InterruptedException {
-    var list =
-        HttpRequest.newBuilder(URI.create(address() + "/" + BUCKET))
-            .timeout(Duration.ofSeconds(10))
-            .build();
-    try (var client = HttpClient.newHttpClient()) {
-      return client.send(list, HttpResponse.BodyHandlers.discarding()).statusCode() == 200;
-    } catch (IOException e) {
+  private boolean createBucket() {
+    try (S3Client client =
+        S3Client.builder()
+            .endpointOverride(URI.create(address()))
+            .forcePathStyle(true)
+            .region(Region.of(REGION))
+            .credentialsProvider(() -> AwsBasicCredentials.create(ACCESS_KEY, SECRET_KEY))
+            .httpClientBuilder(UrlConnectionHttpClient.builder())
+            .build()) {
+      client.createBucket(request -> request.bucket(BUCKET));
+      return true;
+    } catch (BucketAlreadyOwnedByYouException responseWasLost) {
+      return true;
+    } catch (SdkException notReady) {
       return false;
     }
   }
@@ -141,9 +190,9 @@ public final class ObjectStoreServer implements AutoCloseable {
   public Map<String, String> environment() {
     return Map.of(
         "AWS_ENDPOINT_URL_S3", address(),
-        "AWS_REGION", "eu-central-1",
-        "AWS_ACCESS_KEY_ID", "somebody",
-        "AWS_SECRET_ACCESS_KEY", "secret");
+        "AWS_REGION", REGION,
+        "AWS_ACCESS_KEY_ID", ACCESS_KEY,
+        "AWS_SECRET_ACCESS_KEY", SECRET_KEY);
   }
 
   /** Closes all open connections, and every new one until {@link #endOutage}. */

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.condition.OS;
 public enum Prerequisite {
   BROWSER("a browser: put chromium or google-chrome on the PATH"),
   HELM("Helm: put helm on the PATH"),
+  MINIO("MinIO's server: put minio on the PATH"),
   PYTHON("Python 3.9 or newer: put python3 on the PATH"),
   PYTEST("pytest: python3 -m pip install pytest"),
   NODE("Node.js 20 or newer: put node on the PATH"),
@@ -96,6 +97,7 @@ public enum Prerequisite {
       case BROWSER ->
           findBrowser().filter(file -> succeeds("'" + file + "' --version")).isPresent();
       case HELM -> succeeds("command -v helm");
+      case MINIO -> succeeds("command -v minio");
       case PYTHON -> succeeds("python3 -c 'import sys; sys.exit(sys.version_info < (3, 9))'");
       case PYTEST -> succeeds("python3 -c 'import pytest'");
       case NODE -> succeeds("node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)'");
