@@ -83,6 +83,12 @@ final class SimulatedArchiver {
     return Objects.requireNonNull(pending.batch()).index();
   }
 
+  /** A member that has applied nothing since it started, such as a removed one, cannot resume. */
+  boolean hasAppliedEntries() {
+    PendingChanges.Batch batch = pending.batch();
+    return batch != null && batch.index() > batch.initialPoint().index();
+  }
+
   private void closeFile() {
     try {
       if (writer != null) {

@@ -294,7 +294,8 @@ public final class SimulatedArchives {
     trace.add("the archive's faults stop");
     outageEndMs = 0;
     requestFailureRate = 0;
-    archivers.removeIf(archiver -> !archiver.isAlive.getAsBoolean());
+    archivers.removeIf(
+        archiver -> !archiver.isAlive.getAsBoolean() || !archiver.hasAppliedEntries());
     for (int round = 0; round < 12; round++) { // beyond every backoff and backup interval
       skippedMs += Duration.ofMinutes(20).toMillis();
       for (int job = 0; job < 4; job++) {
