@@ -121,7 +121,7 @@ class LimitsPageTest {
       lock nodes and recipe requests | protocol/http/recipe/SocketRequests MAX_REQUESTS
       pending `take` requests | protocol/http/recipe/RecipeSocketHandler MAX_PENDING_TAKES
       items per queue | state/ItemQueue DEFAULT_MAX_ITEMS
-      items per `take` | protocol/http/recipe/QueueController MAX_ITEMS_PER_TAKE
+      items per `take` | protocol/http/recipe/QueueApi MAX_ITEMS_PER_TAKE
       expiries of item leases | server/Reaper MAX_COMMANDS_PER_ROUND
       permits of a semaphore | state/LockNode MAX_LIMIT
       `owner` of a lock | protocol/http/recipe/LockController MAX_OWNER_CHARS

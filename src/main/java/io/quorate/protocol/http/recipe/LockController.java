@@ -33,6 +33,8 @@ import org.springframework.stereotype.Controller;
  */
 @Controller
 class LockController implements LockApi {
+  static final int MAX_OWNER_CHARS = 1_000;
+
   private static final String RESOURCE = "/locks";
 
   private final HttpAuthenticator httpAuthenticator;

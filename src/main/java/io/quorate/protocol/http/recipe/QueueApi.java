@@ -19,6 +19,8 @@ import org.springframework.web.bind.annotation.PutMapping;
 /** Routes and OpenAPI description of {@code /queues} and {@code /queue-items}. */
 @Tag(name = "queues")
 interface QueueApi {
+  int MAX_ITEMS_PER_TAKE = 1_000;
+
   @PostMapping({"/queues", "/queues/**"})
   @Operation(
       operationId = "addOrTake",
@@ -50,7 +52,7 @@ interface QueueApi {
       description = "Maximum number of items, 1 to 1000. Default: 1.",
       type = "integer",
       min = 1,
-      max = 1_000)
+      max = MAX_ITEMS_PER_TAKE)
   @Api.Param(
       name = "lease",
       description = "Lease duration (visibility timeout) of the items. Default: 30s.")

@@ -42,7 +42,7 @@ final class RecipeSchemas {
       @Schema(
               description = "Name of the holder, visible to other clients.",
               example = "report@host1",
-              maxLength = 1_000)
+              maxLength = LockController.MAX_OWNER_CHARS)
           @Nullable String owner,
       @Schema(allowableValues = {"exclusive", "shared", "write"}) @Nullable String mode,
       @Schema(
