@@ -4,6 +4,7 @@ import io.quorate.consensus.LogConsumer;
 import io.quorate.consensus.Replicator;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.cluster.LeaderPlacement;
+import io.quorate.server.cluster.LeaderStepDown;
 import io.quorate.server.cluster.MemberStatusTable;
 import io.quorate.server.env.Environment;
 import io.quorate.server.history.PinnedStates;
@@ -445,8 +446,8 @@ public final class QuorateServer implements AutoCloseable {
     tasks.add("status exchange", MemberStatusTable.PERIOD_MS, this::exchangeStatus);
     tasks.add("staleness", MemberStatusTable.PERIOD_MS, coordinator::refreshStaleness);
     tasks.add("leader placement", MemberStatusTable.PERIOD_MS, this::placeLeader);
-    var handover = new LeaderHandover(coordinator, checkpointer, memberStatus);
-    tasks.add("leader handover", 0, () -> handover.tick(nowMs(), tickPeriodMs));
+    var stepDown = new LeaderStepDown(coordinator, checkpointer::isFailing, memberStatus);
+    tasks.add("step-down", 0, () -> stepDown.tick(nowMs(), tickPeriodMs));
     tasks.add("live heap", 0, () -> memberStatus.setHeap(options.member(), heap, liveHeap.poll()));
     tasks.add("heap limit", TRIM_PERIOD_MS, this::updateHeapLimit);
     tasks.add(

@@ -445,7 +445,7 @@ public final class MemberStatusTable {
   }
 
   /** On the leader: returns the other voter with the longest log among those that can lead. */
-  public Optional<Integer> successor(MembershipView cluster) {
+  Optional<Integer> successor(MembershipView cluster) {
     return votersOf(cluster)
         .filter(voter -> voter.member().id() != cluster.localId() && canLead(voter, cluster))
         .max(Comparator.comparingLong(Replicator.Progress::matchIndex))

@@ -1,8 +1,9 @@
-package io.quorate.server;
+package io.quorate.server.cluster;
 
 import io.quorate.consensus.Replicator;
-import io.quorate.server.cluster.MemberStatusTable;
+import io.quorate.server.Coordinator;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,8 +13,8 @@ import org.slf4j.LoggerFactory;
  * be unable to. Such a leader keeps sending heartbeats, so no election would replace it. Confined
  * to the tick thread.
  */
-final class LeaderHandover {
-  private static final Logger LOG = LoggerFactory.getLogger(LeaderHandover.class);
+public final class LeaderStepDown {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderStepDown.class);
 
   private static final long RETRY_MS = 3_000;
 
@@ -21,23 +22,25 @@ final class LeaderHandover {
   private static final long MAX_LOG_FULL_MS = 3_000;
 
   private final Coordinator coordinator;
-  private final Checkpointer checkpointer;
+  private final BooleanSupplier isCheckpointFailing;
   private final MemberStatusTable memberStatus;
   private CompletableFuture<?> transfer = CompletableFuture.completedFuture(true);
   private long lastAttemptMs = Long.MIN_VALUE / 2;
   private long logFullMs;
 
-  LeaderHandover(
-      Coordinator coordinator, Checkpointer checkpointer, MemberStatusTable memberStatus) {
+  public LeaderStepDown(
+      Coordinator coordinator,
+      BooleanSupplier isCheckpointFailing,
+      MemberStatusTable memberStatus) {
     this.coordinator = coordinator;
-    this.checkpointer = checkpointer;
+    this.isCheckpointFailing = isCheckpointFailing;
     this.memberStatus = memberStatus;
   }
 
   /**
    * @param periodMs the scheduled time since the previous call
    */
-  void tick(long nowMs, long periodMs) {
+  public void tick(long nowMs, long periodMs) {
     Replicator replicator = coordinator.replicator();
     logFullMs = replicator.isLogFull() ? logFullMs + periodMs : 0;
     String reason = replicator.leadership().localLeader() ? reasonNotToLead() : null;
@@ -65,7 +68,7 @@ final class LeaderHandover {
     if (!coordinator.replicator().headroom().hasReserve()) {
       return "this member is low on disk space";
     }
-    if (checkpointer.isFailing()) {
+    if (isCheckpointFailing.getAsBoolean()) {
       return "this member cannot write a checkpoint";
     }
     return logFullMs >= MAX_LOG_FULL_MS ? "this member's log is waiting for a checkpoint" : null;
