@@ -11,9 +11,7 @@ const signOut = button('Sign out', async () => {
   dropAllDrafts();
   show((await sso.signOut()) ?? 'Signed out.');
 }, { id: 'sign-out', class: 'btn' });
-const bar = el('div', { class: 'wrapper' });
-bar.style.cssText = 'display: flex; flex-wrap: wrap; gap: 1rem; align-items: center; justify-content: flex-end; padding-block: .6rem';
-document.body.prepend(el('div', { class: 'swagger-ui' }, bar));
+export const element = el('div', { class: 'sign-in' });
 
 /**
  * @param {string} text
@@ -21,25 +19,23 @@ document.body.prepend(el('div', { class: 'swagger-ui' }, bar));
  */
 function show(text, { isSignedIn } = {}) {
   status.textContent = text;
-  bar.replaceChildren(status, ...(isSignedIn ? [] : [signIn]), ...(sso.currentUser() ? [signOut] : []));
+  element.replaceChildren(status, ...(isSignedIn ? [] : [signIn]), ...(sso.currentUser() ? [signOut] : []));
 }
 
-Object.assign(window.ui.getConfigs(), {
-  showMutatedRequest: false, // keeps the token out of the displayed curl command
-  async requestInterceptor(request) {
-    const isForMember = new URL(request.url, location.href).href.startsWith(new URL('..', import.meta.url).href);
-    const hasOwnCredentials = new Headers(request.headers).has('Authorization');
-    if (!sso.currentUser() || !isForMember || request.loadSpec || hasOwnCredentials) {
-      return request;
-    }
-    try {
-      return { ...request, headers: { ...request.headers, Authorization: `Bearer ${await sso.accessToken()}` } };
-    } catch (failure) {
-      show(failure.message);
-      throw failure;
-    }
-  },
-});
+/** Adds the signed-in user's token to a request of Swagger UI. */
+export async function authorize(request) {
+  const isForMember = new URL(request.url, location.href).href.startsWith(new URL('..', import.meta.url).href);
+  const hasOwnCredentials = new Headers(request.headers).has('Authorization');
+  if (!sso.currentUser() || !isForMember || request.loadSpec || hasOwnCredentials) {
+    return request;
+  }
+  try {
+    return { ...request, headers: { ...request.headers, Authorization: `Bearer ${await sso.accessToken()}` } };
+  } catch (failure) {
+    show(failure.message);
+    throw failure;
+  }
+}
 
 // A page that comes back from the browser's cache has lost its lock on the refresh token.
 addEventListener('pageshow', (event) => event.persisted && location.reload());

@@ -41,6 +41,9 @@ final class Chromium implements AutoCloseable {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(120);
 
+  /** The legacy codes, by which the code editor recognizes these keys. */
+  private static final Map<String, Integer> KEY_CODES = Map.of("Tab", 9, "Enter", 13, "Escape", 27);
+
   private final Process process;
   private final WebSocket socket;
   private final Listener listener;
@@ -278,7 +281,7 @@ final class Chromium implements AutoCloseable {
             for (;;) {
               let value;
               try { value = %s; } catch { value = null; }
-              if (value) return value;
+              if (value) return value instanceof Node || value;
               if (performance.now() > deadline) return null;
               await new Promise((resolve) => setTimeout(resolve, 20));
             }"""
@@ -310,7 +313,17 @@ final class Chromium implements AutoCloseable {
    */
   void press(String key) {
     for (String kind : List.of("rawKeyDown", "keyUp")) {
-      call("Input.dispatchKeyEvent", Map.of("type", kind, "key", key, "code", key));
+      call(
+          "Input.dispatchKeyEvent",
+          Map.of(
+              "type",
+              kind,
+              "key",
+              key,
+              "code",
+              key,
+              "windowsVirtualKeyCode",
+              KEY_CODES.getOrDefault(key, 0)));
     }
   }
 

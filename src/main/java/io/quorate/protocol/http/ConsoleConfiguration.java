@@ -4,17 +4,29 @@ import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.access.LoginSettings;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.util.List;
 import java.util.stream.Collectors;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.http.HttpStatus;
 import org.springframework.web.servlet.HandlerInterceptor;
 import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
+import org.springframework.web.servlet.config.annotation.ViewControllerRegistry;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
-/** Adds security and caching headers to the web console's static files. */
+/**
+ * Adds security and caching headers to the web console's static files, and the short URL of Swagger
+ * UI.
+ */
 @Configuration(proxyBeanMethods = false)
 class ConsoleConfiguration implements WebMvcConfigurer {
   private static final String[] CONSOLE_PATHS = {
-    "/", "/index.html", "/console.css", "/console.js", "/console/**", "/favicon.svg"
+    "/",
+    "/index.html",
+    "/console.css",
+    "/console.js",
+    "/console/**",
+    "/favicon.svg",
+    "/webjars/ace-builds/**"
   };
 
   /**
@@ -48,6 +60,16 @@ class ConsoleConfiguration implements WebMvcConfigurer {
   @Override
   public void addInterceptors(InterceptorRegistry registry) {
     registry.addInterceptor(new HeaderInterceptor()).addPathPatterns(CONSOLE_PATHS);
+  }
+
+  @Override
+  public void addViewControllers(ViewControllerRegistry registry) {
+    for (String path : List.of("/swagger-ui", "/swagger-ui/")) {
+      // With an explicit status, the Location has no scheme and host, which a proxy may change.
+      registry
+          .addRedirectViewController(path, "/swagger-ui/index.html")
+          .setStatusCode(HttpStatus.FOUND);
+    }
   }
 
   private final class HeaderInterceptor implements HandlerInterceptor {

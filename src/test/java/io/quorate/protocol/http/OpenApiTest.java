@@ -129,6 +129,18 @@ class OpenApiTest {
   }
 
   @Test
+  void shortUrlsRedirectToSwaggerUi() {
+    try (WebServer server = WebServer.start()) {
+      for (String path : List.of("/swagger-ui", "/swagger-ui/")) {
+        RawResponse redirect = server.http().with("X-Forwarded-Prefix", "/proxy").get(path);
+
+        assertThat(redirect.status()).as(path).isEqualTo(302);
+        assertThat(redirect.header("Location")).isEqualTo("/proxy/swagger-ui/index.html");
+      }
+    }
+  }
+
+  @Test
   void swaggerUiIsServed() {
     try (WebServer server = WebServer.start()) {
       RawResponse redirect = server.http().get("/swagger-ui.html");
