@@ -162,7 +162,7 @@ addEventListener('keydown', (event) => {
     document.querySelectorAll('.page-links a')[place[1] - 1].click();
     return;
   }
-  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]') || event.target.closest('input, textarea, select')
+  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]') || event.target.closest('input, textarea, select, code-editor')
       || (document.body.dataset.page !== 'tree' && event.key !== '?')) {
     return;
   }

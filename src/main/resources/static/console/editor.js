@@ -1,6 +1,7 @@
 /** Editing a value, so that nobody overwrites what they have not seen. */
 
 import { asText, curl } from './client.js';
+import { CodeEditor } from './code-editor.js';
 import { asCommands, quorate } from './commands.js';
 import { compared, hasMarks, merged } from './differences.js';
 import { button, el, notice, since } from './dom.js';
@@ -34,7 +35,7 @@ export class Editor {
   #newline;
   /** The bytes that stand for the value in the form `file`, or null. */
   #file = null;
-  #area;
+  #area = new CodeEditor('draft');
   #preview = el('div', { class: 'file-preview' });
   #type;
   #conflict = el('div', { class: 'conflict-place' });
@@ -60,15 +61,12 @@ export class Editor {
     this.#base = node;
     this.#newest = node;
     this.#done = done;
-    this.#validator = new DraftValidator(client, `path=${encodeURIComponent(node.path)}`, () => this.#bytes());
+    this.#validator = new DraftValidator(client, `path=${encodeURIComponent(node.path)}`, () => this.#bytes(), this.#area);
     const draft = kept ?? draftFor(node.bytes);
     this.#form = draft.form;
     this.#newline = draft.newline;
     this.#file = draft.file ?? null;
-    this.#area = el('textarea', {
-      id: 'draft', class: 'draft', value: draft.content, spellcheck: 'false', autocapitalize: 'off', 'aria-label': 'Value',
-      rows: rowsFor(draft.content),
-    });
+    this.#area.value = draft.content;
     this.#type = el('input', { id: 'draft-type', type: 'text', value: kept?.type ?? node.contentType ?? '', placeholder: 'none', spellcheck: 'false' });
     this.#save = el('button', { type: 'submit', id: 'save', class: 'primary', title: 'Ctrl+Enter' }, 'Save');
     const file = el('input', { id: 'upload', type: 'file', hidden: true, on: { change: () => this.#upload(file) } });
@@ -98,6 +96,7 @@ export class Editor {
       this.#keeping = setTimeout(() => this.keep(), KEEP_AFTER_MS);
       this.#refresh();
     });
+    this.#type.addEventListener('input', () => this.#highlight());
     this.#changes.addEventListener('toggle', () => this.#refresh());
     this.element.addEventListener('submit', (event) => {
       event.preventDefault();
@@ -142,7 +141,6 @@ export class Editor {
       return;
     }
     this.#area.focus();
-    this.#area.setSelectionRange(0, 0);
   }
 
   /** What the node is now, or null when it has gone. A change under the writer's hands is shown. */
@@ -185,6 +183,7 @@ export class Editor {
     this.element.querySelectorAll('[data-form]').forEach((segment) =>
       segment.setAttribute('aria-pressed', String(segment.dataset.form === form)));
     this.#area.hidden = form === 'file';
+    this.#highlight();
     this.#preview.replaceChildren(...(form === 'file' ? [show(this.#file, looks(this.#file)[0])] : []));
   }
 
@@ -198,6 +197,7 @@ export class Editor {
     try {
       this.#put(draftFor(await bytesOfFile(this.#client, file)));
       this.#type.value = file.type || (this.#form === 'text' ? this.#type.value : '');
+      this.#highlight();
       this.#say(null);
       this.element.dispatchEvent(new Event('input'));
       this.#save.focus();
@@ -211,7 +211,6 @@ export class Editor {
     this.#file = file ?? null;
     this.#newline = newline;
     this.#area.value = content;
-    this.#area.rows = rowsFor(content);
     this.#became(form);
   }
 
@@ -283,8 +282,15 @@ export class Editor {
 
   /** Whether a text in JSON or YAML has no fault, or its writer wants it as it is. */
   #isSound() {
-    const language = this.#form === 'text' && languageOf(nameOf(this.#path), this.#type.value, isJson(asText(this.#base.bytes) ?? ''));
-    return this.#syntaxGuard.check(this.#area, language, (...content) => this.#say(...content));
+    return this.#syntaxGuard.check(this.#area, this.#language(), (...content) => this.#say(...content));
+  }
+
+  #language() {
+    return this.#form === 'text' && languageOf(nameOf(this.#path), this.#type.value, isJson(asText(this.#base.bytes) ?? ''));
+  }
+
+  #highlight() {
+    this.#area.highlight(this.#language(), ...(this.#form === 'text' ? [this.#path, this.#type.value] : []));
   }
 
   async #look() {
@@ -339,7 +345,6 @@ export class Editor {
   #merge(newest) {
     const { text, conflicts } = merged(toDraft(this.#base.bytes).content, this.#area.value, toDraft(newest.bytes).content);
     this.#area.value = text;
-    this.#area.rows = rowsFor(text);
     if (this.#type.value.trim() === (this.#base.contentType ?? '')) {
       this.#type.value = newest.contentType ?? '';
     }
@@ -353,6 +358,7 @@ export class Editor {
   #writeOver(seen) {
     this.#base = seen;
     this.#conflict.replaceChildren();
+    this.#highlight();
     this.#refresh();
     this.#area.focus();
   }
@@ -395,10 +401,6 @@ function isLongBinary(bytes) {
 /** As {@link toDraft}; of a long binary value, the bytes themselves. */
 function draftFor(bytes) {
   return isLongBinary(bytes) ? { form: 'file', content: '', newline: '\n', file: bytes } : toDraft(bytes);
-}
-
-function rowsFor(text) {
-  return Math.min(24, Math.max(6, text.split('\n').length + 1));
 }
 
 function hex(bytes) {

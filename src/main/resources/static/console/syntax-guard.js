@@ -9,7 +9,7 @@ export class SyntaxGuard {
   #accepted = null;
 
   /**
-   * @param {HTMLTextAreaElement} area within the form that saves it
+   * @param {import('./code-editor.js').CodeEditor} area within the form that saves it
    * @param {string | null | false} language
    * @param {(message: string, confirmButton: HTMLElement) => void} showError
    * @return {Promise<boolean>} whether the text may be saved
@@ -24,11 +24,10 @@ export class SyntaxGuard {
     showError(`Invalid ${language.toUpperCase()}: line ${line}, column ${column}: ${message}. Nothing was written. `,
       button('Save anyway', () => {
         this.#accepted = text;
-        area.form.requestSubmit();
+        area.closest('form').requestSubmit();
       }, { id: 'save-anyway', class: 'small' }));
-    const at = text.split('\n').slice(0, line - 1).join('\n').length + (line > 1 ? 1 : 0) + column - 1;
-    area.focus();
-    area.setSelectionRange(at, at + 1);
+    area.mark([fault]);
+    area.goTo(line, column);
     return false;
   }
 }

@@ -1,6 +1,7 @@
 /** Creates, edits and deletes etcd keys. Every write is a compare-and-set on the revision that the user has seen. */
 
 import { asText } from '../client.js';
+import { CodeEditor } from '../code-editor.js';
 import { button, dialog, el, notice, put } from '../dom.js';
 import { draftOf, dropDraft, hasDraft, keepDraft } from '../drafts.js';
 import { bytesOfFile, size } from '../files.js';
@@ -42,7 +43,7 @@ export class KeyEditor {
   #expected;
   /** `{form, newline, file}`; `file` holds the bytes when they are not in the text area. */
   #draft;
-  #area = el('textarea', { id: 'key-draft', class: 'draft', rows: '10', spellcheck: 'false', autocapitalize: 'off', 'aria-label': 'Value' });
+  #area = new CodeEditor('key-draft');
   #hint = el('span', { class: 'quiet' });
   #conflict = el('div', {});
   #problem = el('p', { class: 'problem', role: 'alert', hidden: true });
@@ -64,7 +65,7 @@ export class KeyEditor {
     this.#key = key;
     this.#onClose = onClose;
     this.#language = languageOf(label(key), '', isJson(asText(entry?.bytes ?? new Uint8Array()) ?? ''));
-    this.#validator = new DraftValidator(client, option('key', key), () => this.#bytes());
+    this.#validator = new DraftValidator(client, option('key', key), () => this.#bytes(), this.#area);
     const stored = value ? null : draftOf(draftName(key));
     this.#expected = stored ? stored.base.stat : entry && { modified: entry.modified, lease: entry.lease };
     this.#use(stored ?? draftFor(value ?? entry?.bytes ?? new Uint8Array()));
@@ -95,6 +96,7 @@ export class KeyEditor {
     this.#draft = { form, newline, file };
     this.#area.value = content;
     this.#area.hidden = file !== null;
+    this.#area.highlight(form === 'text' && this.#language, form === 'text' ? label(this.#key) : '');
     this.#hint.textContent = [file ? `${size(file.length)}, binary` : form === 'hex' && 'bytes in hexadecimal', this.#expected?.lease && 'keeps its lease']
       .filter(Boolean).join('; ');
     this.#validator.schedule();

@@ -1,6 +1,6 @@
 /** Shows why a value violates its rules, while it is edited and when a write is rejected. */
 
-import { el } from '../dom.js';
+import { button, el } from '../dom.js';
 
 const DEBOUNCE_MS = 400;
 
@@ -8,11 +8,13 @@ const DEBOUNCE_MS = 400;
 
 /**
  * @param {Violation[]} violations
+ * @param {(line: number) => void} [goTo] makes the line numbers buttons
  * @return {HTMLElement}
  */
-export function violationList(violations) {
+export function violationList(violations, goTo) {
+  const position = (line) => (goTo ? button(`line ${line}`, () => goTo(line), { class: 'go-to-line' }) : `line ${line}`);
   return el('ul', { class: 'violations' }, violations.map(({ pointer, line, message }) =>
-    el('li', {}, line ? `line ${line}: ` : null, pointer ? [el('code', {}, pointer), ' '] : null, message)));
+    el('li', {}, line ? [position(line), ': '] : null, pointer ? [el('code', {}, pointer), ' '] : null, message)));
 }
 
 /** Validates an editor's draft on the server. The write is validated again, so a failed check blocks nothing. */
@@ -21,6 +23,7 @@ export class DraftValidator {
   #client;
   #query;
   #draft;
+  #editor;
   /** False once the server has reported that no rule validates the value. */
   #hasRules = true;
   #requests = 0;
@@ -30,11 +33,13 @@ export class DraftValidator {
    * @param {import('../client.js').Client} client
    * @param {string} query the parameter that names the znode or key
    * @param {() => Uint8Array} draft returns the value, or throws while the draft is incomplete hex
+   * @param {import('../code-editor.js').CodeEditor} editor marks the lines of the violations
    */
-  constructor(client, query, draft) {
+  constructor(client, query, draft, editor) {
     this.#client = client;
     this.#query = query;
     this.#draft = draft;
+    this.#editor = editor;
   }
 
   /** Validates the draft once the user pauses. */
@@ -85,7 +90,9 @@ export class DraftValidator {
 
   /** @param {Violation[]} violations */
   #showViolations(violations) {
+    this.#editor.mark(violations);
     this.element.replaceChildren(el('div', { class: 'problem' },
-      el('p', { class: 'strong' }, 'The value violates a rule and cannot be saved:'), violationList(violations)));
+      el('p', { class: 'strong' }, 'The value violates a rule and cannot be saved:'),
+      violationList(violations, (line) => this.#editor.goTo(line))));
   }
 }

@@ -25,6 +25,8 @@ class ConsoleEditingIT extends ConsoleTestBase {
     open("#/edit/note");
     edit("typed");
 
+    browser.await("document.querySelector('.ace_editor')");
+    browser.press("Escape"); // leaves the text
     browser.press("Escape");
     browser.await("document.querySelector('pre.value').textContent === 'written'");
     browser.click("#go-on");

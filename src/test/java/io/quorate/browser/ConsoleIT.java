@@ -554,7 +554,7 @@ class ConsoleIT {
     browser.press("ArrowDown");
     browser.await("document.querySelector('.value')?.textContent === 'second'");
     browser.press("F2");
-    browser.await("document.activeElement.id === 'draft'");
+    browser.await("document.activeElement.closest('#draft') !== null");
     browser.type("the ");
     browser.run(
         """
