@@ -1,0 +1,110 @@
+package io.quorate.migration.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.protocol.http.exchange.Json;
+import io.quorate.state.ClusterSettings;
+import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
+import io.quorate.state.LeaderStamp;
+import io.quorate.state.MirroredTree;
+import io.quorate.state.State;
+import io.quorate.state.Submission;
+import io.quorate.state.apply.StateMachine;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Lifetime;
+import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
+import java.io.IOException;
+import java.net.URI;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class MirrorBatchTest {
+  private static final ZPath LEASE = ZPath.of("/lease");
+
+  private State state = State.initial(ClusterSettings.DEFAULT);
+  private long nowMs = 1_000;
+
+  @BeforeEach
+  void mirrorOneTtlZnode() throws IOException {
+    apply(new Command.RaiseLevel(FormatLevel.NEWEST));
+    Mirror mirror =
+        Mirror.initial(URI.create("http://source"), ZPath.of("/app"), ZPath.ROOT, "")
+            .withPosition("0x1");
+    apply(
+        new Command.Create(
+            MirroredTree.MIRROR.parent(),
+            MirroredTree.MIRROR.name(),
+            Command.Naming.EXACT,
+            mirror.serialize(state.level()),
+            MirroredTree.CONTENT_TYPE,
+            Acl.OPEN,
+            Lifetime.PERSISTENT,
+            Command.Parents.REQUIRED));
+    replicate("created", 500);
+  }
+
+  @Test
+  void emptySnapshotDeletesTheMirroredZnodes() {
+    MirrorBatch batch = newBatch().resetForResync();
+
+    batch.advanceTo("0x9");
+    apply(batch.toCommand());
+
+    assertThat(state.find(LEASE)).isNull();
+  }
+
+  @Test
+  void writeOfTheSameDataRenewsTheTtl() throws IOException {
+    nowMs = 2_000;
+
+    replicate("changed", 500);
+
+    assertThat(state.find(LEASE)).extracting(Znode::mtime).isEqualTo(2_000L);
+  }
+
+  @Test
+  void newTtlIsAppliedInPlace() throws IOException {
+    long czxid = state.zxid();
+
+    replicate("changed", 900);
+
+    assertThat(state.find(LEASE))
+        .extracting(Znode::lifetime, Znode::czxid)
+        .containsExactly(new Lifetime.Ttl(900), czxid);
+  }
+
+  private MirrorBatch newBatch() {
+    return new MirrorBatch(state, Mirror.of(state).orElseThrow());
+  }
+
+  private void replicate(String kind, long ttlMs) throws IOException {
+    Map<String, Object> event =
+        Map.of(
+            "event",
+            kind,
+            "path",
+            "/app/lease",
+            "pos",
+            "0x2.0",
+            "data",
+            "same",
+            "ttlMs",
+            ttlMs,
+            "acl",
+            Json.acl(Acl.OPEN));
+    MirrorBatch batch = newBatch();
+    batch.add(new SourceEvent(Json.parse(Json.bytes(event))));
+    apply(batch.toCommand());
+  }
+
+  private void apply(Command command) {
+    StateMachine.Applied applied =
+        StateMachine.apply(
+            state, Submission.of(Submission.Author.CLUSTER, command), new LeaderStamp(nowMs));
+    assertThat(applied.result().outcome()).matches(outcome -> !outcome.isRejection());
+    state = applied.state();
+  }
+}
