@@ -30,7 +30,7 @@ import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandl
 /** Configures Tomcat and Spring MVC: raw paths and bodies, timeouts and buffer sizes. */
 @Configuration(proxyBeanMethods = false)
 class WebConfiguration implements WebMvcConfigurer {
-  private static final String SOCKET_BUFFER_BYTES = "4096";
+  private static final String SOCKET_BUFFER_BYTES = "2048";
   private static final String MESSAGE_BUFFER_CHARS = "1024";
 
   /**

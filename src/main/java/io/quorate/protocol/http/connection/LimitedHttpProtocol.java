@@ -26,6 +26,7 @@ import org.apache.tomcat.util.http.MimeHeaders;
 import org.apache.tomcat.util.net.AbstractEndpoint.Handler.SocketState;
 import org.apache.tomcat.util.net.NioChannel;
 import org.apache.tomcat.util.net.NioEndpoint;
+import org.apache.tomcat.util.net.SocketBufferHandler;
 import org.apache.tomcat.util.net.SocketEvent;
 import org.apache.tomcat.util.net.SocketWrapperBase;
 import org.jspecify.annotations.Nullable;
@@ -47,17 +48,23 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
   private static final int PROCESSOR_NOTE = 20;
 
   private final Endpoint endpoint;
+  private final long heapBytes;
 
   /** Number of ports that share the connection budget. */
   private int ports = 1;
 
   public LimitedHttpProtocol() {
-    this(new Endpoint());
+    this(Runtime.getRuntime().maxMemory());
   }
 
-  private LimitedHttpProtocol(Endpoint endpoint) {
+  LimitedHttpProtocol(long heapBytes) {
+    this(new Endpoint(), heapBytes);
+  }
+
+  private LimitedHttpProtocol(Endpoint endpoint, long heapBytes) {
     super(endpoint);
     this.endpoint = endpoint;
+    this.heapBytes = heapBytes;
     endpoint.setHandler(
         new AdmissionHandler(endpoint.getHandler(), endpoint.open::get, endpoint::onOverload));
   }
@@ -117,10 +124,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
         Math.min(getMaxConnections(), FileDescriptorBudget.maxConnectionsPerProtocol() / ports);
     endpoint.budget =
         new ConnectionBudget(
-            Runtime.getRuntime().maxMemory() / ports,
-            isSSLEnabled(),
-            getMaxHttpRequestHeaderSize(),
-            maxConnections);
+            heapBytes / ports, isSSLEnabled(), getMaxHttpRequestHeaderSize(), maxConnections);
     // At its own limit, Tomcat would leave new connections waiting, without a response.
     setMaxConnections(endpoint.budget.maxConnections() + 1);
     super.init();
@@ -190,6 +194,11 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       SocketState state = super.service(socket);
       if (state == SocketState.UPGRADING && DETACHED.equals(getUpgradeToken())) {
         state = releaseDetached(socket);
+      } else if (state == SocketState.UPGRADING
+          && isWebSocket()
+          && getLeftoverInput() == null
+          && socket.getSocketBufferHandler() instanceof ShrinkableBuffers buffers) {
+        buffers.shrink();
       }
       if (state != SocketState.LONG || isAsync()) {
         incompleteHeadersSocket = null;
@@ -234,6 +243,10 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       }
       socket.setReadTimeout(-1);
       return SocketState.OPEN;
+    }
+
+    private boolean isWebSocket() {
+      return isUpgrade() && "websocket".equalsIgnoreCase(getUpgradeToken().protocol());
     }
 
     private @Nullable HttpConnection connection() {
@@ -289,6 +302,12 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
         connection.readyNanos = System.nanoTime();
       }
       return super.processSocket(socket, event, dispatch);
+    }
+
+    /** TLS needs buffers that hold a whole record. */
+    @Override
+    protected NioChannel createChannel(SocketBufferHandler buffers) {
+      return super.createChannel(isSSLEnabled() ? buffers : new ShrinkableBuffers(buffers));
     }
 
     /** Accepts a new connection, or closes it if it exceeds a limit. */
