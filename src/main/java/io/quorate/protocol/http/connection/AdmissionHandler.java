@@ -3,6 +3,8 @@ package io.quorate.protocol.http.connection;
 import io.quorate.protocol.http.connection.ConnectionBudget.Admission;
 import io.quorate.security.logging.RejectionLog;
 import java.io.IOException;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
 import java.util.function.Function;
 import org.apache.coyote.http11.Http11Processor;
 import org.apache.tomcat.util.net.AbstractEndpoint;
@@ -28,6 +30,9 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
       new RequestScheduler(
           System::nanoTime, Thread.ofVirtual().name("quorate-requests")::start, BATCH_SIZE);
   private final RejectionLog rejectionLog = new RejectionLog();
+
+  /** Connections that hold a request with incomplete headers, oldest first. Guarded by itself. */
+  private final SequencedSet<SocketWrapperBase<NioChannel>> incomplete = new LinkedHashSet<>();
 
   /**
    * @param connections returns null for a closed socket
@@ -64,10 +69,49 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
       return SocketState.CLOSED;
     } finally {
       // A connection keeps its processor while the headers are incomplete.
-      if (!(socket.getCurrentProcessor() instanceof Http11Processor) || socket.isClosed()) {
+      boolean isIncomplete =
+          socket.getCurrentProcessor() instanceof Http11Processor && !socket.isClosed();
+      if (isIncomplete || !isIdle) {
+        setIncomplete(socket, isIncomplete);
+      }
+      if (!isIncomplete) {
         connection.endRequest();
       }
     }
+  }
+
+  private void setIncomplete(SocketWrapperBase<NioChannel> socket, boolean isIncomplete) {
+    synchronized (incomplete) {
+      if (isIncomplete) {
+        incomplete.add(socket);
+      } else {
+        incomplete.remove(socket);
+      }
+    }
+  }
+
+  /**
+   * Frees the budget of one request, so that clients that send their headers slowly cannot lock out
+   * the others. Returns false if there is no such client.
+   */
+  private boolean closeOldestIncomplete() {
+    SocketWrapperBase<NioChannel> oldest;
+    synchronized (incomplete) {
+      if (incomplete.isEmpty()) {
+        return false;
+      }
+      oldest = incomplete.removeFirst();
+    }
+    if (oldest.getLock().tryLock()) { // otherwise more of the request has just arrived
+      try {
+        if (oldest.getCurrentProcessor() instanceof Http11Processor) {
+          oldest.close();
+        }
+      } finally {
+        oldest.getLock().unlock();
+      }
+    }
+    return true;
   }
 
   /** Waits until the request may start. Otherwise sends a rejection and returns false. */
@@ -89,6 +133,9 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
       }
     }
     Admission admission = connection.tryBeginRequest(RequestPriority.OTHER);
+    while (admission == Admission.FULL && closeOldestIncomplete()) {
+      admission = connection.tryBeginRequest(RequestPriority.OTHER);
+    }
     if (admission != Admission.ADMITTED) {
       admission = connection.tryBeginRequest(priority(socket));
     }
@@ -127,6 +174,7 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
 
   @Override
   public void release(SocketWrapperBase<NioChannel> socket) {
+    setIncomplete(socket, false);
     tomcat.release(socket);
   }
 

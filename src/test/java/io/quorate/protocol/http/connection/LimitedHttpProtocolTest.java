@@ -176,6 +176,48 @@ class LimitedHttpProtocolTest {
     }
   }
 
+  @Test
+  void slowHeadersDoNotLockOutOtherClients() throws Exception {
+    Prerequisite.LINUX.assume(); // elsewhere, only 127.0.0.1 is configured
+    var http = new LimitedHttpProtocol(8 << 20); // fits about 20 requests
+    var connector = new Connector(http);
+    connector.setPort(0);
+    var tomcat = new Tomcat();
+    tomcat.setConnector(connector);
+    tomcat.setBaseDir(directory.toString());
+    tomcat.getHost(); // without applications, so it responds with 404
+    tomcat.start();
+    var sockets = new ArrayList<Socket>();
+    try {
+      for (int lastOctet = 1; lastOctet <= 40; lastOctet++) {
+        InetAddress from = InetAddress.getByName("127.0.0." + lastOctet);
+        sockets.add(
+            new Socket(InetAddress.getByName("127.0.0.1"), connector.getLocalPort(), from, 0));
+      }
+      await().until(() -> http.getConnectionCount() == 41); // the acceptor counts ahead
+      for (int i = 1; i < 40; i++) {
+        sockets.get(i).getOutputStream().write("GET / HTTP/1.1\r\nX: ".getBytes("US-ASCII"));
+        long sent = i;
+        await()
+            .pollInterval(Duration.ofMillis(5))
+            .until(() -> http.requestCount() + 41 - http.getConnectionCount() == sent);
+      }
+      assertThat(read(sockets.get(1))).as("the slowest client").isNegative();
+
+      Socket other = sockets.getFirst();
+      other.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes("US-ASCII"));
+
+      assertThat(new String(other.getInputStream().readAllBytes(), "US-ASCII"))
+          .startsWith("HTTP/1.1 404");
+    } finally {
+      for (Socket socket : sockets) {
+        socket.close();
+      }
+      tomcat.stop();
+      tomcat.destroy();
+    }
+  }
+
   private static Socket connect(WebServer server, int lastOctet) throws IOException {
     Prerequisite.LINUX.assume(); // elsewhere, only 127.0.0.1 is configured
     InetAddress address = InetAddress.getByName("127.0.0." + lastOctet);
