@@ -35,6 +35,7 @@ class LimitsPageTest {
       HTTP connections | protocol/http/connection/ConnectionBudget CONNECTIONS_HEAP_PERCENT CONNECTION_BYTES TLS_CONNECTION_BYTES
       HTTP requests in flight | protocol/http/connection/ConnectionBudget TOTAL_HEAP_PERCENT REQUEST_BYTES HEARTBEAT_RESERVE_DIVISOR
       wait of an HTTP request | protocol/http/connection/RequestScheduler MIN_OVERLOAD_REQUESTS MAX_WAIT_MS
+      new etcd connections | protocol/etcd/AcceptQueue MAX_WAITING
       URI in `Location` | protocol/http/exchange/Response MAX_URI_CHARS
       WebSocket message | protocol/http/watch/WatchSocket MAX_MESSAGE_CHARS
       page of children | protocol/http/znode/ZnodeViews MAX_PAGE_SIZE MAX_PAGE_BYTES

@@ -4,13 +4,16 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.quorate.server.Clock;
 import io.vertx.core.impl.transports.NioTransport;
 import io.vertx.core.transport.Transport;
 import java.net.SocketAddress;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class BoundTransport implements Transport {
   private final Queue<ServerSocketChannel> sockets;
   private final Consumer<Channel> acceptListener;
+  private final Runnable overloadListener;
   private final Queue<Channel> channels = new ConcurrentLinkedQueue<>();
 
   private final NioTransport nio =
@@ -36,14 +40,19 @@ final class BoundTransport implements Transport {
 
   /**
    * @param acceptListener receives each new connection before Vert.x configures it
+   * @param overloadListener called when new connections are delayed
    */
-  BoundTransport(List<ServerSocketChannel> sockets, Consumer<Channel> acceptListener) {
+  BoundTransport(
+      List<ServerSocketChannel> sockets,
+      Consumer<Channel> acceptListener,
+      Runnable overloadListener) {
+    this.overloadListener = overloadListener;
     this.acceptListener = acceptListener;
     this.sockets = new ConcurrentLinkedQueue<>(sockets);
   }
 
   private ServerChannel nextChannel() {
-    var channel = new PreboundChannel(sockets.remove(), acceptListener);
+    var channel = new PreboundChannel(sockets.remove(), acceptListener, overloadListener);
     channel.config().setAutoRead(false);
     channels.add(channel);
     return channel;
@@ -79,21 +88,44 @@ final class BoundTransport implements Transport {
    * bind.
    */
   private static final class PreboundChannel extends NioServerSocketChannel {
+    private static final int MAX_ACCEPTS_PER_READ = 64;
+
     private final Consumer<Channel> acceptListener;
+    private final AcceptQueue<Channel> queue;
     private volatile boolean bindRequested;
 
-    PreboundChannel(ServerSocketChannel socket, Consumer<Channel> acceptListener) {
+    PreboundChannel(
+        ServerSocketChannel socket, Consumer<Channel> acceptListener, Runnable overloadListener) {
       super(socket);
       this.acceptListener = acceptListener;
+      this.queue = new AcceptQueue<>(this::setUp, Clock.SYSTEM::monotonicMs, overloadListener);
+    }
+
+    /** Returns no channel to Netty, because {@link #setUp} passes them on. */
+    @Override
+    protected int doReadMessages(List<Object> accepted) throws Exception {
+      for (int i = 0; i < MAX_ACCEPTS_PER_READ; i++) {
+        SocketChannel socket = javaChannel().accept();
+        if (socket == null) {
+          break;
+        }
+        queue.add(new AcceptedChannel(this, socket));
+      }
+      return 0;
+    }
+
+    /** The timer fires in the round of the channel's event loop that follows its registration. */
+    private void setUp(Channel channel) {
+      acceptListener.accept(channel);
+      pipeline().fireChannelRead(channel);
+      Runnable onSetUp = () -> eventLoop().execute(queue::onSetUp);
+      channel.eventLoop().schedule(onSetUp, 1, TimeUnit.MILLISECONDS);
     }
 
     @Override
-    protected int doReadMessages(List<Object> accepted) throws Exception {
-      int count = super.doReadMessages(accepted);
-      if (count > 0) {
-        acceptListener.accept((Channel) accepted.getLast());
-      }
-      return count;
+    protected void doClose() throws Exception {
+      queue.clear(channel -> channel.unsafe().closeForcibly());
+      super.doClose();
     }
 
     @Override

@@ -185,7 +185,8 @@ public final class EtcdServer implements AutoCloseable {
     var sockets = new ArrayList<>(port.sockets());
     metricsPort.ifPresent(bound -> sockets.addAll(bound.sockets()));
     this.options = options;
-    transport = new BoundTransport(sockets, this::onAccepted);
+    transport =
+        new BoundTransport(sockets, this::onAccepted, dependencies.heartbeatBacklog()::onOverload);
     vertx = Vertx.builder().with(vertxOptions()).withTransport(transport).build();
     PeriodicScheduler scheduler =
         (periodMs, task) -> {

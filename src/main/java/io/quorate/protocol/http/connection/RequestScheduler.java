@@ -1,14 +1,18 @@
 package io.quorate.protocol.http.connection;
 
 import io.quorate.server.expiry.HeartbeatBacklog;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.EnumMap;
 import java.util.List;
-import java.util.PriorityQueue;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts requests by {@link RequestPriority} while the CPUs cannot keep up. Requests then queue
@@ -32,8 +36,9 @@ final class RequestScheduler {
   private final int batchSize;
 
   // Guarded by this.
-  private final PriorityQueue<Waiter> queue =
-      new PriorityQueue<>((first, second) -> Long.signum(first.dueNanos - second.dueNanos));
+  private final Map<RequestPriority, Deque<Waiter>> queues = new EnumMap<>(RequestPriority.class);
+  private int size;
+  private boolean isTurnOfNewest;
   private boolean draining;
 
   /** Whether the next request had waited for {@link #CONGESTION_MS} at the last batch. */
@@ -68,7 +73,8 @@ final class RequestScheduler {
         new Waiter(arrivalNanos, arrivalNanos + priority.yieldNanos, new CompletableFuture<>());
     boolean wasDraining;
     synchronized (this) {
-      queue.add(waiter);
+      queues.computeIfAbsent(priority, key -> new ArrayDeque<>()).add(waiter);
+      size++;
       wasDraining = draining;
       draining = true;
     }
@@ -89,17 +95,44 @@ final class RequestScheduler {
     List<Waiter> batch = new ArrayList<>();
     boolean isLongQueue;
     synchronized (this) {
-      isLongQueue = queue.size() >= MIN_OVERLOAD_REQUESTS;
-      while (batch.size() < batchSize && !queue.isEmpty()) {
-        batch.add(queue.remove());
+      isLongQueue = size >= MIN_OVERLOAD_REQUESTS;
+      Deque<Waiter> next = nextQueue();
+      for (; next != null && batch.size() < batchSize; next = nextQueue()) {
+        batch.add(take(next));
       }
       draining = !batch.isEmpty();
-      congested = !queue.isEmpty() && waitedMs(queue.element().arrivalNanos) >= CONGESTION_MS;
+      congested = next != null && waitedMs(next.element().arrivalNanos) >= CONGESTION_MS;
     }
     for (Waiter waiter : batch) {
       waiter.start.complete(isLongQueue ? startAfter(waitedMs(waiter.arrivalNanos)) : Start.PROMPT);
     }
     return !batch.isEmpty();
+  }
+
+  /** Returns the queue whose oldest request is due first; null if all are empty. */
+  private @Nullable Deque<Waiter> nextQueue() {
+    Deque<Waiter> next = null;
+    for (Deque<Waiter> queue : queues.values()) {
+      if (!queue.isEmpty()
+          && (next == null || queue.element().dueNanos - next.element().dueNanos < 0)) {
+        next = queue;
+      }
+    }
+    return next;
+  }
+
+  /**
+   * Takes the oldest request or, every second time in a late queue, the newest. In FIFO order
+   * alone, every request would start just before its client gives up, and no response would be of
+   * use.
+   */
+  private Waiter take(Deque<Waiter> queue) {
+    size--;
+    boolean takesNewest = isTurnOfNewest;
+    isTurnOfNewest =
+        !takesNewest
+            && waitedMs(queue.element().arrivalNanos) >= HeartbeatBacklog.OVERLOAD_DELAY_MS;
+    return takesNewest ? queue.removeLast() : queue.removeFirst();
   }
 
   private static Start startAfter(long waitedMs) {

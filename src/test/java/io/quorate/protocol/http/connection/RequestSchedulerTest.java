@@ -45,6 +45,18 @@ class RequestSchedulerTest {
     assertThat(started).containsExactly("snapshot", "heartbeat");
   }
 
+  @Test
+  void lateQueueAlternatesBetweenOldestAndNewest() {
+    for (String name : List.of("a", "b", "c", "d")) {
+      enqueue(name, RequestPriority.OTHER);
+    }
+    nowMs += 500;
+
+    tasks.remove().run();
+
+    assertThat(started).containsExactly("a", "d", "b", "c");
+  }
+
   @ParameterizedTest
   @CsvSource({"32, 499, PROMPT", "32, 500, LATE", "32, 5000, TIMED_OUT", "31, 60000, PROMPT"})
   void longQueueMakesRequestsLate(int count, long waitMs, Start expected) {
