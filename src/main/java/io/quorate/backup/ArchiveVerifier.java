@@ -79,9 +79,11 @@ public final class ArchiveVerifier {
   private List<Readable> readAll(List<ArchiveStore> stores) throws IOException {
     var readable = new ArrayList<Readable>();
     ArchiveFile previous = null;
+    boolean hasBackup = false; // changes before a span's first backup are about to expire
     long reachedIndex = Long.MAX_VALUE; // unknown at the start of a span, and after a failure
     for (ArchiveFile file : ArchiveFile.listAll(stores)) {
-      if (previous != null && previous.isInSpanOf(file) && file.name().index() > reachedIndex) {
+      hasBackup &= previous != null && previous.isInSpanOf(file);
+      if (hasBackup && file.name().index() > reachedIndex) {
         problems.add("the changes before " + file + " are missing or truncated");
       }
       int problemCount = problems.size();
@@ -89,15 +91,8 @@ public final class ArchiveVerifier {
       if (part != null) {
         readable.add(part);
       }
-      // Retention can keep a changes file that reaches beyond the backup after it.
-      boolean keepsReach =
-          previous != null
-              && previous.isInSpanOf(file)
-              && file.name().isBackup()
-              && file.name().index() <= reachedIndex;
-      if (!keepsReach) {
-        reachedIndex = part == null || problems.size() > problemCount ? Long.MAX_VALUE : part.index;
-      }
+      reachedIndex = part == null || problems.size() > problemCount ? Long.MAX_VALUE : part.index;
+      hasBackup |= file.name().isBackup();
       previous = file;
     }
     return readable;

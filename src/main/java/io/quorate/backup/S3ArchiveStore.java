@@ -13,6 +13,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -249,7 +250,14 @@ final class S3ArchiveStore implements ArchiveStore {
   @Override
   public void delete(ArchiveFileName file) throws IOException {
     FileParts parts = partsOf(file);
-    deleteAll(parts.all());
+    List<Part> superseded = parts.superseded();
+    deleteAll(superseded);
+    // From the end, so that an interruption leaves a shorter file and not a damaged one.
+    deleteAll(
+        parts.all().stream()
+            .filter(part -> !superseded.contains(part))
+            .sorted(Comparator.comparingLong(Part::begin).reversed())
+            .toList());
     if (!file.isBackup() && parts.hasWholeObject()) {
       deleteAll(partsOf(file).all()); // those that it has hidden
     }

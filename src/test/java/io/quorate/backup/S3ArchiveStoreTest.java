@@ -106,6 +106,19 @@ class S3ArchiveStoreTest {
   }
 
   @Test
+  void interruptedDeletionLeavesAShorterFile() throws IOException {
+    sync(3, 100);
+    bucket.afterChange =
+        () -> {
+          throw new IOException("outage");
+        };
+
+    assertThatThrownBy(() -> store.delete(FILE)).hasMessage("outage");
+
+    assertThat(read()).isEqualTo(Arrays.copyOf(appended.toByteArray(), 200));
+  }
+
+  @Test
   void plainTextDoesNotSurviveEncryptionOnMinio() throws Exception {
     var minio = new SimulatedBucket();
     minio.hidesChildren = true;
