@@ -138,7 +138,7 @@ class SwaggerUiIT extends ConsoleTestBase {
   }
 
   @Test
-  void consoleLinksToFilterablePageThatLinksBack() {
+  void consoleLinksToFilterablePageThatLinksBack() throws Exception {
     open("#overview");
     assertThat(browser.text("document.querySelector('#api').href"))
         .isEqualTo(member.uri("/swagger-ui.html").toString());
@@ -156,7 +156,11 @@ class SwaggerUiIT extends ConsoleTestBase {
     browser.screenshot(Path.of("target/swagger-filter.png"));
   }
 
-  private static void openPage(MemberProcess server) {
+  private static void openPage(MemberProcess server) throws Exception {
+    // A member prepares these on their first request, which is slow on a busy machine.
+    for (String path : List.of("/v3/api-docs", "/swagger-ui/swagger-initializer.js")) {
+      assertThat(send(HttpRequest.newBuilder(server.uri(path))).statusCode()).isEqualTo(200);
+    }
     browser.open(server.uri("/swagger-ui"));
     browser.await("document.querySelector('.opblock')", Duration.ofMinutes(1));
   }

@@ -38,6 +38,8 @@ class ConsoleScriptsTest {
       requests =
           scripts
               .filter(script -> script.toString().endsWith(".js"))
+              // These name paths of the OpenAPI document; Swagger UI adds the server's prefix.
+              .filter(script -> !script.startsWith(SCRIPTS.resolve("swagger")))
               .flatMap(script -> absoluteUrl.matcher(read(script)).results())
               .map(MatchResult::group)
               .toList();
