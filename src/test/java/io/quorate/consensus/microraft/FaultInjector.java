@@ -274,7 +274,7 @@ final class FaultInjector {
   private void deposeUnnoticed(SimMember.SimProcess leader) {
     SimMember learner = learnerOf(leader);
     SimMember companion =
-        learner != null && random.nextBoolean() ? learner : simulation.randomMember();
+        learner != null && random.nextInt(4) > 0 ? learner : simulation.randomMember();
     if (companion == learner) {
       simulation.trace.count(RareBranch.DEPOSED_WITH_LEARNER);
     }
@@ -320,11 +320,12 @@ final class FaultInjector {
   }
 
   /** Requests the addition of the unlisted member as a learner that is never promoted. */
-  void addLearner() {
+  void ensureLearner() {
     int id = Objects.requireNonNull(simulation.unlistedMember).id;
-    ifUp(
-        simulation.leader(),
-        leader -> leader.replicator.addMember(new Member(id, "member" + id + ":1", Role.OBSERVER)));
+    SimMember leader = simulation.leader();
+    if (leader != null && learnerOf(leader.running()) == null) {
+      leader.running().replicator.addMember(new Member(id, "member" + id + ":1", Role.OBSERVER));
+    }
   }
 
   /** Requests the addition of the unlisted member or, once it has joined, its removal. */

@@ -65,6 +65,7 @@ final class ServerScenario implements ServerSetup {
   private final List<Fault> faults = new ArrayList<>(List.of(Fault.CHECKPOINT));
   private final int voterCount;
   private boolean hasSmallHeaps;
+  private boolean hasLearner;
 
   ServerScenario(Simulation simulation, Encryption encryption) {
     this.simulation = simulation;
@@ -124,6 +125,10 @@ final class ServerScenario implements ServerSetup {
     simulation.createMembers(voterCount, pick(0, 0, 0, 1, 2));
     if (faults.contains(Fault.MEMBERSHIP_CHANGE)) {
       simulation.createUnlistedMember();
+    } else if (voterCount == 3 && oneIn(3)) {
+      simulation.createUnlistedMember();
+      hasLearner = true;
+      faults.add(Fault.LEADER_IN_MINORITY);
     }
     simulation.lossRate = pick(0.0, 0.0, 0.01, 0.05);
     simulation.duplicateRate = pick(0.0, 0.0, 0.1);
@@ -184,10 +189,6 @@ final class ServerScenario implements ServerSetup {
       // The format level rises only once every member has started, which may be under load.
       simulation.members.stream().filter(member -> !oneIn(12)).forEach(SimMember::start);
       simulation.runFor(1_500);
-      if (simulation.unlistedMember != null && oneIn(2)) {
-        injector.addLearner();
-        faults.add(Fault.LEADER_IN_MINORITY);
-      }
       if (hasSmallHeaps && oneIn(2)) {
         servers()
             .limit(1)
@@ -238,6 +239,9 @@ final class ServerScenario implements ServerSetup {
   }
 
   private void step() {
+    if (hasLearner) {
+      injector.ensureLearner();
+    }
     if (oneIn(2)) {
       injector.inject(faults.get(random.nextInt(faults.size())));
     }
