@@ -20,6 +20,7 @@ public final class YamlErrors {
         + " at line %d, column %d".formatted(mark.getLine() + 1, mark.getColumn() + 1)
         + (start == null || start.getLine() == mark.getLine()
             ? ""
-            : ", in the element that starts at line " + (start.getLine() + 1));
+            : ", in the element that starts at line " + (start.getLine() + 1))
+        + (String.valueOf(failure.getProblem()).contains("(TAB)") ? "; indent with spaces" : "");
   }
 }

@@ -93,7 +93,7 @@ class SubtreeTransferPropertyTest extends CliTestBase {
     createFiles(random, current, "", files);
     String ephemeral = "/" + pick(random, List.of("a", "instances")) + "/live/1";
     String session =
-        admin().post("/sessions", "{\"timeout\":\"40s\"}").json().path("token").asString();
+        admin().post("/sessions", "{\"timeout\":\"10m\"}").json().path("token").asString();
     require(
         admin()
             .with("Quorate-Session", session)

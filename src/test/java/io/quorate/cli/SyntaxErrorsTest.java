@@ -49,6 +49,12 @@ class SyntaxErrorsTest {
   }
 
   @Test
+  void tabInYamlIsNamed() throws IOException {
+    invalidFileIsNotQuoted(
+        "etcd-config FILE", "name: a\nlog:\n\tx: " + SECRET, "indent with spaces");
+  }
+
+  @Test
   void invalidServerUrlIsQuotedWithoutItsPassword() {
     assertThat(CliTestBase.runAt("ftp://ann:" + SECRET + "@127.0.0.1", "get", "/a").err())
         .contains("ftp://…@127.0.0.1");
