@@ -87,7 +87,6 @@ class SwaggerUiIT extends ConsoleTestBase {
               .forEach(session -> keepAlive(empty, session, heartbeats));
         }
       }
-      browser.open(member.uri("/favicon.svg"));
     }
 
     assertThat(failures).isEmpty();
