@@ -24,6 +24,7 @@ import org.apache.coyote.http11.Http11NioProtocol;
 import org.apache.coyote.http11.Http11Processor;
 import org.apache.tomcat.util.http.MimeHeaders;
 import org.apache.tomcat.util.net.AbstractEndpoint.Handler.SocketState;
+import org.apache.tomcat.util.net.ApplicationBufferHandler;
 import org.apache.tomcat.util.net.NioChannel;
 import org.apache.tomcat.util.net.NioEndpoint;
 import org.apache.tomcat.util.net.SocketBufferHandler;
@@ -199,6 +200,11 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
           && getLeftoverInput() == null
           && socket.getSocketBufferHandler() instanceof ShrinkableBuffers buffers) {
         buffers.shrink();
+      }
+      if (state != SocketState.LONG) {
+        // Tomcat leaves a reference to this processor in the connection, which would keep all its
+        // buffers alive after the processor has been discarded.
+        socket.setAppReadBufHandler(ApplicationBufferHandler.EMPTY);
       }
       if (state != SocketState.LONG || isAsync()) {
         incompleteHeadersSocket = null;

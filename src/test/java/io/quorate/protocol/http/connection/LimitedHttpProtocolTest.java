@@ -7,7 +7,9 @@ import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.security.logging.RejectionLogCapture;
 import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Waits;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
@@ -16,8 +18,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.apache.catalina.connector.Connector;
+import org.apache.catalina.connector.Request;
+import org.apache.catalina.connector.Response;
 import org.apache.catalina.startup.Tomcat;
+import org.apache.catalina.valves.ValveBase;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -146,6 +152,50 @@ class LimitedHttpProtocolTest {
       socket.close();
     }
     return time;
+  }
+
+  /** After a burst, Tomcat discards the requests that exceed its cache. */
+  @Test
+  void idleConnectionDoesNotRetainItsLastRequest() throws Exception {
+    var request = new CompletableFuture<WeakReference<Object>>();
+    var http = new LimitedHttpProtocol();
+    http.setProcessorCache(0);
+    http.setKeepAliveTimeout(-1);
+    var connector = new Connector(http);
+    connector.setPort(0);
+    var tomcat = new Tomcat();
+    tomcat.setConnector(connector);
+    tomcat.setBaseDir(directory.toString());
+    tomcat
+        .getEngine()
+        .getPipeline()
+        .addValve(
+            new ValveBase() {
+              @Override
+              public void invoke(Request received, Response response) {
+                request.complete(new WeakReference<>(received));
+              }
+            });
+    tomcat.addContext("", null);
+    tomcat.start();
+    try (var idle = new Socket("127.0.0.1", connector.getLocalPort())) {
+      idle.getOutputStream()
+          .write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes("US-ASCII"));
+      assertThat(read(idle)).isEqualTo('H');
+
+      await()
+          .pollInterval(Waits.SLOW_POLL)
+          .until(
+              () -> {
+                System.gc();
+                return request.join().get() == null;
+              });
+
+      assertThat(http.getConnectionCount()).isEqualTo(2); // the acceptor counts ahead
+    } finally {
+      tomcat.stop();
+      tomcat.destroy();
+    }
   }
 
   @Test
