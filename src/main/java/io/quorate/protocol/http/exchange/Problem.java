@@ -91,6 +91,12 @@ public final class Problem extends RuntimeException {
     return markCommitted().atZxid(result.zxid());
   }
 
+  /** Marks this as the rejection of a dry run, which is not in the log and so is audited here. */
+  public Problem markPredicted() {
+    committed = false;
+    return this;
+  }
+
   public boolean isCommitted() {
     return committed;
   }

@@ -23,6 +23,7 @@ import io.quorate.server.rules.InvalidValue;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.Outcome;
+import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyOutcome;
 import io.quorate.state.mvcc.TxnResult;
 import io.quorate.state.tree.Bytes;
@@ -98,11 +99,18 @@ class TransactionController implements TransactionApi {
       KeyOperations.checkSize(joint.keys(), bodyReader.maxDataBytes());
     }
     requireNoLockout(request, target, command);
-    boolean isDryRun = transaction.dryRun();
-    WriteResult writeResult =
-        isDryRun
-            ? submitter.predict(writeContext, stateReader.linearizableState(), command)
-            : submitter.submit(writeContext, command);
+    if (!transaction.dryRun()) {
+      return respond(submitter.submit(writeContext, command), document, false);
+    }
+    try {
+      State state = stateReader.linearizableState();
+      return respond(submitter.predict(writeContext, state, command), document, true);
+    } catch (Problem rejection) {
+      throw rejection.markPredicted();
+    }
+  }
+
+  private Response respond(WriteResult writeResult, JsonNode document, boolean isDryRun) {
     return switch (writeResult.outcome()) {
       case Outcome.MultiResult multi when isDryRun ->
           Response.of(200)

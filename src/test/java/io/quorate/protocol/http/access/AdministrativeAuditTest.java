@@ -29,4 +29,21 @@ class AdministrativeAuditTest {
               "DELETE /cluster/members/9 NONODE");
     }
   }
+
+  @Test
+  void deniedDryRunOfATransactionIsAudited() {
+    var events = new ConcurrentLinkedQueue<AuditLog.Event>();
+    try (WebServer server =
+        WebServer.start(new AuditLog(AuditLevel.WRITES, events::add), RateLimiter.NONE)) {
+      server.http().as("owner:pw").put("/znodes/closed?acl=creator", "");
+
+      server
+          .http()
+          .with("Content-Type", "application/json")
+          .post("/txn", "{\"dryRun\":true,\"then\":[{\"set\":\"/closed\"}]}");
+
+      assertThat(events.stream().map(each -> each.operation() + " " + each.outcome()))
+          .contains("POST /txn NOAUTH");
+    }
+  }
 }
