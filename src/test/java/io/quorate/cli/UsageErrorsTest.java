@@ -7,6 +7,7 @@ import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,7 +19,7 @@ class UsageErrorsTest extends CliTestBase {
     var root = Cli.commandLine(new UnsupportedOfflineCommands(), OutputStream.nullOutputStream());
 
     assertThat(root.getUsageMessage()).contains("To start a member: quorate server");
-    assertThat(root.getSubcommands().get("server").getUsageMessage())
+    assertThat(Objects.requireNonNull(root.getSubcommands().get("server")).getUsageMessage())
         .contains("--data-dir")
         .doesNotContain("--user");
     assertThat(run("start").err()).contains("did you mean server?");
