@@ -128,7 +128,9 @@ final class ServerArguments {
     for (String option : options) {
       if (!option.startsWith("-")) {
         throw new IllegalArgumentException(
-            "server takes only options; write a configuration key as --KEY=VALUE, without a space");
+            option.endsWith(".cfg")
+                ? ZOO_CFG
+                : "server takes only options; write a configuration key as --KEY=VALUE, without a space");
       }
       if (!SPRING_FLAGS.contains(name(option)) && !name(option).matches("--.+\\..+")) {
         throw new IllegalArgumentException(

@@ -57,6 +57,7 @@ class ServerArgumentsTest {
     "--name hunter2 --data-dir d, quorate etcd-config",
     "conf/zoo.cfg, zoo.cfg is not read",
     "server zoo.cfg, zoo.cfg is not read",
+    "server --data-dir d zoo.cfg, zoo.cfg is not read",
     "start zoo.cfg, zoo.cfg is not read",
     "--spring.config.location=zoo.cfg, zoo.cfg is not read"
   })
