@@ -178,6 +178,10 @@ final class QueueApplier {
         break;
       }
       ZPath to = queue.child(ItemQueue.TAKEN).child(path.name());
+      if (context.level() >= FormatLevel.COPIED_RECIPES && findItem(to) != null) {
+        // The item was imported while its original is leased.
+        to = to.parent().child(nextItemName(queue, ItemQueue.priority(path.name())));
+      }
       if (!canInsert(to)) {
         continue;
       }

@@ -65,6 +65,18 @@ class CopiedRecipesTest {
         });
   }
 
+  @Test
+  void itemImportedOverItsLeasedOriginalDoesNotBlockTheQueue() {
+    add(source, MAIL, "first", 0);
+    copy("/shop/mail", target, "/shop/mail");
+    var take = new Command.TakeItems(MAIL, 1, 600_000);
+    target.apply(take);
+
+    copy("/shop/mail", target, "/shop/mail");
+
+    assertThat(((Outcome.MultiResult) target.apply(take)).results()).hasSize(1);
+  }
+
   private static ZPath add(StateMachineFixture cluster, ZPath queue, String data, long delayMs) {
     Outcome outcome = cluster.apply(new Command.AddItem(queue, Bytes.utf8(data), null, 5, delayMs));
     assertThat(outcome).isInstanceOf(Outcome.Created.class);
