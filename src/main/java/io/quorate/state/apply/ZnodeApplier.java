@@ -259,6 +259,9 @@ final class ZnodeApplier {
     if (rejection != null) {
       return rejection;
     }
+    if (!context.isAllowed(Acl.WRITE, path, node)) {
+      return Rejections.noAuth(path, "write");
+    }
     if (node.numChildren() > 0) {
       return Rejected.of(
           ErrorCode.NOTEMPTY,

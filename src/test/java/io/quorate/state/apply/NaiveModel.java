@@ -592,6 +592,9 @@ final class NaiveModel {
       return result;
     }
     validateDelete(path, put.precondition());
+    if (!isAllowed(2, path)) {
+      throw new Rejection(ErrorCode.NOAUTH);
+    }
     if (!children(path).isEmpty()) {
       throw new Rejection(ErrorCode.NOTEMPTY);
     }

@@ -98,6 +98,16 @@ class PutLifetimeHttpTest extends ZnodeTestBase {
   }
 
   @Test
+  void lifetimeDoesNotOpenAReadOnlyZnode() {
+    http().put(target, "kept");
+    setAcl("\"read\"");
+
+    assertThat(http().put(target + "?ttl=1h", "").code()).isEqualTo("NOAUTH");
+
+    assertThat(http().get(target).text()).isEqualTo("kept");
+  }
+
+  @Test
   void preconditionsApplyToTheOldZnode() {
     http().put(target, "kept");
 
