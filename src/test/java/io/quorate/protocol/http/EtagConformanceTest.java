@@ -47,7 +47,10 @@ class EtagConformanceTest extends WebServerTestBase {
           "/queues",
           "/queues?path=/recipes/queue",
           "/counters?path=/recipes/counter",
+          "/counters?path=/recipes/late",
+          "/node?path=/recipes/late",
           "/rules",
+          "/rules?path=/unrelated",
           "/rules?path=/app/a");
 
   private static final String ACL = "{'acl':[{'scheme':'world','id':'anyone','perms':[%s]}]}";
@@ -79,6 +82,8 @@ class EtagConformanceTest extends WebServerTestBase {
           "POST /queues/recipes/queue first",
           "POST /queues/recipes/queue second",
           "POST /queues/recipes/queue?take=1 ",
+          "PUT /rules?path=/unrelated {'rules':[{'keepVersions':2}]}",
+          "PUT /znodes/recipes/late 1",
           "POST /txn {'then':[{'add':'/recipes/counter','amount':1}]}");
 
   @Test

@@ -18,6 +18,9 @@ public final class ConditionalHeaders {
   private static final Pattern QUOTED = Pattern.compile("(?:W/)?\"(.*)\"");
   private static final Pattern CODING_SUFFIX = Pattern.compile("--?(gzip|br|zstd|deflate)$");
 
+  /** The ETag of a resource that does not exist. */
+  public static final String ABSENT_ETAG = "0x0";
+
   /** Separates the ETag of a znode's data from a suffix that covers the rest of a view. */
   public static final char VIEW_SEPARATOR = '.';
 
@@ -143,6 +146,11 @@ public final class ConditionalHeaders {
     if (!value.equals("*") && !parseEtags(value).contains(etag)) {
       throw new Problem(412, "BADVERSION", "the znode has changed: its ETag is \"" + etag + "\"");
     }
+  }
+
+  /** Adds to a 404 the ETag with which a long poll can wait for the resource's creation. */
+  public static Problem absent(Problem notFound) {
+    return notFound.header("ETag", '"' + ABSENT_ETAG + '"');
   }
 
   public static boolean hasHeader(HttpServletRequest request, String header) {

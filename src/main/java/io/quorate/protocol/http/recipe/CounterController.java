@@ -1,9 +1,9 @@
 package io.quorate.protocol.http.recipe;
 
+import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
-import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
@@ -73,7 +73,7 @@ class CounterController implements CounterApi {
   private static LockRequests.View<CounterValue> view(State state, ZPath path) {
     Znode node = state.find(path);
     if (node == null) {
-      throw Problems.noNode(path).atZxid(state.zxid());
+      return LockRequests.View.of(new CounterValue(0), ConditionalHeaders.ABSENT_ETAG);
     }
     return LockRequests.View.of(new CounterValue(parseValue(path, node)), Json.hex(node.mzxid()));
   }

@@ -271,7 +271,8 @@ final class LockRequests {
   /**
    * A lazily built JSON view of a recipe's znode.
    *
-   * @param etag changes whenever the document changes
+   * @param etag changes whenever the document changes; {@link ConditionalHeaders#ABSENT_ETAG} for a
+   *     404
    * @param dataBytes size of the data in the document
    */
   record View<T>(String etag, long dataBytes, Supplier<T> document) {
@@ -324,10 +325,13 @@ final class LockRequests {
       Function<State, View<?>> view) {
     requireRead(caller, path, state);
     View<?> current = buildView(path, state, view);
+    boolean isCached = ConditionalHeaders.isCached(request, current.etag);
+    if (current.etag.equals(ConditionalHeaders.ABSENT_ETAG)
+        && !(isCached && LongPoll.pollSeconds(request).isPresent())) {
+      throw ConditionalHeaders.absent(Problems.noNode(path)).atZxid(state.zxid());
+    }
     Response response =
-        ConditionalHeaders.isCached(request, current.etag)
-            ? Response.of(304)
-            : Response.of(200).json(current.dataBytes, current.document);
+        isCached ? Response.of(304) : Response.of(200).json(current.dataBytes, current.document);
     return response.etag(current.etag).zxid(state.zxid());
   }
 

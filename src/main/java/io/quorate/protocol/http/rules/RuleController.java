@@ -204,11 +204,10 @@ class RuleController implements RuleApi {
     HttpCaller caller = httpAuthenticator.authenticate(request);
     stateReader.state(request, target);
     Predicate<State> hasChanged =
-        state -> {
-          List<RuleSet> sets = visibleSets(scope, caller, state);
-          return scope != null && sets.isEmpty()
-              || !ConditionalHeaders.isCached(request, etag(scope, sets));
-        };
+        state ->
+            scope != null && !new RuleAccess(state, caller.identities()).maySee(scope)
+                || !ConditionalHeaders.isCached(
+                    request, etag(scope, visibleSets(scope, caller, state)));
     // The ACL of any znode can decide whether the caller sees a rule.
     State state = longPoll.awaitState(ZPath.ROOT, LongPoll.ANY_DEPTH, hasChanged, seconds);
     return readRules(request, scope, caller, state).header("Preference-Applied", "wait=" + seconds);
@@ -221,11 +220,15 @@ class RuleController implements RuleApi {
       throw Problems.noAuth("not allowed to read or write " + scope, caller).atZxid(state.zxid());
     }
     List<RuleSet> sets = visibleSets(scope, caller, state);
-    if (scope != null && sets.isEmpty()) {
-      throw new Problem(404, "NONODE", "there are no rules at " + scope).atZxid(state.zxid());
-    }
     String etag = etag(scope, sets);
-    if (ConditionalHeaders.isCached(request, etag)) {
+    boolean isCached = ConditionalHeaders.isCached(request, etag);
+    if (scope != null
+        && sets.isEmpty()
+        && !(isCached && LongPoll.pollSeconds(request).isPresent())) {
+      throw ConditionalHeaders.absent(new Problem(404, "NONODE", "there are no rules at " + scope))
+          .atZxid(state.zxid());
+    }
+    if (isCached) {
       return Response.of(304).zxid(state.zxid()).etag(etag);
     }
     Response response = Response.of(200).zxid(state.zxid()).etag(etag);
@@ -248,7 +251,7 @@ class RuleController implements RuleApi {
 
   private static String etag(@Nullable RuleScope scope, List<RuleSet> sets) {
     if (scope != null) {
-      return sets.getFirst().etag();
+      return sets.isEmpty() ? ConditionalHeaders.ABSENT_ETAG : sets.getFirst().etag();
     }
     var hash = new EtagHash();
     sets.forEach(set -> hash.add(set.version()));

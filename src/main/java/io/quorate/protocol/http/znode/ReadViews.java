@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.znode;
 
+import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.LargeResponseLimiter;
@@ -17,9 +18,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Lookups in a {@link ReadView} that throw an HTTP {@link Problem} on failure. */
 final class ReadViews {
-  /** The ETag of a znode that does not exist. */
-  static final String ABSENT_ETAG = "0x0";
-
   private ReadViews() {}
 
   /**
@@ -141,7 +139,7 @@ final class ReadViews {
   static Znode require(ReadView view, ZPath path) {
     Znode node = view.tree().find(path);
     if (node == null) {
-      throw Problems.noNode(path).header("ETag", '"' + ABSENT_ETAG + '"').atZxid(view.zxid());
+      throw ConditionalHeaders.absent(Problems.noNode(path)).atZxid(view.zxid());
     }
     return node;
   }

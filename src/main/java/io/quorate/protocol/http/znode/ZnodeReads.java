@@ -151,7 +151,7 @@ final class ZnodeReads {
         return historyEtag(history(state));
       }
       Znode node = state.find(path);
-      return node == null ? ReadViews.ABSENT_ETAG : etag(ReadView.of(state), node);
+      return node == null ? ConditionalHeaders.ABSENT_ETAG : etag(ReadView.of(state), node);
     }
 
     private String etag(ReadView readView, Znode node) {
@@ -219,7 +219,7 @@ final class ZnodeReads {
     /** Like {@link #respond}, but returns 304 for a znode that still does not exist. */
     Response respondAfterWait(State state) {
       return state.find(path) == null && !view.equals("history") && !hasChanged(state)
-          ? Response.of(304).etag(ReadViews.ABSENT_ETAG).zxid(state.zxid())
+          ? Response.of(304).etag(ConditionalHeaders.ABSENT_ETAG).zxid(state.zxid())
           : respond(state);
     }
 
