@@ -17,6 +17,7 @@ import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -110,7 +111,8 @@ public final class MirrorFollower implements SmartLifecycle {
       if (Thread.currentThread().isInterrupted()) {
         return 0;
       }
-      String reason = String.valueOf(Failures.causeOf(e).getMessage());
+      Throwable cause = Failures.causeOf(e);
+      String reason = Objects.requireNonNullElse(cause.getMessage(), cause.toString());
       LOG.warn("Mirror replication failed and will be retried: reason={}", reason);
       progress.setProblem(reason);
       return RETRY_BACKOFF_MS;

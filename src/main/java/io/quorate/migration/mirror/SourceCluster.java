@@ -8,6 +8,7 @@ import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.ZPath;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -277,6 +278,8 @@ final class SourceCluster implements Source {
   private HttpResponse<InputStream> send(HttpRequest request) throws IOException {
     try {
       return client.send(request, HttpResponse.BodyHandlers.ofInputStream());
+    } catch (ConnectException e) { // it has no message
+      throw new IOException("cannot connect to the source at " + from, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);

@@ -178,6 +178,20 @@ class MirrorHttpTest {
     assertThat(promoted.json().path("missing").isNull()).as(promoted.toString()).isTrue();
   }
 
+  @Test
+  void stoppedSourceIsNamedInTheProblem() {
+    source.http().put("/znodes/app/a?parents=true", "1");
+    assertThat(startMirror("/", "/").status()).isEqualTo(202);
+    awaitText("/znodes/app/a", "1");
+
+    source.close();
+    source = WebServer.start();
+
+    await("the problem is reported")
+        .pollInterval(Waits.SLOW_POLL)
+        .until(() -> problem().contains("cannot connect to the source at http://"));
+  }
+
   private String problem() {
     return standby.http().get("/mirror").json().path("problem").asString("");
   }
