@@ -126,6 +126,12 @@ final class DirectoryArchiveStore implements ArchiveStore {
     var sizes = new TreeMap<ArchiveFileName, Long>();
     for (Path path : files()) {
       ArchiveFileName file = ArchiveFileName.parse(path.getFileName().toString()).orElse(null);
+      if (file != null && Files.isDirectory(path)) {
+        throw new IOException(
+            directory
+                + " is a copy of a bucket, whose layout differs from a directory's; upload it to a"
+                + " bucket, and pass that s3:// URL");
+      }
       try {
         if (file != null) {
           sizes.put(file, Files.size(path));

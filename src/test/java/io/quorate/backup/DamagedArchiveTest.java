@@ -63,6 +63,19 @@ class DamagedArchiveTest {
     return ArchiveVerifier.verify(member.archive, member.encryption);
   }
 
+  @Test
+  void downloadedBucketNamesTheRemedy() throws Exception {
+    try (ArchivedMember member = member(1, false)) {
+      write(member, 3);
+      Path changes = files(member, ".changes").getLast();
+      Path part = Files.move(changes, dir.resolve("part"));
+      Files.move(part, Files.createDirectory(changes).resolve("1-0-" + Files.size(part)));
+
+      assertThatThrownBy(() -> member.restore(RecoveryTarget.NEWEST))
+          .hasMessageContaining("is a copy of a bucket");
+    }
+  }
+
   private static RecoveryTarget time(long timeMs) {
     return new RecoveryTarget(Long.MAX_VALUE, timeMs);
   }
