@@ -53,8 +53,9 @@ class ListingHttpTest extends ZnodeTestBase {
             "ephemeralOwner",
             "dataLength",
             "numChildren",
-            "pzxid");
-    assertThat(response.has("ETag")).isFalse();
+            "pzxid",
+            "mode");
+    assertThat(response.has("ETag")).isTrue();
   }
 
   @Test
@@ -120,7 +121,7 @@ class ListingHttpTest extends ZnodeTestBase {
     assertThat(child.path("name").asString()).isEqualTo("a");
     assertThat(child.path("data").asString()).isEqualTo("one");
     assertThat(child.path("stat").path("version").asInt()).isZero();
-    assertThat(response.has("ETag")).isFalse();
+    assertThat(response.has("ETag")).isTrue();
     assertThat(http().get(target + "?view=children&include=all").status()).isEqualTo(400);
     assertThat(http().get(target + "?view=children&limit=0").status()).isEqualTo(400);
   }
