@@ -75,6 +75,15 @@ class SlowMemberTest extends SimulatedClusterTestBase {
     assertThat(slow.bytesReceived).isLessThan((SNAPSHOT_BYTES + 200L * ENTRY_BYTES) * 11 / 10);
   }
 
+  /** Some schedules pause the observer's log, or delay the Hello of its source the most. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 6, 9})
+  void observerOnSlowLinkReceivesEachEntryOnce(long seed) {
+    simulation.random.setSeed(seed);
+
+    memberOnSlowLinkCatchesUpWithOneSnapshot(4);
+  }
+
   @Test
   void leaderRestartsFromCheckpointTakenWhileLogIsPinned() {
     SimMember slow = startSlowTransfer();

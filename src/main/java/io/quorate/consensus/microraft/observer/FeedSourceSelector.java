@@ -90,6 +90,9 @@ final class FeedSourceSelector {
     if (sourceId != NONE && now - selectedNanos < MIN_SWITCH_INTERVAL_NANOS) {
       return false;
     }
+    if (sourceId != NONE && peers.recentHello().stream().noneMatch(this::isSource)) {
+      return false; // it still sends entries, and on a slow link its Hello waits behind them
+    }
     boolean isCatchingUp =
         sourceId != NONE
             && sourceId == snapshotSourceId
@@ -107,7 +110,11 @@ final class FeedSourceSelector {
   private boolean isPartitionedWithSource() {
     List<PeerFrame.Hello> reachable = peers.recentHello();
     return reachable.stream().noneMatch(FeedSourceSelector::isVoter)
-        && reachable.stream().anyMatch(peer -> peer.self().id() == sourceId);
+        && reachable.stream().anyMatch(this::isSource);
+  }
+
+  private boolean isSource(PeerFrame.Hello peer) {
+    return peer.self().id() == sourceId;
   }
 
   private int bestSource(int preferredId) {

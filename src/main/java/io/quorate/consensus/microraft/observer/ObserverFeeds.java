@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ObserverFeeds {
   private static final Logger LOG = LoggerFactory.getLogger(ObserverFeeds.class);
-  private static final int WINDOW_BYTES = 4 << 20;
+  static final int WINDOW_BYTES = 4 << 20;
   private static final int FRAME_BYTES = 512 << 10;
 
   /** Minimum interval between two sends, so that entries are batched under load. */

@@ -26,7 +26,9 @@ import io.quorate.consensus.microraft.store.SnapshotFiles;
 import io.quorate.consensus.transport.Transport;
 import io.quorate.consensus.wal.Disk;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -73,6 +75,14 @@ public final class ObserverMember extends Participant {
   private final FeedSourceSelector sourceSelector;
   private final PendingLeaderRequests<ProposalResult> proposals;
   private final MembershipRequests membershipRequests;
+
+  /**
+   * Frames that wait while the log accepts no entries, up to one window. Dropping one would make
+   * the source resend everything behind it, which a slow link never makes up for.
+   */
+  private final Queue<PeerFrame.Feed> unappended = new ArrayDeque<>();
+
+  private long unappendedBytes;
   private int unacknowledgedBytes;
   private long lastAckNanos;
   private long lastResendRequestNanos;
@@ -181,6 +191,7 @@ public final class ObserverMember extends Participant {
           }
           if (identity.hasJoinedCluster()) {
             log.tick(now);
+            appendReceived();
           }
           cachedView = peers.membershipView(log.appliedIndex(), log.appliedIndex());
           noLeaderMonitor
@@ -307,9 +318,23 @@ public final class ObserverMember extends Participant {
       sourceSelector.recordContact();
     }
     updateLeadership(new Leadership(feed.term(), feed.leaderId(), false));
-    if (!log.canAppend()) {
-      return;
+    boolean isUseful = !feed.entries().isEmpty() || (unappended.isEmpty() && log.canAppend());
+    if (isUseful && unappendedBytes < ObserverFeeds.WINDOW_BYTES) {
+      unappended.add(feed);
+      unappendedBytes += PeerFrameCodec.sizeOf(feed.entries());
     }
+    appendReceived();
+  }
+
+  private void appendReceived() {
+    while (!unappended.isEmpty() && log.canAppend() && !log.isRemoved()) {
+      PeerFrame.Feed feed = unappended.remove();
+      unappendedBytes -= PeerFrameCodec.sizeOf(feed.entries());
+      append(feed);
+    }
+  }
+
+  private void append(PeerFrame.Feed feed) {
     if (feed.afterIndex() > log.appliedIndex()) {
       if (log.appliedIndex() != lastGapIndex
           || thread.nanoTime() - lastResendRequestNanos >= RESEND_REQUEST_INTERVAL_NANOS) {
