@@ -9,15 +9,20 @@ import io.quorate.protocol.http.exchange.IdempotencyKeys;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
+import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.DryRun;
 import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.Submission.IdempotencyKey;
+import io.quorate.state.tree.Lifetime;
+import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -111,6 +116,22 @@ public final class CommandSubmitter {
         await(DryRun.predict(unrecorded.submission(command), state, coordinator.validator())),
         options,
         command);
+  }
+
+  /**
+   * Until an upgrade is finalized, a put that leaves no existing znode with another lifetime is
+   * submitted as a command that older members know. Any other is rejected as unsupported.
+   */
+  public Command.LifetimeScope scopeOfNamedLifetime(ZPath path, Lifetime lifetime) {
+    if (coordinator.state().level() >= FormatLevel.PUT_LIFETIME) {
+      return Command.LifetimeScope.ANY_ZNODE;
+    }
+    State state = await(coordinator.read(Consistency.LINEARIZABLE));
+    Znode node = state.find(path);
+    return state.level() < FormatLevel.PUT_LIFETIME
+            && (node == null || node.lifetime().equals(lifetime))
+        ? Command.LifetimeScope.NEW_ZNODE
+        : Command.LifetimeScope.ANY_ZNODE;
   }
 
   private static WriteResult unlessRejected(

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.znode;
 
+import io.quorate.protocol.http.access.DefaultAcls;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.HttpCaller;

@@ -3,6 +3,7 @@ package io.quorate.protocol.http.znode;
 import static io.quorate.protocol.http.exchange.RequestTarget.path;
 import static java.util.Objects.requireNonNullElse;
 
+import io.quorate.protocol.http.access.DefaultAcls;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;

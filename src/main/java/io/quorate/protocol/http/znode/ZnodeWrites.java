@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.znode;
 
+import io.quorate.protocol.http.access.DefaultAcls;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.ContentTypes;
@@ -17,11 +18,9 @@ import io.quorate.protocol.http.handler.LockoutGuard;
 import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Written;
-import io.quorate.server.Coordinator;
 import io.quorate.server.WriteResult;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
@@ -49,7 +48,6 @@ final class ZnodeWrites {
   private final CommandSubmitter submitter;
   private final DefaultAcls defaultAcls;
   private final LockoutGuard lockoutGuard;
-  private final Coordinator coordinator;
 
   ZnodeWrites(
       HttpAuthenticator httpAuthenticator,
@@ -57,9 +55,7 @@ final class ZnodeWrites {
       StateReader stateReader,
       CommandSubmitter submitter,
       DefaultAcls defaultAcls,
-      LockoutGuard lockoutGuard,
-      Coordinator coordinator) {
-    this.coordinator = coordinator;
+      LockoutGuard lockoutGuard) {
     this.httpAuthenticator = httpAuthenticator;
     this.bodyReader = bodyReader;
     this.stateReader = stateReader;
@@ -95,24 +91,8 @@ final class ZnodeWrites {
             target.parameter("mode") == null && createOptions.ttl == null
                     || expected instanceof Precondition.Absent
                 ? Command.LifetimeScope.NEW_ZNODE
-                : scopeOfNamedLifetime(path, lifetime));
+                : submitter.scopeOfNamedLifetime(path, lifetime));
     return writeResponse(submitter.submit(writeContext, put));
-  }
-
-  /**
-   * Until an upgrade is finalized, a put that leaves no existing znode with another lifetime is
-   * submitted as a command that older members know. Any other is rejected as unsupported.
-   */
-  private Command.LifetimeScope scopeOfNamedLifetime(ZPath path, Lifetime lifetime) {
-    if (coordinator.state().level() >= FormatLevel.PUT_LIFETIME) {
-      return Command.LifetimeScope.ANY_ZNODE;
-    }
-    State state = stateReader.linearizableState();
-    Znode node = state.find(path);
-    return state.level() < FormatLevel.PUT_LIFETIME
-            && (node == null || node.lifetime().equals(lifetime))
-        ? Command.LifetimeScope.NEW_ZNODE
-        : Command.LifetimeScope.ANY_ZNODE;
   }
 
   /**

@@ -1,4 +1,4 @@
-package io.quorate.protocol.http.znode;
+package io.quorate.protocol.http.access;
 
 import io.quorate.config.HttpConfiguration.DefaultAcl;
 import io.quorate.config.MemberConfiguration;
@@ -15,7 +15,7 @@ import org.springframework.stereotype.Component;
  * authenticated client owns the znodes that it creates, including missing parents.
  */
 @Component
-final class DefaultAcls {
+public final class DefaultAcls {
   private final boolean creatorOwns;
 
   DefaultAcls(MemberConfiguration configuration) {
@@ -27,7 +27,7 @@ final class DefaultAcls {
    *
    * @param requested an ACL as JSON, or {@code creator}; null for the default
    */
-  Acl of(@Nullable String requested, HttpCaller caller) {
+  public Acl of(@Nullable String requested, HttpCaller caller) {
     if (requested == null) {
       return defaultFor(caller);
     }
@@ -37,11 +37,11 @@ final class DefaultAcls {
   }
 
   /** Returns the ACL for a request that specifies none. */
-  Acl defaultFor(HttpCaller caller) {
+  public Acl defaultFor(HttpCaller caller) {
     return usesCreatorAcl(caller) ? Acl.CREATOR : Acl.OPEN;
   }
 
-  Command.Parents parents(boolean createMissing, HttpCaller caller) {
+  public Command.Parents parents(boolean createMissing, HttpCaller caller) {
     if (!createMissing) {
       return Command.Parents.REQUIRED;
     }
