@@ -58,6 +58,7 @@ nav:
       - Watches: docs/using/watches.md
       - Sessions: docs/using/sessions.md
       - Locks and queues: docs/using/locks.md
+      - Service discovery: docs/using/services.md
       - Rules: docs/using/rules.md
       - SQL queries: docs/using/queries.md
       - Command line: docs/using/command-line.md

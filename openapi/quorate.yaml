@@ -30,6 +30,8 @@ tags:
   description: "Exclusive locks, shared locks and semaphores, with fencing tokens."
 - name: groups
   description: Group membership and leader election.
+- name: services
+  description: "Service discovery: register, drain and look up instances."
 - name: queues
   description: Work queues that lease each item to one worker at a time.
 - name: counters
@@ -3488,6 +3490,773 @@ paths:
           $ref: "#/components/responses/Conflict"
         "410":
           $ref: "#/components/responses/Gone"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+  /services/{name}/{id}:
+    get:
+      tags:
+      - services
+      summary: Get an instance
+      operationId: readInstance
+      parameters:
+      - name: name
+        in: path
+        description: Name of the service.
+        required: true
+        schema:
+          type: string
+        example: shop
+      - name: id
+        in: path
+        description: ID of the instance.
+        required: true
+        schema:
+          type: string
+        example: shop-1
+      - name: If-None-Match
+        in: header
+        description: ETags that the client has cached. Returns 304 if one of them
+          is current.
+        schema:
+          type: string
+      - name: Prefer
+        in: header
+        description: "Long polling, with If-None-Match: wait=30 waits up to 30 seconds\
+          \ for a change. The maximum is 60."
+        schema:
+          type: string
+      - name: consistency
+        in: query
+        description: "Read consistency. linearizable (default): reflects every write\
+          \ acknowledged before the request. session: at least as recent as Quorate-Min-Zxid.\
+          \ local: this member's current state, which may be stale."
+        schema:
+          type: string
+          enum:
+          - linearizable
+          - session
+          - local
+      - name: Quorate-Min-Zxid
+        in: header
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
+        schema:
+          type: string
+      - name: Quorate-Max-Staleness
+        in: header
+        description: "With consistency=local or session: the maximum staleness, such\
+          \ as 2s. Returns 503 if this member's data may be older."
+        schema:
+          type: string
+      responses:
+        "200":
+          description: "The instance, enabled or drained."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ServiceInstance"
+              examples:
+                instance:
+                  description: instance
+                  value:
+                    id: shop-1
+                    address: 10.0.0.7
+                    port: 8080
+                    secure: false
+                    metadata:
+                      zone: a
+                    enabled: true
+                    registeredMs: 1767225600000
+        "304":
+          description: "Not modified: the ETag matches If-None-Match."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+    put:
+      tags:
+      - services
+      summary: Register or replace an instance
+      description: "The instance belongs to the session in Quorate-Session, or with\
+        \ ttl to a new session. With neither, it stays until it is deleted."
+      operationId: registerInstance
+      parameters:
+      - name: acl
+        in: query
+        description: "ACL of a new instance, as for PUT /znodes."
+        schema:
+          type: string
+      - name: name
+        in: path
+        description: Name of the service.
+        required: true
+        schema:
+          type: string
+        example: shop
+      - name: id
+        in: path
+        description: ID of the instance.
+        required: true
+        schema:
+          type: string
+        example: shop-1
+      - name: If-Match
+        in: header
+        description: "Expected ETags: the instance must have one of them. * matches\
+          \ any."
+        schema:
+          type: string
+      - name: Idempotency-Key
+        in: header
+        description: "Makes retries safe: a request that is retried with the same\
+          \ key is applied once, and the original response is replayed."
+        schema:
+          type: string
+      - name: Quorate-Holding
+        in: header
+        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
+          \ The write fails with 412 FENCED unless the lock is still held when the\
+          \ write is applied."
+        schema:
+          type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/InstanceRequest"
+            examples:
+              instance:
+                description: instance
+                value:
+                  address: 10.0.0.7
+                  port: 8080
+                  metadata:
+                    zone: a
+        required: true
+      responses:
+        "200":
+          description: The instance replaced one with the same ID.
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Idempotency-Replayed:
+              $ref: "#/components/headers/Idempotency-Replayed"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RegisteredInstance"
+              examples:
+                registered:
+                  description: registered
+                  value:
+                    name: shop
+                    path: /services/shop/shop-1
+                    id: shop-1
+                    address: 10.0.0.7
+                    port: 8080
+                    secure: false
+                    metadata:
+                      zone: a
+                    enabled: true
+                    registeredMs: 1767225600000
+        "201":
+          description: The instance was registered.
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Idempotency-Replayed:
+              $ref: "#/components/headers/Idempotency-Replayed"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RegisteredInstance"
+              examples:
+                registered:
+                  description: registered
+                  value:
+                    name: shop
+                    path: /services/shop/shop-1
+                    id: shop-1
+                    address: 10.0.0.7
+                    port: 8080
+                    secure: false
+                    metadata:
+                      zone: a
+                    enabled: true
+                    registeredMs: 1767225600000
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
+        "412":
+          $ref: "#/components/responses/PreconditionFailed"
+        "413":
+          $ref: "#/components/responses/TooLarge"
+        "422":
+          $ref: "#/components/responses/KeyReused"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+    delete:
+      tags:
+      - services
+      summary: Deregister an instance
+      description: "With Quorate-Session, fails with 409 unless that session owns\
+        \ the instance, so that a replaced instance cannot affect its successor."
+      operationId: deregisterInstance
+      parameters:
+      - name: name
+        in: path
+        description: Name of the service.
+        required: true
+        schema:
+          type: string
+        example: shop
+      - name: id
+        in: path
+        description: ID of the instance.
+        required: true
+        schema:
+          type: string
+        example: shop-1
+      - name: If-Match
+        in: header
+        description: "Expected ETags: the instance must have one of them. * matches\
+          \ any."
+        schema:
+          type: string
+      - name: Idempotency-Key
+        in: header
+        description: "Makes retries safe: a request that is retried with the same\
+          \ key is applied once, and the original response is replayed."
+        schema:
+          type: string
+      - name: Quorate-Holding
+        in: header
+        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
+          \ The write fails with 412 FENCED unless the lock is still held when the\
+          \ write is applied."
+        schema:
+          type: string
+      responses:
+        "204":
+          description: The instance was deregistered.
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Idempotency-Replayed:
+              $ref: "#/components/headers/Idempotency-Replayed"
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
+        "412":
+          $ref: "#/components/responses/PreconditionFailed"
+        "422":
+          $ref: "#/components/responses/KeyReused"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+    patch:
+      tags:
+      - services
+      summary: Drain or enable an instance
+      description: "With Quorate-Session, fails with 409 unless that session owns\
+        \ the instance, so that a replaced instance cannot affect its successor."
+      operationId: updateInstance
+      parameters:
+      - name: name
+        in: path
+        description: Name of the service.
+        required: true
+        schema:
+          type: string
+        example: shop
+      - name: id
+        in: path
+        description: ID of the instance.
+        required: true
+        schema:
+          type: string
+        example: shop-1
+      - name: If-Match
+        in: header
+        description: "Expected ETags: the instance must have one of them. * matches\
+          \ any."
+        schema:
+          type: string
+      - name: Idempotency-Key
+        in: header
+        description: "Makes retries safe: a request that is retried with the same\
+          \ key is applied once, and the original response is replayed."
+        schema:
+          type: string
+      - name: Quorate-Holding
+        in: header
+        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
+          \ The write fails with 412 FENCED unless the lock is still held when the\
+          \ write is applied."
+        schema:
+          type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/InstanceChange"
+            examples:
+              drain:
+                description: drain
+                value:
+                  enabled: false
+        required: true
+      responses:
+        "200":
+          description: "The instance, whose lifetime is unchanged."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Idempotency-Replayed:
+              $ref: "#/components/headers/Idempotency-Replayed"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ServiceInstance"
+              examples:
+                instance:
+                  description: instance
+                  value:
+                    id: shop-1
+                    address: 10.0.0.7
+                    port: 8080
+                    secure: false
+                    metadata:
+                      zone: a
+                    enabled: true
+                    registeredMs: 1767225600000
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
+        "412":
+          $ref: "#/components/responses/PreconditionFailed"
+        "413":
+          $ref: "#/components/responses/TooLarge"
+        "422":
+          $ref: "#/components/responses/KeyReused"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+  /services/{name}:
+    get:
+      tags:
+      - services
+      summary: List the instances of a service
+      operationId: readService
+      parameters:
+      - name: name
+        in: path
+        description: Name of the service.
+        required: true
+        schema:
+          type: string
+        example: shop
+      - name: all
+        in: query
+        description: Includes drained instances.
+        schema:
+          type: boolean
+      - name: reveal
+        in: query
+        description: Includes the instances that a rule marks as secret.
+        schema:
+          type: boolean
+      - name: If-None-Match
+        in: header
+        description: ETags that the client has cached. Returns 304 if one of them
+          is current.
+        schema:
+          type: string
+      - name: Prefer
+        in: header
+        description: "Long polling, with If-None-Match: wait=30 waits up to 30 seconds\
+          \ for a change. The maximum is 60."
+        schema:
+          type: string
+      - name: consistency
+        in: query
+        description: "Read consistency. linearizable (default): reflects every write\
+          \ acknowledged before the request. session: at least as recent as Quorate-Min-Zxid.\
+          \ local: this member's current state, which may be stale."
+        schema:
+          type: string
+          enum:
+          - linearizable
+          - session
+          - local
+      - name: Quorate-Min-Zxid
+        in: header
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
+        schema:
+          type: string
+      - name: Quorate-Max-Staleness
+        in: header
+        description: "With consistency=local or session: the maximum staleness, such\
+          \ as 2s. Returns 503 if this member's data may be older."
+        schema:
+          type: string
+      responses:
+        "200":
+          description: "The instances, sorted by ID. An unknown service has none."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Service"
+              examples:
+                service:
+                  description: service
+                  value:
+                    name: shop
+                    path: /services/shop
+                    instances:
+                    - id: shop-1
+                      address: 10.0.0.7
+                      port: 8080
+                      secure: false
+                      metadata:
+                        zone: a
+                      enabled: true
+                      registeredMs: 1767225600000
+                    unreadable: 0
+        "304":
+          description: "Not modified: the ETag matches If-None-Match."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+  /services:
+    get:
+      tags:
+      - services
+      summary: List the services
+      description: "With ?view=prometheus, the same as GET /service-targets."
+      operationId: listServices
+      parameters:
+      - name: reveal
+        in: query
+        description: Includes the instances that a rule marks as secret.
+        schema:
+          type: boolean
+      - name: If-None-Match
+        in: header
+        description: ETags that the client has cached. Returns 304 if one of them
+          is current.
+        schema:
+          type: string
+      - name: Prefer
+        in: header
+        description: "Long polling, with If-None-Match: wait=30 waits up to 30 seconds\
+          \ for a change. The maximum is 60."
+        schema:
+          type: string
+      - name: consistency
+        in: query
+        description: "Read consistency. linearizable (default): reflects every write\
+          \ acknowledged before the request. session: at least as recent as Quorate-Min-Zxid.\
+          \ local: this member's current state, which may be stale."
+        schema:
+          type: string
+          enum:
+          - linearizable
+          - session
+          - local
+      - name: Quorate-Min-Zxid
+        in: header
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
+        schema:
+          type: string
+      - name: Quorate-Max-Staleness
+        in: header
+        description: "With consistency=local or session: the maximum staleness, such\
+          \ as 2s. Returns 503 if this member's data may be older."
+        schema:
+          type: string
+      responses:
+        "200":
+          description: "The services that are not empty, sorted by name."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ServiceList"
+              examples:
+                services:
+                  description: services
+                  value:
+                    path: /services
+                    services:
+                    - name: shop
+                      instances: 2
+                      drained: 0
+                      unreadable: 0
+        "304":
+          description: "Not modified: the ETag matches If-None-Match."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+  /service-targets:
+    get:
+      tags:
+      - services
+      summary: List all instances for Prometheus
+      operationId: listServiceTargets
+      parameters:
+      - name: all
+        in: query
+        description: Includes drained instances.
+        schema:
+          type: boolean
+      - name: reveal
+        in: query
+        description: Includes the instances that a rule marks as secret.
+        schema:
+          type: boolean
+      - name: If-None-Match
+        in: header
+        description: ETags that the client has cached. Returns 304 if one of them
+          is current.
+        schema:
+          type: string
+      - name: Prefer
+        in: header
+        description: "Long polling, with If-None-Match: wait=30 waits up to 30 seconds\
+          \ for a change. The maximum is 60."
+        schema:
+          type: string
+      - name: consistency
+        in: query
+        description: "Read consistency. linearizable (default): reflects every write\
+          \ acknowledged before the request. session: at least as recent as Quorate-Min-Zxid.\
+          \ local: this member's current state, which may be stale."
+        schema:
+          type: string
+          enum:
+          - linearizable
+          - session
+          - local
+      - name: Quorate-Min-Zxid
+        in: header
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
+        schema:
+          type: string
+      - name: Quorate-Max-Staleness
+        in: header
+        description: "With consistency=local or session: the maximum staleness, such\
+          \ as 2s. Returns 503 if this member's data may be older."
+        schema:
+          type: string
+      responses:
+        "200":
+          description: "The instances, in the format of Prometheus' HTTP service discovery."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  $ref: "#/components/schemas/PrometheusTarget"
+              examples:
+                targets:
+                  description: targets
+                  value:
+                  - targets:
+                    - 10.0.0.7:8080
+                    labels:
+                      __meta_quorate_service: shop
+        "304":
+          description: "Not modified: the ETag matches If-None-Match."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+            Preference-Applied:
+              $ref: "#/components/headers/Preference-Applied"
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
         "429":
           $ref: "#/components/responses/TooManyRequests"
         "503":
@@ -8318,6 +9087,40 @@ components:
       required:
       - identities
       - operator
+    InstanceChange:
+      type: object
+      properties:
+        enabled:
+          type: boolean
+      required:
+      - enabled
+    InstanceRequest:
+      type: object
+      properties:
+        address:
+          type: string
+          description: IP address or host name. Defaults to the caller's address.
+        port:
+          type: integer
+          format: int32
+          maximum: 65535
+          minimum: 1
+        secure:
+          type: boolean
+          description: Whether the port uses TLS.
+        metadata:
+          type: object
+          additionalProperties:
+            type: string
+        enabled:
+          type: boolean
+          description: "false registers the instance as drained. Default: true."
+        ttl:
+          type: string
+          description: "Opens a session with this timeout, which owns the instance."
+          example: 15s
+      required:
+      - port
     InvalidValue:
       type: object
       properties:
@@ -9411,6 +10214,17 @@ components:
           description: "With the code INVALIDVALUE: why the value violates its rules."
           items:
             $ref: "#/components/schemas/Violation"
+    PrometheusTarget:
+      type: object
+      properties:
+        targets:
+          type: array
+          items:
+            type: string
+        labels:
+          type: object
+          additionalProperties:
+            type: string
     PromotedMirror:
       type: object
       properties:
@@ -9625,6 +10439,38 @@ components:
           type: number
           format: double
           description: Maximum write latency in ms.
+    RegisteredInstance:
+      type: object
+      properties:
+        name:
+          type: string
+        path:
+          type: string
+          description: The instance's znode.
+        id:
+          type: string
+        address:
+          type: string
+        port:
+          type: integer
+          format: int32
+        secure:
+          type: boolean
+        metadata:
+          type: object
+          additionalProperties:
+            type: string
+        enabled:
+          type: boolean
+        registeredMs:
+          type: integer
+          format: int64
+          description: "When the instance's znode was created, in ms since the epoch."
+        timeoutMs:
+          type: integer
+          format: int32
+        session:
+          $ref: "#/components/schemas/OpenedSession"
     RestoreAnswer:
       type: object
       properties:
@@ -9770,6 +10616,72 @@ components:
             type: string
       required:
       - secret
+    Service:
+      type: object
+      properties:
+        name:
+          type: string
+        path:
+          type: string
+          description: "The service's znode, for a watch. It may not exist yet."
+        instances:
+          type: array
+          items:
+            $ref: "#/components/schemas/ServiceInstance"
+        unreadable:
+          type: integer
+          format: int32
+          description: "Number of child znodes that were skipped: malformed, denied\
+            \ or secret."
+    ServiceInstance:
+      type: object
+      properties:
+        id:
+          type: string
+        address:
+          type: string
+        port:
+          type: integer
+          format: int32
+        secure:
+          type: boolean
+        metadata:
+          type: object
+          additionalProperties:
+            type: string
+        enabled:
+          type: boolean
+        registeredMs:
+          type: integer
+          format: int64
+          description: "When the instance's znode was created, in ms since the epoch."
+    ServiceList:
+      type: object
+      properties:
+        path:
+          type: string
+          description: The parent znode of all services.
+        services:
+          type: array
+          items:
+            $ref: "#/components/schemas/ServiceSummary"
+    ServiceSummary:
+      type: object
+      properties:
+        name:
+          type: string
+        instances:
+          type: integer
+          format: int32
+          description: Number of enabled instances.
+        drained:
+          type: integer
+          format: int32
+        unreadable:
+          type: integer
+          format: int32
+          description: "Number of child znodes that were skipped: malformed, denied\
+            \ or secret."
     Session:
       type: object
       properties:

@@ -9,7 +9,8 @@
 const METHODS = ['put', 'post', 'patch', 'get', 'head', 'delete'];
 const FIRST_ROUTES = ['PUT /znodes', 'GET /znodes', 'DELETE /znodes'];
 /** These come last under their tag, because they need the results of the others, or undo them. */
-const LAST_ROUTES = ['PUT /queue-items/lease', 'DELETE /queues', 'POST /export', 'DELETE /migration'];
+const LAST_ROUTES = ['PATCH /services/{name}/{id}', 'DELETE /services/{name}/{id}',
+  'PUT /queue-items/lease', 'DELETE /queues', 'POST /export', 'DELETE /migration'];
 /** Listed with the other routes for operators. Their published tags name the classes of generated clients. */
 const OPERATOR_ROUTES = ['GET /sessions', 'DELETE /history'];
 

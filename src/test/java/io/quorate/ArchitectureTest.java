@@ -318,6 +318,7 @@ class ArchitectureTest {
     // Netty pipeline under Vert.x, for example to coalesce packets.
     assertConfined(
         "io.netty..",
+        "io.quorate.server.discovery", // parses IP addresses without resolving names
         "io.quorate.protocol.zookeeper..",
         "io.quorate.consensus.transport..",
         "io.quorate.protocol.etcd");
@@ -339,6 +340,7 @@ class ArchitectureTest {
                         .and(DescribedPredicate.not(resideInAnyPackage("..crypto.bcrypt"))))));
     assertConfined(
         "tools.jackson..",
+        "io.quorate.server.discovery",
         "io.quorate.server.rules",
         "io.quorate.query..",
         "io.quorate.protocol.http..",

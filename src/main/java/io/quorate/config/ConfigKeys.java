@@ -207,6 +207,24 @@ public final class ConfigKeys {
           number(1, 10_000_000),
           "Maximum number of rows in a SQL query result (`/query`)");
 
+  static final ConfigKey<String> SERVICES_PATH =
+      define(
+          "quorate.services.path",
+          "/services",
+          ValueFormats.matching(
+              Pattern.compile("(/(?!\\.{1,2}(/|$))[!-~&&[^/]]+)+"),
+              "a znode path",
+              "an ASCII znode path below the root, such as /services"),
+          "Parent znode of all [services](../using/services.md). Use the same value on every member");
+
+  static final ConfigKey<ServicesConfiguration.Format> SERVICES_FORMAT =
+      define(
+          "quorate.services.format",
+          "spring",
+          choice(ServicesConfiguration.Format.class),
+          "JSON that `PUT /services` stores. `spring`: with the payload of Spring Cloud ZooKeeper."
+              + " `curator`: without a payload, for Curator applications that lack Spring's class");
+
   static final ConfigKey<Optional<String>> SUPER_DIGEST =
       define(
           "quorate.super-digest",

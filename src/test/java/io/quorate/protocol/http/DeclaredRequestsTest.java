@@ -28,13 +28,22 @@ class DeclaredRequestsTest extends WebServerTestBase {
   /** The parameters that select another operation, which only an operation's text describes. */
   private static final Map<String, List<String>> SELECTORS =
       Map.of(
-          "read", List.of("view"),
-          "exists", List.of("view"),
-          "put", List.of("view"),
-          "addOrTake", List.of("take"),
-          "lendOrSet", List.of("item"),
-          "policies", List.of("path"),
-          "rules", List.of("path", "prefix", "prefixBase64"));
+          "read",
+          List.of("view"),
+          "exists",
+          List.of("view"),
+          "put",
+          List.of("view"),
+          "listServices",
+          List.of("view"),
+          "addOrTake",
+          List.of("take"),
+          "lendOrSet",
+          List.of("item"),
+          "policies",
+          List.of("path"),
+          "rules",
+          List.of("path", "prefix", "prefixBase64"));
 
   /** The fields that the described body lacks or has in addition, because of a second body type. */
   private static final Map<String, List<String>> OTHER_FORM =
@@ -104,7 +113,7 @@ class DeclaredRequestsTest extends WebServerTestBase {
         client = client.with("Quorate-Session", session.path("token").asString());
         id = session.path("id").asString();
       }
-      String target = path.replace("{id}", id) + "?" + query;
+      String target = path.replace("{name}", "shop").replace("{id}", id) + "?" + query;
       return json == null
           ? client.send(method, target, null)
           : client

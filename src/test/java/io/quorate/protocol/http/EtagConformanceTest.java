@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.zookeeper.data.ACL;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -44,6 +45,11 @@ class EtagConformanceTest extends WebServerTestBase {
           "/groups",
           "/groups?path=/recipes/group",
           "/groups?path=/recipes/group&view=leader",
+          "/services",
+          "/services/shop",
+          "/services/shop?all=true",
+          "/services/shop/one",
+          "/service-targets",
           "/queues",
           "/queues?path=/recipes/queue",
           "/counters?path=/recipes/counter",
@@ -79,6 +85,12 @@ class EtagConformanceTest extends WebServerTestBase {
           "PUT /acl?path=/recipes/lock " + ACL.formatted("'read'"),
           "POST /groups/recipes/group {'id':'a','ttl':'10m'}",
           "POST /groups/recipes/group {'id':'b','ttl':'10m'}",
+          "PUT /services/shop/one {'port':1}",
+          "PUT /services/mail/one {'port':1}",
+          "PATCH /services/shop/one {'enabled':false}",
+          "PUT /znodes/services/shop/two host:2",
+          "PUT /rules?path=/services/shop/two {'rules':[{'secret':true}]}",
+          "DELETE /services/shop/one ",
           "POST /queues/recipes/queue first",
           "POST /queues/recipes/queue second",
           "POST /queues/recipes/queue?take=1 ",
@@ -91,7 +103,8 @@ class EtagConformanceTest extends WebServerTestBase {
     var described = new TreeSet<String>();
     for (var path : http().get("/v3/api-docs").json().path("paths").properties()) {
       if (path.getValue().at("/get/responses/200/headers").has("ETag")) {
-        described.add(path.getKey().replace("/{path}", ""));
+        described.add(
+            path.getKey().replace("/{path}", "").replace("{name}", "shop").replace("{id}", "one"));
       }
     }
 

@@ -106,6 +106,15 @@ class OpenApiConformanceTest {
       client.send("DELETE /sessions/" + id, token);
 
       client.send("GET /groups/group");
+      client.send("PUT /services/shop/a {'port':1,'metadata':{'zone':'a'}}");
+      client.send("PUT /services/shop/a {'port':1,'ttl':'30s'}");
+      client.send("GET /services");
+      client.send("GET /services/shop");
+      client.send("GET /services/shop/a");
+      client.send("GET /service-targets");
+      client.send("PATCH /services/shop/a {'enabled':false}");
+      client.send("DELETE /services/shop/a");
+      client.send("GET /services/shop/a");
       client.send("POST /queues/queue one");
       client.send("POST /queues/queue two");
       client.send("POST /queues/queue three");
@@ -227,6 +236,9 @@ class OpenApiConformanceTest {
       JsonNode paths = api.path("paths");
       if (paths.has(target)) {
         return target;
+      }
+      if (target.startsWith("/services/")) {
+        return target.replace("/shop", "/{name}").replace("/a", "/{id}");
       }
       String resource = target.substring(0, target.indexOf('/', 1));
       return paths.has(resource + "/{id}") ? resource + "/{id}" : resource;

@@ -76,7 +76,8 @@ class OpenApiTest {
         }
       }
 
-      assertThat(prefilled).containsExactly("duration", "format", "from", "name", "path", "who");
+      assertThat(prefilled)
+          .containsExactly("duration", "format", "from", "id", "name", "path", "who");
     }
   }
 

@@ -13,6 +13,7 @@ import io.swagger.v3.oas.models.responses.ApiResponses;
 import java.lang.annotation.Annotation;
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -87,7 +88,7 @@ final class ApiOperations implements GlobalOperationComponentsCustomizer {
 
   private static Parameter parameter(Api.Param param) {
     var schema = new io.swagger.v3.oas.models.media.Schema<Object>(SpecVersion.V31);
-    schema.setTypes(Set.of(param.type()));
+    schema.setTypes(new HashSet<>(Set.of(param.type()))); // springdoc modifies it
     schema.setEnum(param.oneOf().length == 0 ? null : List.of((Object[]) param.oneOf()));
     schema.setMinimum(param.min() == Integer.MIN_VALUE ? null : BigDecimal.valueOf(param.min()));
     schema.setMaximum(param.max() == Integer.MAX_VALUE ? null : BigDecimal.valueOf(param.max()));

@@ -1,6 +1,8 @@
 package io.quorate.protocol.http.exchange;
 
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import tools.jackson.databind.JsonNode;
@@ -85,6 +87,17 @@ public final class JsonFields {
           "\"" + name + "\" must have at most " + maxChars + " characters", maxChars);
     }
     return text;
+  }
+
+  /** Reads an object whose values are strings. It is empty if the field is absent. */
+  static Map<String, String> textMap(JsonNode object, String name) {
+    JsonNode value = object.path(name);
+    if (object.hasNonNull(name) && !value.isObject()) {
+      throw Problem.badArguments("\"" + name + "\" must be a JSON object of strings");
+    }
+    var entries = new LinkedHashMap<String, String>();
+    dropNulls(value).propertyNames().forEach(key -> entries.put(key, text(value, key, "")));
+    return entries;
   }
 
   public static boolean flag(JsonNode object, String name, boolean defaultValue) {

@@ -152,6 +152,9 @@ public final class JsonRecords {
     if (type == boolean.class || type == Boolean.class) {
       return object -> JsonFields.flag(object, name, false);
     }
+    if (type == Map.class) {
+      return object -> JsonFields.textMap(object, name);
+    }
     if (type == Duration.class) {
       return object -> JsonFields.duration(object, name).orElse(null);
     }

@@ -60,7 +60,7 @@ public final class LargeResponseLimiter {
     }
   }
 
-  static boolean isLarge(long dataBytes) {
+  public static boolean isLarge(long dataBytes) {
     return dataBytes >= LARGE_BYTES;
   }
 

@@ -40,6 +40,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -159,6 +160,23 @@ final class LockRequests {
             writeContext,
             await(httpSessions.open(ttl.get(), writeContext.idempotencyKey())));
     return awaitResult(requester, submitFn.apply(requester));
+  }
+
+  /** Opens a session for a blocking write, and closes it again if the write fails. */
+  Response withNewSession(
+      HttpServletRequest request,
+      CommandSubmitter.WriteOptions writeContext,
+      Duration ttl,
+      Function<Requester, Response> write) {
+    Requester requester =
+        requesterFor(
+            request, writeContext, await(httpSessions.open(ttl, writeContext.idempotencyKey())));
+    try {
+      return write.apply(requester);
+    } catch (RuntimeException e) {
+      closeNewSessionLater(requester);
+      throw e;
+    }
   }
 
   private Requester requesterFor(
@@ -301,6 +319,23 @@ final class LockRequests {
    */
   Response read(
       HttpServletRequest request, RequestTarget target, ZPath path, Function<State, View<?>> view) {
+    return read(request, target, path, state -> waitQueueBytes(state, path), view);
+  }
+
+  /**
+   * Serves a read whose view is built under the {@link LargeResponseLimiter}, since 1,000 requests
+   * may long-poll thousands of znodes.
+   */
+  Response read(
+      HttpServletRequest request,
+      RequestTarget target,
+      ZPath path,
+      ToLongFunction<State> estimatedBytes,
+      Function<State, View<?>> builder) {
+    Function<State, View<?>> view =
+        state ->
+            LargeResponseLimiter.runLimited(
+                estimatedBytes.applyAsLong(state), () -> builder.apply(state));
     HttpCaller caller = httpAuthenticator.authenticate(request);
     Optional<Integer> seconds = LongPoll.pollSeconds(request);
     if (seconds.isEmpty()) {
@@ -311,7 +346,7 @@ final class LockRequests {
     Predicate<State> shouldRespond =
         state ->
             !mayRead(caller, path, state)
-                || !ConditionalHeaders.isCached(request, buildView(path, state, view).etag);
+                || !ConditionalHeaders.isCached(request, view.apply(state).etag);
     State state = longPoll.awaitState(path, LongPoll.ANY_DEPTH, shouldRespond, seconds.get());
     return respond(request, caller, path, state, view)
         .header("Preference-Applied", "wait=" + seconds.get());
@@ -324,7 +359,7 @@ final class LockRequests {
       State state,
       Function<State, View<?>> view) {
     requireRead(caller, path, state);
-    View<?> current = buildView(path, state, view);
+    View<?> current = view.apply(state);
     boolean isCached = ConditionalHeaders.isCached(request, current.etag);
     if (current.etag.equals(ConditionalHeaders.ABSENT_ETAG)
         && !(isCached && LongPoll.pollSeconds(request).isPresent())) {
@@ -335,15 +370,9 @@ final class LockRequests {
     return response.etag(current.etag).zxid(state.zxid());
   }
 
-  /**
-   * Builds the view under the {@link LargeResponseLimiter}, since 1,000 requests may long-poll a
-   * wait queue with thousands of lock nodes.
-   */
-  private static View<?> buildView(ZPath path, State state, Function<State, View<?>> view) {
+  private static long waitQueueBytes(State state, ZPath path) {
     Znode node = state.find(path);
-    long estimatedBytes =
-        node == null ? 0 : (long) node.numChildren() * LockNodeDocuments.LOCK_NODE_JSON_BYTES;
-    return LargeResponseLimiter.runLimited(estimatedBytes, () -> view.apply(state));
+    return node == null ? 0 : (long) node.numChildren() * LockNodeDocuments.LOCK_NODE_JSON_BYTES;
   }
 
   static boolean mayRead(HttpCaller caller, ZPath path, State state) {

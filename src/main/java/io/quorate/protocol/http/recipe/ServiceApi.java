@@ -1,0 +1,161 @@
+package io.quorate.protocol.http.recipe;
+
+import io.quorate.protocol.http.access.SecretMasks;
+import io.quorate.protocol.http.description.Api;
+import io.quorate.protocol.http.exchange.Response;
+import io.swagger.v3.oas.annotations.Operation;
+import io.swagger.v3.oas.annotations.enums.ParameterIn;
+import io.swagger.v3.oas.annotations.media.ArraySchema;
+import io.swagger.v3.oas.annotations.media.Content;
+import io.swagger.v3.oas.annotations.media.ExampleObject;
+import io.swagger.v3.oas.annotations.media.Schema;
+import io.swagger.v3.oas.annotations.tags.Tag;
+import jakarta.servlet.http.HttpServletRequest;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import org.springframework.web.bind.annotation.DeleteMapping;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PatchMapping;
+import org.springframework.web.bind.annotation.PutMapping;
+
+/** Routes and OpenAPI description of {@code /services}. */
+@Tag(name = "services")
+interface ServiceApi {
+  String OWNER_ONLY =
+      "With Quorate-Session, fails with 409 unless that session owns the instance, so that a"
+          + " replaced instance cannot affect its successor.";
+
+  @Api.Param(
+      name = "name",
+      in = ParameterIn.PATH,
+      description = "Name of the service.",
+      required = true,
+      example = "shop")
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface ServiceName {}
+
+  @Api.Param(
+      name = "id",
+      in = ParameterIn.PATH,
+      description = "ID of the instance.",
+      required = true,
+      example = "shop-1")
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface InstanceId {}
+
+  @Api.Param(name = "all", description = "Includes drained instances.", type = "boolean")
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface AllInstances {}
+
+  @Api.Param(
+      name = SecretMasks.PARAMETER,
+      description = "Includes the instances that a rule marks as secret.",
+      type = "boolean")
+  @Api.LongPollParams
+  @Api.ConsistencyParams
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface ListingParams {}
+
+  @Api.Param(
+      name = "If-Match",
+      in = ParameterIn.HEADER,
+      description = "Expected ETags: the instance must have one of them. * matches any.")
+  @Api.IdempotencyKey
+  @Api.FencingToken
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface WriteParams {}
+
+  @PutMapping("/services/{name}/{id}")
+  @Operation(
+      operationId = "registerInstance",
+      summary = "Register or replace an instance",
+      description =
+          "The instance belongs to the session in Quorate-Session, or with ttl to a new session."
+              + " With neither, it stays until it is deleted.")
+  @ServiceName
+  @InstanceId
+  @WriteParams
+  @Api.Param(name = "acl", description = "ACL of a new instance, as for PUT /znodes.")
+  @Api.Accepts(json = ServiceSchemas.InstanceRequest.class, required = true)
+  @Api.Returns(
+      status = 201,
+      description = "The instance was registered.",
+      json = ServiceSchemas.RegisteredInstance.class)
+  @Api.Returns(
+      description = "The instance replaced one with the same ID.",
+      json = ServiceSchemas.RegisteredInstance.class)
+  Response register(HttpServletRequest request);
+
+  @PatchMapping("/services/{name}/{id}")
+  @Operation(
+      operationId = "updateInstance",
+      summary = "Drain or enable an instance",
+      description = OWNER_ONLY)
+  @ServiceName
+  @InstanceId
+  @WriteParams
+  @Api.Accepts(json = ServiceSchemas.InstanceChange.class, required = true)
+  @Api.Returns(
+      description = "The instance, whose lifetime is unchanged.",
+      json = ServiceSchemas.Instance.class)
+  Response update(HttpServletRequest request);
+
+  @DeleteMapping("/services/{name}/{id}")
+  @Operation(
+      operationId = "deregisterInstance",
+      summary = "Deregister an instance",
+      description = OWNER_ONLY)
+  @ServiceName
+  @InstanceId
+  @WriteParams
+  @Api.Returns(status = 204, description = "The instance was deregistered.")
+  Response deregister(HttpServletRequest request);
+
+  @GetMapping("/services/{name}/{id}")
+  @Operation(operationId = "readInstance", summary = "Get an instance")
+  @ServiceName
+  @InstanceId
+  @Api.LongPollParams
+  @Api.ConsistencyParams
+  @Api.Returns(
+      description = "The instance, enabled or drained.",
+      json = ServiceSchemas.Instance.class)
+  Response readInstance(HttpServletRequest request);
+
+  @GetMapping("/services/{name}")
+  @Operation(operationId = "readService", summary = "List the instances of a service")
+  @ServiceName
+  @AllInstances
+  @ListingParams
+  @Api.Returns(
+      description = "The instances, sorted by ID. An unknown service has none.",
+      json = ServiceSchemas.Service.class)
+  Response readService(HttpServletRequest request);
+
+  @GetMapping("/services")
+  @Operation(
+      operationId = "listServices",
+      summary = "List the services",
+      description = "With ?view=prometheus, the same as GET /service-targets.")
+  @Api.Variant(name = "view", value = "prometheus", of = "listServiceTargets")
+  @ListingParams
+  @Api.Returns(
+      description = "The services that are not empty, sorted by name.",
+      json = ServiceSchemas.ServiceList.class)
+  Response list(HttpServletRequest request);
+
+  @GetMapping("/service-targets")
+  @Operation(operationId = "listServiceTargets", summary = "List all instances for Prometheus")
+  @AllInstances
+  @ListingParams
+  @Api.Returns(
+      description = "The instances, in the format of Prometheus' HTTP service discovery.",
+      content =
+          @Content(
+              mediaType = Api.JSON,
+              array =
+                  @ArraySchema(
+                      schema = @Schema(implementation = ServiceSchemas.PrometheusTarget.class)),
+              examples = @ExampleObject(name = "targets", value = ServiceSchemas.TARGETS)))
+  Response listTargets(HttpServletRequest request);
+}

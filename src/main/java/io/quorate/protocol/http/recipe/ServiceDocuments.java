@@ -1,0 +1,76 @@
+package io.quorate.protocol.http.recipe;
+
+import io.quorate.server.discovery.ServiceCatalog;
+import io.quorate.server.discovery.ServiceInstance;
+import io.quorate.state.tree.ZPath;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/** Builds the listings of {@code /services}. */
+final class ServiceDocuments {
+  private static final String LABEL = "__meta_quorate_";
+  private static final Pattern INVALID_IN_LABEL = Pattern.compile("\\W");
+
+  private ServiceDocuments() {}
+
+  static ServiceSchemas.Service service(
+      ServiceCatalog catalog, ZPath service, Predicate<ServiceInstance> filter) {
+    List<ZPath> children = catalog.children(service);
+    List<ServiceInstance> instances = catalog.instances(children).toList();
+    return new ServiceSchemas.Service(
+        service.name(),
+        service.toString(),
+        instances.stream().filter(filter).map(ServiceSchemas.Instance::of).toList(),
+        children.size() - instances.size());
+  }
+
+  static ServiceSchemas.ServiceList services(ServiceCatalog catalog, ZPath base) {
+    var summaries = new ArrayList<ServiceSchemas.ServiceSummary>();
+    for (ZPath service : catalog.children(base)) {
+      List<ZPath> children = catalog.children(service);
+      if (!children.isEmpty()) {
+        List<Boolean> states = catalog.instances(children).map(ServiceInstance::enabled).toList();
+        int enabled = Collections.frequency(states, true);
+        summaries.add(
+            new ServiceSchemas.ServiceSummary(
+                service.name(), enabled, states.size() - enabled, children.size() - states.size()));
+      }
+    }
+    return new ServiceSchemas.ServiceList(base.toString(), summaries);
+  }
+
+  static List<ServiceSchemas.PrometheusTarget> targets(
+      ServiceCatalog catalog, ZPath base, Predicate<ServiceInstance> filter) {
+    var targets = new ArrayList<ServiceSchemas.PrometheusTarget>();
+    for (ZPath service : catalog.children(base)) {
+      catalog
+          .instances(catalog.children(service))
+          .filter(filter)
+          .forEach(instance -> targets.add(target(service.name(), instance)));
+    }
+    return targets;
+  }
+
+  private static ServiceSchemas.PrometheusTarget target(String service, ServiceInstance instance) {
+    var labels = new LinkedHashMap<String, String>();
+    labels.put(LABEL + "service", service);
+    labels.put(LABEL + "id", instance.id());
+    labels.put(LABEL + "enabled", Boolean.toString(instance.enabled()));
+    if (instance.secure()) {
+      labels.put("__scheme__", "https");
+    }
+    // One invalid label name would make Prometheus reject the whole response.
+    instance
+        .metadata()
+        .forEach(
+            (name, value) ->
+                labels.put(
+                    LABEL + "metadata_" + INVALID_IN_LABEL.matcher(name).replaceAll("_"), value));
+    return new ServiceSchemas.PrometheusTarget(
+        List.of(instance.host().withPort(instance.port())), labels);
+  }
+}

@@ -1,0 +1,126 @@
+package io.quorate.protocol.http.recipe;
+
+import io.quorate.protocol.http.description.Api;
+import io.quorate.protocol.http.description.ApiSchemas.OpenedSession;
+import io.quorate.server.discovery.ServiceInstance;
+import io.swagger.v3.oas.annotations.media.Schema;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The JSON bodies of {@code /services}. */
+final class ServiceSchemas {
+  static final String TARGETS =
+      "[{\"targets\":[\"10.0.0.7:8080\"],\"labels\":{\"__meta_quorate_service\":\"shop\"}}]";
+
+  private static final String INSTANCE_FIELDS =
+      "\"id\":\"shop-1\",\"address\":\"10.0.0.7\",\"port\":8080,\"secure\":false,"
+          + "\"metadata\":{\"zone\":\"a\"},\"enabled\":true,\"registeredMs\":1767225600000";
+  private static final String REGISTERED =
+      "When the instance's znode was created, in ms since the epoch.";
+  private static final String UNREADABLE =
+      "Number of child znodes that were skipped: malformed, denied or secret.";
+
+  private ServiceSchemas() {}
+
+  @Api.Sample(
+      name = "instance",
+      value = "{\"address\":\"10.0.0.7\",\"port\":8080,\"metadata\":{\"zone\":\"a\"}}")
+  @Schema(name = "InstanceRequest")
+  record InstanceRequest(
+      @Schema(description = "IP address or host name. Defaults to the caller's address.")
+          @Nullable String address,
+      @Schema(minimum = "1", maximum = "65535", requiredMode = Schema.RequiredMode.REQUIRED)
+          @Nullable Integer port,
+      @Schema(description = "Whether the port uses TLS.") boolean secure,
+      Map<String, String> metadata,
+      @Schema(description = "false registers the instance as drained. Default: true.")
+          @Nullable Boolean enabled,
+      @Schema(
+              description = "Opens a session with this timeout, which owns the instance.",
+              example = "15s",
+              implementation = String.class)
+          @Nullable Duration ttl) {}
+
+  @Api.Sample(name = "drain", value = "{\"enabled\":false}")
+  @Schema(name = "InstanceChange")
+  record InstanceChange(
+      @Schema(requiredMode = Schema.RequiredMode.REQUIRED) @Nullable Boolean enabled) {}
+
+  @Api.Sample(
+      name = "registered",
+      value = "{\"name\":\"shop\",\"path\":\"/services/shop/shop-1\"," + INSTANCE_FIELDS + "}")
+  @Schema(name = "RegisteredInstance")
+  record RegisteredInstance(
+      String name,
+      @Schema(description = "The instance's znode.") String path,
+      String id,
+      String address,
+      int port,
+      boolean secure,
+      Map<String, String> metadata,
+      boolean enabled,
+      @Schema(description = REGISTERED) long registeredMs,
+      @Nullable Integer timeoutMs,
+      @Nullable OpenedSession session) {}
+
+  @Api.Sample(name = "instance", value = "{" + INSTANCE_FIELDS + "}")
+  @Schema(name = "ServiceInstance")
+  record Instance(
+      String id,
+      String address,
+      int port,
+      boolean secure,
+      Map<String, String> metadata,
+      boolean enabled,
+      @Schema(description = REGISTERED) long registeredMs) {
+    static Instance of(ServiceInstance instance) {
+      return new Instance(
+          instance.id(),
+          instance.host().text(),
+          instance.port(),
+          instance.secure(),
+          instance.metadata(),
+          instance.enabled(),
+          instance.registeredMs());
+    }
+
+    Instance withEnabled(boolean isEnabled) {
+      return new Instance(id, address, port, secure, metadata, isEnabled, registeredMs);
+    }
+  }
+
+  @Api.Sample(
+      name = "service",
+      value =
+          "{\"name\":\"shop\",\"path\":\"/services/shop\",\"instances\":[{"
+              + INSTANCE_FIELDS
+              + "}],\"unreadable\":0}")
+  @Schema(name = "Service")
+  record Service(
+      String name,
+      @Schema(description = "The service's znode, for a watch. It may not exist yet.") String path,
+      List<Instance> instances,
+      @Schema(description = UNREADABLE) int unreadable) {}
+
+  @Schema(name = "ServiceSummary")
+  record ServiceSummary(
+      String name,
+      @Schema(description = "Number of enabled instances.") int instances,
+      int drained,
+      @Schema(description = UNREADABLE) int unreadable) {}
+
+  @Api.Sample(
+      name = "services",
+      value =
+          "{\"path\":\"/services\",\"services\":[{\"name\":\"shop\",\"instances\":2,"
+              + "\"drained\":0,\"unreadable\":0}]}")
+  @Schema(name = "ServiceList")
+  record ServiceList(
+      @Schema(description = "The parent znode of all services.") String path,
+      List<ServiceSummary> services) {}
+
+  @Schema(name = "PrometheusTarget")
+  record PrometheusTarget(List<String> targets, Map<String, String> labels) {}
+}

@@ -1,0 +1,163 @@
+package io.quorate.server.discovery;
+
+import io.quorate.config.ServicesConfiguration;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Znode;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.MissingNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Reads and writes the data of an instance's znode: the JSON of Curator's {@code ServiceInstance},
+ * as Spring Cloud ZooKeeper uses it. Also reads a plain {@code host:port}. Thread-safe.
+ */
+public final class InstanceCodec {
+  /** The metadata entry by which Spring's load balancer selects. Curator uses {@code enabled}. */
+  public static final String STATUS = "instance_status";
+
+  /** A larger znode is not parsed, which limits the cost of a lookup. */
+  public static final int MAX_BYTES = 64 * 1024;
+
+  private static final int MAX_PORT = 65_535;
+  private static final String SPRING_PAYLOAD =
+      "org.springframework.cloud.zookeeper.discovery.ZookeeperInstance";
+  private static final Pattern HOST_AND_PORT = Pattern.compile("(\\[[^\\]]+]|[\\w.-]+):(\\d{1,5})");
+
+  /** Keeps decimals exact, because a drain rewrites the payloads of other applications. */
+  private static final JsonMapper JSON =
+      JsonMapper.builder().enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS).build();
+
+  private InstanceCodec() {}
+
+  /** Returns empty if the znode does not describe an instance. */
+  public static Optional<ServiceInstance> decode(String id, Znode node) {
+    if (node.dataLength() > MAX_BYTES) {
+      return Optional.empty();
+    }
+    String text = text(node);
+    JsonNode json = text.startsWith("{") ? parseJson(text) : parseHostAndPort(text);
+    // Spring also prefers the TLS port.
+    boolean secure = json.path("sslPort").asInt(0) > 0;
+    int port = json.path(secure ? "sslPort" : "port").asInt(0);
+    if (port < 1 || port > MAX_PORT || !json.path("address").isString()) {
+      return Optional.empty();
+    }
+    Map<String, String> metadata = metadata(json);
+    String status = metadata.remove(STATUS);
+    boolean enabled =
+        (!json.hasNonNull("enabled") || json.path("enabled").asBoolean(false))
+            && (status == null || status.isBlank() || status.equalsIgnoreCase("UP"));
+    return Host.parse(json.path("address").stringValue())
+        .map(host -> new ServiceInstance(id, host, port, secure, metadata, enabled, node.ctime()));
+  }
+
+  public static Bytes encode(
+      String service,
+      ServiceInstance instance,
+      boolean isEphemeral,
+      ServicesConfiguration.Format format) {
+    ObjectNode json =
+        JSON.createObjectNode()
+            .put("name", service)
+            .put("id", instance.id())
+            .put("address", instance.host().text())
+            .put("port", instance.port())
+            .put("sslPort", instance.secure() ? Integer.valueOf(instance.port()) : null);
+    ObjectNode metadata =
+        switch (format) {
+          case SPRING ->
+              json.putObject("payload")
+                  .put("@class", SPRING_PAYLOAD)
+                  .put("id", instance.id())
+                  .put("name", service)
+                  .putObject("metadata");
+          case CURATOR -> json.putNull("payload").putObject("metadata");
+        };
+    instance.metadata().forEach(metadata::put);
+    json.put("registrationTimeUTC", instance.registeredMs());
+    json.put("serviceType", isEphemeral ? "DYNAMIC" : "PERMANENT");
+    addUriSpec(json, instance.host());
+    return serialize(json, instance.enabled());
+  }
+
+  /**
+   * Returns the data of an instance with only its status changed, or empty for a plain {@code
+   * host:port}, which has no status.
+   */
+  public static Optional<Bytes> withEnabled(Znode node, boolean enabled) {
+    return parseJson(text(node)) instanceof ObjectNode json
+        ? Optional.of(serialize(json, enabled))
+        : Optional.empty();
+  }
+
+  private static String text(Znode node) {
+    String text =
+        new String(node.data().orElse(Bytes.EMPTY).backingArray(), StandardCharsets.UTF_8);
+    return (text.startsWith("\uFEFF") ? text.substring(1) : text).strip();
+  }
+
+  private static JsonNode parseJson(String text) {
+    try {
+      return JSON.readTree(text);
+    } catch (JacksonException | NumberFormatException malformed) {
+      return MissingNode.getInstance();
+    }
+  }
+
+  private static JsonNode parseHostAndPort(String text) {
+    Matcher plain = HOST_AND_PORT.matcher(text);
+    return plain.matches()
+        ? JSON.createObjectNode()
+            .put("address", plain.group(1))
+            .put("port", Integer.parseInt(plain.group(2)))
+        : MissingNode.getInstance();
+  }
+
+  private static Map<String, String> metadata(JsonNode json) {
+    var metadata = new TreeMap<String, String>();
+    for (var entry : metadataOwner(json).path("metadata").properties()) {
+      if (entry.getValue().isValueNode() && !entry.getValue().isNull()) {
+        metadata.put(entry.getKey(), entry.getValue().asString());
+      }
+    }
+    return metadata;
+  }
+
+  private static JsonNode metadataOwner(JsonNode json) {
+    return json.path("payload").isObject() ? json.path("payload") : json;
+  }
+
+  /** Spring builds an instance's URI from this template. */
+  private static void addUriSpec(ObjectNode json, Host host) {
+    ArrayNode parts = json.putObject("uriSpec").putArray("parts");
+    parts.addObject().put("value", "scheme").put("variable", true);
+    parts.addObject().put("value", host.needsBrackets() ? "://[" : "://").put("variable", false);
+    parts.addObject().put("value", "address").put("variable", true);
+    parts.addObject().put("value", host.needsBrackets() ? "]:" : ":").put("variable", false);
+    parts.addObject().put("value", "port").put("variable", true);
+  }
+
+  private static Bytes serialize(ObjectNode json, boolean enabled) {
+    json.put("enabled", enabled);
+    var owner = (ObjectNode) metadataOwner(json);
+    if (SPRING_PAYLOAD.equals(owner.path("@class").asString(""))
+        || owner.path("metadata").has(STATUS)) {
+      ObjectNode metadata =
+          owner.path("metadata") instanceof ObjectNode existing
+              ? existing
+              : owner.putObject("metadata");
+      metadata.put(STATUS, enabled ? "UP" : "OUT_OF_SERVICE");
+    }
+    return Bytes.wrap(JSON.writeValueAsBytes(json));
+  }
+}
