@@ -325,6 +325,7 @@ public final class Cli {
             SubtreeCommands.Export.class,
             SubtreeCommands.Import.class,
             RuleCommand.class));
+    groups.put("Application commands:", byName(RunCommand.class, PullCommand.class));
     groups.put(
         "Lock, leader election and queue commands:",
         byName(

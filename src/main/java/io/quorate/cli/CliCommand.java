@@ -6,7 +6,9 @@ import io.quorate.cli.client.ControlCharacters;
 import io.quorate.cli.client.Printer;
 import java.io.Console;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParentCommand;
@@ -23,6 +25,7 @@ abstract class CliCommand implements Callable<Integer> {
   @Spec
   CommandSpec spec;
 
+  private final Set<String> printedWarnings = ConcurrentHashMap.newKeySet();
   private @Nullable CliClient client;
 
   /** Returns the client for this invocation, creating it on first use. */
@@ -49,6 +52,13 @@ abstract class CliCommand implements Callable<Integer> {
   /** Prints a line on standard error. */
   void warn(String text) {
     spec.commandLine().getErr().println("quorate: " + ControlCharacters.escapeLine(text));
+  }
+
+  /** Like {@link #warn}, for a warning that a long-running command would repeat. */
+  void warnOnce(String text) {
+    if (printedWarnings.add(text)) {
+      warn(text);
+    }
   }
 
   /**

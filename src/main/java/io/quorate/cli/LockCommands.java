@@ -57,12 +57,7 @@ final class LockCommands {
 
     /** Runs the child process once {@code acquirer} succeeds, and returns the exit status. */
     int run(String ttl, String path, Quorate.Line acquirer) {
-      if (!ProcessArguments.hasLocale()
-          && String.join("", command).chars().anyMatch(c -> c > 127)) {
-        throw CliException.failed(
-            "non-ASCII arguments cannot be passed to the command without a locale; set"
-                + " LC_ALL=C.UTF-8");
-      }
+      ProcessArguments.requirePassable(command);
       Duration timeout = Duration.ofMillis(TimeOption.millis(ttl));
       Quorate quorate =
           client()

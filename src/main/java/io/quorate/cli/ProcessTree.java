@@ -40,6 +40,9 @@ final class ProcessTree {
   private final String marker = UUID.randomUUID().toString();
   private final Process root;
 
+  /** The processes when {@link #stop} began. Some servers overwrite their environment. */
+  private volatile List<ProcessHandle> known = List.of();
+
   ProcessTree(ProcessBuilder builder) throws IOException {
     // Append the marker: with nested lock commands, the process belongs to both trees.
     builder.environment().merge(MARKER_VARIABLE, marker, (outer, inner) -> outer + " " + inner);
@@ -102,7 +105,8 @@ final class ProcessTree {
    * its children exit.
    */
   List<ProcessHandle> running() {
-    return Stream.of(Stream.of(root.toHandle()), root.descendants(), markedProcesses())
+    return Stream.of(
+            Stream.of(root.toHandle()), root.descendants(), known.stream(), markedProcesses())
         .flatMap(stream -> stream)
         .distinct()
         .filter(ProcessTree::isRunning)
@@ -133,6 +137,25 @@ final class ProcessTree {
 
   private static @Nullable String session(ProcessHandle process) {
     return ProcStat.of(process.pid()).map(ProcStat::session).orElse(null);
+  }
+
+  /**
+   * Sends SIGTERM to the root alone, which may need its workers to shut down gracefully, and then
+   * terminates the processes that it leaves. Sends SIGKILL after {@code timeoutMs}, or if
+   * interrupted.
+   */
+  void stop(long timeoutMs) {
+    long killDeadlineMs = nowMs() + timeoutMs;
+    known = running();
+    root.destroy();
+    try {
+      root.waitFor(timeoutMs, TimeUnit.MILLISECONDS);
+      terminate(() -> killDeadlineMs);
+      root.waitFor(KILL_TIMEOUT_MS, TimeUnit.MILLISECONDS); // until its exit status is known
+    } catch (InterruptedException e) {
+      running().forEach(ProcessHandle::destroyForcibly);
+      Thread.currentThread().interrupt();
+    }
   }
 
   /**

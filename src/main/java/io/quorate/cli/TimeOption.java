@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import io.quorate.cli.client.CliException;
 import io.quorate.config.TimeSpan;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -28,5 +29,13 @@ final class TimeOption implements ITypeConverter<String> {
   /** Returns the milliseconds of a value returned by {@link #convert}. */
   static long millis(String converted) {
     return Long.parseLong(converted.replace("ms", ""));
+  }
+
+  /** Like {@link #millis}, for an option that must not be 0. */
+  static long positiveMillis(String option, String converted) {
+    if (millis(converted) <= 0) {
+      throw CliException.failed(option + " must be greater than 0");
+    }
+    return millis(converted);
   }
 }

@@ -126,4 +126,11 @@ public abstract class CliTestBase {
     assertThat(result.status()).isZero();
     return result.out();
   }
+
+  /** Runs a command that must exit with status 1, and returns its standard error. */
+  static String runFailing(String... arguments) {
+    Result result = run(arguments);
+    assertThat(result.status()).as(result.toString()).isEqualTo(1);
+    return result.err();
+  }
 }

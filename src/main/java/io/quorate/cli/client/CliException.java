@@ -82,6 +82,11 @@ public final class CliException extends RuntimeException {
     return exitStatus;
   }
 
+  /** Whether a member rejected the request for a reason that a retry does not remove. */
+  public boolean isRejection() {
+    return httpStatus / 100 == 4 && httpStatus != 408 && httpStatus != 429;
+  }
+
   /** The status of the error response, or 0 for any other failure. */
   public int httpStatus() {
     return httpStatus;

@@ -27,15 +27,35 @@ public final class ProcessArguments {
   /** Substituted for bytes that Java could not decode. */
   private static final char REPLACEMENT_CHAR = '\ufffd';
 
-  private static final boolean HAS_LOCALE =
-      !Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"), StandardCharsets.UTF_8)
-          .equals(StandardCharsets.US_ASCII);
+  private static final Charset NATIVE_CHARSET =
+      Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"), StandardCharsets.UTF_8);
+  private static final boolean HAS_LOCALE = !NATIVE_CHARSET.equals(StandardCharsets.US_ASCII);
+  private static final boolean IS_WINDOWS = File.separatorChar == '\\';
 
   private ProcessArguments() {}
 
   /** Whether Java has a locale that gives the encoding of arguments and file names. */
   public static boolean hasLocale() {
     return HAS_LOCALE;
+  }
+
+  /** Returns the charset in which to decode a value so that a child process gets it unchanged. */
+  public static Charset environmentCharset() {
+    return IS_WINDOWS ? StandardCharsets.UTF_8 : NATIVE_CHARSET;
+  }
+
+  /** Rejects the arguments of a child process if Java would replace some of their characters. */
+  public static void requirePassable(List<String> command) {
+    if (!HAS_LOCALE && String.join("", command).chars().anyMatch(c -> c > 127)) {
+      throw CliException.failed(
+          "non-ASCII arguments cannot be passed to the command without a locale; set"
+              + " LC_ALL=C.UTF-8");
+    }
+  }
+
+  /** Returns the arguments that run {@code line} in the system's shell. */
+  public static List<String> shell(String line) {
+    return IS_WINDOWS ? List.of("cmd", "/c", line) : List.of("sh", "-c", line);
   }
 
   private static boolean isLossless(String decoded) {
@@ -103,7 +123,7 @@ public final class ProcessArguments {
     boolean usesProperty =
         variable.isEmpty()
             || variable.equals(property)
-            || File.separatorChar == '\\'
+            || IS_WINDOWS
             || isLossless(property)
                 && ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                     .anyMatch(option -> option.startsWith("-Duser.home="));

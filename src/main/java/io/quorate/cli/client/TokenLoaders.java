@@ -7,7 +7,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -52,10 +51,7 @@ final class TokenLoaders {
   }
 
   private static byte[] run(String command, Duration timeout) {
-    boolean isWindows = System.getProperty("os.name", "").startsWith("Windows");
-    var builder =
-        new ProcessBuilder(
-            isWindows ? List.of("cmd", "/c", command) : List.of("sh", "-c", command));
+    var builder = new ProcessBuilder(ProcessArguments.shell(command));
     Process process;
     try {
       process = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();

@@ -1,0 +1,256 @@
+package io.quorate.cli.subtree;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import io.quorate.cli.client.CliException;
+import io.quorate.cli.client.ProcessArguments;
+import io.quorate.cli.subtree.SubtreeSnapshot.Entry;
+import io.quorate.storage.files.AtomicFiles;
+import io.quorate.storage.files.DirectorySync;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.text.Normalizer;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * One update of a directory from a snapshot, the inverse of {@link FileTree}.
+ *
+ * <p>All names are validated and all contents staged before the first file is replaced, so a
+ * conflict or a full disk changes nothing. No symbolic link below the directory is followed.
+ */
+public final class DirectoryUpdate {
+  private static final Set<PosixFilePermission> SECRET_MODE =
+      PosixFilePermissions.fromString("rw-------");
+  private static final int MAX_NAME_BYTES = 255;
+
+  private final PullManifest manifest;
+  private final Path directory;
+  private final boolean isPosix;
+
+  /** By name in the manifest, parents first. */
+  private final Map<String, Entry> wanted = new LinkedHashMap<>();
+
+  /** What an earlier update wrote and the snapshot no longer has, parents first. */
+  private final TreeSet<Path> obsolete = new TreeSet<>();
+
+  private final TreeSet<Path> newDirectories = new TreeSet<>();
+  private final Map<Path, Path> stagedByTarget = new LinkedHashMap<>();
+
+  /** The numbers of files, without directories. */
+  public record Result(int written, int deleted) {}
+
+  private DirectoryUpdate(PullManifest manifest) {
+    this.manifest = manifest;
+    directory = manifest.directory();
+    isPosix = directory.getFileSystem().supportedFileAttributeViews().contains("posix");
+  }
+
+  public static Result apply(
+      PullManifest manifest, SubtreeSnapshot snapshot, Consumer<String> warnings)
+      throws IOException {
+    if (snapshot.entries().isEmpty() && !manifest.names().isEmpty()) {
+      throw CliException.failed(
+          "%s is empty, so every file would be deleted; delete them and %s if that is intended"
+              .formatted(snapshot.root(), manifest.directory().resolve(PullManifest.NAME)));
+    }
+    var update = new DirectoryUpdate(manifest);
+    Path staging = manifest.clearStaging();
+    try {
+      update.findWanted(snapshot, warnings);
+      update.findObsolete();
+      update.stageChanges(staging);
+      return update.commit();
+    } finally {
+      manifest.clearStaging();
+    }
+  }
+
+  private void findWanted(SubtreeSnapshot snapshot, Consumer<String> warnings) {
+    boolean ignoresCase =
+        Files.exists(directory.resolve(PullManifest.NAME.toUpperCase(Locale.ROOT)));
+    var pathsByFoldedName = new HashMap<String, String>();
+    for (Entry entry : snapshot.entries()) {
+      Path file = resolve(entry.name());
+      if (Files.isSymbolicLink(file)) {
+        throw CliException.failed(
+            file + " is a symbolic link, which pull does not follow; remove it");
+      }
+      String folded = Normalizer.normalize(entry.name(), Normalizer.Form.NFC);
+      String other = pathsByFoldedName.put(folded.toLowerCase(Locale.ROOT), entry.path());
+      if (ignoresCase && other != null) {
+        throw CliException.failed(
+            "%s and %s are the same file here; rename one".formatted(other, entry.path()));
+      }
+      boolean hasValue = entry.data().length > 0;
+      if (entry.isFolder() && hasValue) {
+        warnings.accept(entry.path() + " has children, so its own value is not written");
+      }
+      // apply stores an empty directory and an empty file alike.
+      boolean isDirectory = entry.isFolder() || (!hasValue && Files.isDirectory(file));
+      wanted.put(entry.name() + (isDirectory ? "/" : ""), entry);
+    }
+  }
+
+  private Path resolve(String name) {
+    Path file = directory;
+    for (String segment : name.split("/")) {
+      Path element;
+      try {
+        element = ProcessArguments.path(segment).getFileName();
+      } catch (InvalidPathException e) {
+        element = null;
+      }
+      if (element == null
+          || segment.matches(isPosix ? "\\.{0,2}" : ".*[\\\\:].*|.*[. ]|")
+          || segment.equalsIgnoreCase(PullManifest.NAME)
+          || segment.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
+        throw CliException.failed(
+            "the name %s is reserved, too long or invalid in %s; rename the znode"
+                .formatted(name, directory));
+      }
+      file = file.resolve(element);
+    }
+    return file;
+  }
+
+  private void findObsolete() throws IOException {
+    for (String name : manifest.names()) {
+      Path file = resolve(name);
+      if (!wanted.containsKey(name)
+          && (name.endsWith("/") ? Files.isDirectory(file) : Files.isRegularFile(file))
+          && file.toRealPath().equals(file)) {
+        obsolete.add(file);
+      }
+    }
+  }
+
+  private void stageChanges(Path staging) throws IOException {
+    for (Map.Entry<String, Entry> named : wanted.entrySet()) {
+      Entry entry = named.getValue();
+      Path file = resolve(entry.name());
+      boolean isDirectory = named.getKey().endsWith("/");
+      boolean exists = isDirectory ? Files.isDirectory(file) : Files.isRegularFile(file);
+      if (!exists) {
+        requireReplaceable(file, entry);
+      }
+      if (exists
+          && manifest.names().contains(named.getKey())
+          && (isDirectory || isCurrent(file, entry))) {
+        continue;
+      }
+      if (Files.isDirectory(parent(file)) && !Files.isWritable(parent(file))) {
+        throw CliException.failed(parent(file) + ": permission denied");
+      }
+      if (isDirectory) {
+        newDirectories.add(file);
+      } else {
+        Path staged = staging.resolve(Integer.toString(stagedByTarget.size()));
+        stage(staged, file, entry);
+        stagedByTarget.put(file, staged);
+      }
+    }
+  }
+
+  /** A file can become a directory, or the reverse, only if no file of another writer is lost. */
+  private void requireReplaceable(Path file, Entry entry) throws IOException {
+    if (Files.exists(file, NOFOLLOW_LINKS)) {
+      try (Stream<Path> contents = Files.walk(file)) {
+        for (Path existing : contents.toList()) {
+          if (!obsolete.contains(existing)) {
+            throw CliException.failed(
+                "%s would replace %s, which pull did not write; move it"
+                    .formatted(entry.path(), existing));
+          }
+        }
+      }
+    }
+  }
+
+  private boolean isCurrent(Path file, Entry entry) throws IOException {
+    return Files.size(file) == entry.data().length
+        && Arrays.equals(Files.readAllBytes(file), entry.data())
+        && !(isPosix
+            && entry.isSecret()
+            && !SECRET_MODE.containsAll(Files.getPosixFilePermissions(file)));
+  }
+
+  /** Other users cannot enter the staging directory, so the mode can be set after the creation. */
+  private void stage(Path staged, Path file, Entry entry) {
+    try (FileChannel channel =
+        FileChannel.open(staged, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      if (isPosix && Files.isRegularFile(file)) {
+        PosixFileAttributes old = Files.readAttributes(file, PosixFileAttributes.class);
+        var attributes = Files.getFileAttributeView(staged, PosixFileAttributeView.class);
+        attributes.setPermissions(old.permissions());
+        attributes.setGroup(old.group());
+        attributes.setOwner(old.owner());
+      }
+      if (isPosix && entry.isSecret()) {
+        Files.setPosixFilePermissions(staged, SECRET_MODE);
+      }
+      Channels.newOutputStream(channel).write(entry.data());
+      channel.force(true);
+    } catch (IOException e) {
+      throw CliException.failed(
+          "cannot write %s, or keep its owner: %s".formatted(file, CliException.reason(e)));
+    }
+  }
+
+  private Result commit() throws IOException {
+    var changed = new HashSet<>(stagedByTarget.keySet());
+    changed.addAll(obsolete);
+    changed.addAll(newDirectories);
+    if (!changed.isEmpty()) {
+      manifest.beginUpdate(wanted.keySet());
+    }
+    int deletedCount = (int) obsolete.stream().filter(Files::isRegularFile).count();
+    for (Path file : obsolete.descendingSet()) {
+      try {
+        Files.deleteIfExists(file);
+      } catch (DirectoryNotEmptyException e) {
+        // It has files of another writer.
+      }
+    }
+    for (Path newDirectory : newDirectories) {
+      Files.createDirectories(newDirectory);
+    }
+    for (Map.Entry<Path, Path> staged : stagedByTarget.entrySet()) {
+      AtomicFiles.move(staged.getValue(), staged.getKey());
+    }
+    for (Path parent :
+        changed.stream()
+            .map(DirectoryUpdate::parent)
+            .distinct()
+            .filter(Files::isDirectory)
+            .toList()) {
+      DirectorySync.force(parent);
+    }
+    manifest.finishUpdate(wanted.keySet());
+    return new Result(stagedByTarget.size(), deletedCount);
+  }
+
+  private static Path parent(Path file) {
+    return Objects.requireNonNull(file.getParent());
+  }
+}
