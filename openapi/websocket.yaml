@@ -54,6 +54,24 @@ channels:
             cluster: {type: string, description: "The clusterId that since belongs to. Another cluster responds with gone."}
             include: {type: array, description: "data: adds the znode's data to each event. node: adds all its fields; requires depth *.", maxItems: 1, items: {type: string, enum: [data, node]}}
             initial: {type: string, description: "Starts with one created event for each existing znode.", enum: [snapshot]}
+            window: {type: integer, description: "Flow control: the watch pauses whenever it has sent at least this many bytes."}
+      resume:
+        summary: "Continues the paused watch with this id. No response."
+        payload:
+          type: object
+          required: [op, id]
+          properties:
+            op: {type: string, const: resume}
+            id: {$ref: "#/components/schemas/Id"}
+      heartbeat:
+        summary: "Renews any session once, like PUT /sessions/{id}, without attaching it. Response: alive."
+        payload:
+          type: object
+          required: [op, token]
+          properties:
+            op: {type: string, const: heartbeat}
+            id: {$ref: "#/components/schemas/Id"}
+            token: {type: string, description: "A session token from POST /sessions."}
       unsubscribe:
         summary: "Cancels the watch with this id. Response: unsubscribed."
         payload:
@@ -187,6 +205,24 @@ channels:
             access: {type: string, description: "Differs between 2 subscriptions of a watch if the read access does."}
             id: {$ref: "#/components/schemas/Id"}
             zxid: {type: string, description: "A zxid, such as 0x2a."}
+            window: {type: integer, description: "The window of the request, if it had one."}
+      paused:
+        summary: "The watch has used its window, and sends nothing until resume. A ping waits for it."
+        payload:
+          type: object
+          required: [op, id]
+          properties:
+            op: {type: string, const: paused}
+            id: {$ref: "#/components/schemas/Id"}
+      alive:
+        summary: "The session was renewed."
+        payload:
+          type: object
+          required: [op]
+          properties:
+            op: {type: string, const: alive}
+            id: {$ref: "#/components/schemas/Id"}
+            ephemerals: {type: array, description: "Paths of the session's ephemeral znodes. Absent if they exceed 4,096 characters in total.", items: {type: string}}
       event:
         summary: "A znode was created, changed or deleted, or its children or ACL changed."
         payload:
@@ -390,6 +426,8 @@ operations:
     messages:
       - $ref: "#/channels/watch/messages/subscribe"
       - $ref: "#/channels/watch/messages/unsubscribe"
+      - $ref: "#/channels/watch/messages/resume"
+      - $ref: "#/channels/watch/messages/heartbeat"
       - $ref: "#/channels/watch/messages/ping"
       - $ref: "#/channels/watch/messages/authenticate"
       - $ref: "#/channels/watch/messages/attach"
@@ -407,6 +445,8 @@ operations:
     channel: {$ref: "#/channels/watch"}
     messages:
       - $ref: "#/channels/watch/messages/subscribed"
+      - $ref: "#/channels/watch/messages/paused"
+      - $ref: "#/channels/watch/messages/alive"
       - $ref: "#/channels/watch/messages/event"
       - $ref: "#/channels/watch/messages/bookmark"
       - $ref: "#/channels/watch/messages/lagging"

@@ -44,8 +44,8 @@ export interface Options {
   /** A bearer token, instead of `user` and `password`. */
   token?: string;
   /**
-   * Multiplexes all watches over one WebSocket, which any proxy in between must forward. By default each watch has its
-   * own HTTP stream, and a browser opens at most 6 connections per address.
+   * Whether all watches and heartbeats share one WebSocket. By default they do if the runtime and any proxy support it,
+   * and neither `fetch` nor `credentials` is set. `true` requires the WebSocket; `false` gives each watch an HTTP stream.
    */
   socket?: boolean;
   /** Whether `connect` sends a request immediately, so that it fails if no address is reachable. Default: true. */
@@ -275,7 +275,7 @@ export interface Quorate extends Znodes, AsyncDisposable {
    * @returns a function that removes the listener
    */
   onState(listener: (state: State) => unknown): () => void;
-  /** The WebSocket connection, if the client was created with the `socket` option. */
+  /** The WebSocket connection, if the client was created with `socket: true`. */
   readonly connection?: Connection;
   /** The ID of the session that owns this client's ephemeral znodes; undefined while there is no session. */
   readonly session?: string;

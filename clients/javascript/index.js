@@ -67,7 +67,8 @@ class Quorate extends Znodes {
   }
 
   get connection() {
-    return this.#members.connection;
+    const { connection } = this.#members;
+    return connection?.isOptional ? undefined : connection;
   }
 
   get session() {
@@ -97,8 +98,9 @@ export async function connect(...args) {
   const options = typeof args.at(-1) === 'object' && !Array.isArray(args.at(-1)) ? args.pop() : {};
   const addresses = args.length === 0 && globalThis.location ? [globalThis.location.origin] : args.flat();
   const members = new Members(addresses, { ...options, timeoutMs: milliseconds(options.timeout ?? TIMEOUT) });
-  if (options.socket) {
-    members.connection = new Connection(members);
+  // A WebSocket would bypass the options of `fetch`, which may determine the client's identity.
+  if (options.socket ?? (typeof WebSocket !== 'undefined' && !options.fetch && !options.credentials)) {
+    members.connection = new Connection(members, { isOptional: !options.socket });
   }
   if (options.check ?? true) {
     // Fail fast if no address is reachable.

@@ -1,16 +1,41 @@
+import { abortable } from './abort.js';
 import { authFailure } from './auth.js';
 import { QuorateError } from './error.js';
-import { after, retryAfterMs, sleep } from './time.js';
+import { Stopwatch, after, retryAfterMs, sleep } from './time.js';
 
 const PING_INTERVAL_MS = 10_000;
 const IDLE_TIMEOUT_MS = 25_000;
 const MIN_BACKOFF_MS = 400;
 const MAX_BACKOFF_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 10_000;
+const ACCEPT_TIMEOUT_MS = 5_000;
+
+/** How long watches avoid a WebSocket that failed while HTTP worked. */
+const SUSPENSION_MS = 60_000;
+
+/** After a failure, heartbeats use HTTP for long enough that the watches leave a bad member. */
+const HEARTBEAT_SUSPENSION_MS = 30_000;
 
 /** Backpressure: a watch is paused when its buffer reaches either limit, and resumed when the buffer is drained. */
 const MAX_BUFFERED_EVENTS = 1_000;
 const MAX_BUFFERED_CHARS = 4 << 20;
+
+/**
+ * Settles like `promise`, but rejects after `timeoutMs` or when `signal` is aborted.
+ *
+ * @template T
+ * @param {number} timeoutMs
+ * @param {AbortSignal} signal
+ * @param {T | Promise<T>} promise
+ * @returns {Promise<T>}
+ */
+export function within(timeoutMs, signal, promise) {
+  let cancel;
+  const timeout = new Promise((_, reject) => {
+    cancel = after(timeoutMs, () => reject(new QuorateError('OPERATIONTIMEOUT', `no response in ${timeoutMs} ms`)));
+  });
+  return abortable(Promise.race([promise, timeout]), signal).finally(cancel);
+}
 
 /** One watch on the shared WebSocket, with its buffered events. */
 class Subscription {
@@ -120,12 +145,23 @@ class Subscription {
 }
 
 /**
- * Multiplexes all watches of a client over one WebSocket. When the socket breaks, it reconnects to another member and
- * resumes each watch after its last event. Dispatches a `state` event on each state change.
+ * Multiplexes all watches and heartbeats of a client over one WebSocket. When the socket breaks, it reconnects to
+ * another member and resumes each watch after its last event. Dispatches a `state` event on each state change.
+ *
+ * An optional connection is open only while it has subscriptions. Instead of reconnecting it fails them, so that their
+ * watches can fall back to server-sent events.
  */
 export class Connection extends EventTarget {
   #members;
   #socket;
+  /** @type {ReturnType<import('./members.js').Members['openSocket']> | undefined} */
+  #handle;
+  /** @type {Map<string, (frame?: object) => void>} receives the response to each heartbeat in flight */
+  #heartbeats = new Map();
+  /** @type {Stopwatch | undefined} */
+  #sinceHeartbeatFailure;
+  /** @type {Stopwatch | undefined} */
+  #sinceSuspended;
   #subscriptions = new Map();
   #lastId = 0;
   #attempts = 0;
@@ -144,11 +180,15 @@ export class Connection extends EventTarget {
   /** The time of the next reconnect attempt. */
   retryAtMs = 0;
 
-  constructor(members) {
+  constructor(members, { isOptional = false } = {}) {
     super();
+    this.isOptional = isOptional;
     this.#members = members;
     if (typeof WebSocket === 'undefined') {
       throw new TypeError('the socket option requires WebSocket support (Node.js 22 or later)');
+    }
+    if (isOptional) {
+      return;
     }
     const options = { signal: this.#closed.signal };
     globalThis.addEventListener?.('online', () => this.retry(), options);
@@ -162,10 +202,71 @@ export class Connection extends EventTarget {
       return subscription;
     }
     this.begin(subscription);
-    if (this.state === 'idle') {
-      this.#open();
-    }
     return subscription;
+  }
+
+  /**
+   * Subscribes on an optional connection. Rejects only with `GONE`.
+   *
+   * @param {() => Subscription} subscribe
+   * @param {{signal: AbortSignal, isReachable: boolean}} options `isReachable` if the same watch has just worked over HTTP
+   * @returns {Promise<Subscription | undefined>} undefined unless a member has accepted the subscription
+   */
+  async attempt(subscribe, { signal, isReachable }) {
+    if (this.#sinceSuspended?.elapsedMs < SUSPENSION_MS) {
+      return undefined;
+    }
+    let subscription;
+    try {
+      await within(ACCEPT_TIMEOUT_MS, signal, this.state === 'live' && this.#reauthenticate());
+      subscription = subscribe();
+      await within(ACCEPT_TIMEOUT_MS, signal, subscription.ready);
+      return subscription;
+    } catch (e) {
+      if (subscription && e?.code === 'OPERATIONTIMEOUT') {
+        this.#fail();
+      }
+      subscription?.end();
+      if (e?.code === 'GONE') {
+        throw e;
+      }
+      if (isReachable && !signal.aborted) {
+        this.#sinceSuspended = new Stopwatch();
+      }
+      return undefined;
+    }
+  }
+
+  /** @type {boolean} */
+  get acceptsHeartbeats() {
+    return this.#socket?.readyState === 1 && !(this.#sinceHeartbeatFailure?.elapsedMs < HEARTBEAT_SUSPENSION_MS);
+  }
+
+  /**
+   * @param {string} token the session token
+   * @param {number} timeoutMs
+   * @param {AbortSignal} signal
+   * @returns {Promise<{ephemerals?: string[]} | undefined>} undefined if the heartbeat must be repeated over HTTP
+   */
+  async heartbeat(token, timeoutMs, signal) {
+    const [id, handle] = [`heartbeat-${++this.#lastId}`, this.#handle];
+    const response = new Promise((resolve) => {
+      this.#heartbeats.set(id, resolve);
+    });
+    this.#send({ op: 'heartbeat', id, token });
+    const frame = await within(timeoutMs, signal, response).catch(() => {});
+    this.#heartbeats.delete(id);
+    if (frame?.op === 'alive') {
+      handle.opened();
+      return frame;
+    }
+    if (frame?.code !== 'SESSIONEXPIRED' && !signal.aborted && handle.socket === this.#socket) {
+      this.#sinceHeartbeatFailure = new Stopwatch();
+      if (frame?.status !== 400) { // Earlier releases do not know this frame.
+        handle.fail();
+      }
+    }
+    return undefined;
   }
 
   /** Subscribes under a new ID, because the member may not have released the previous one yet. */
@@ -174,11 +275,18 @@ export class Connection extends EventTarget {
     subscription.id = String(++this.#lastId);
     this.#subscriptions.set(subscription.id, subscription);
     this.#sendSubscribe(subscription);
+    if (this.state === 'idle' && !this.#closed.signal.aborted) {
+      this.#open();
+    }
   }
 
   drop({ id }) {
     if (this.#subscriptions.delete(id)) {
       this.#send({ op: 'unsubscribe', id });
+      if (this.isOptional && this.#subscriptions.size === 0) {
+        this.#disconnect();
+        this.#setState('idle');
+      }
     }
   }
 
@@ -192,10 +300,14 @@ export class Connection extends EventTarget {
 
   close() {
     this.#closed.abort();
+    this.#disconnect();
+    this.#subscriptions.forEach((subscription) => subscription.end());
+  }
+
+  #disconnect() {
     this.#attempts++;
     this.#cancel();
     this.#closeSocket();
-    this.#subscriptions.forEach((subscription) => subscription.end());
   }
 
   async #open() {
@@ -234,6 +346,9 @@ export class Connection extends EventTarget {
 
   /** Sends a new token before the previous one expires, so that the watches continue without a reconnect. */
   async #reauthenticate() {
+    if (typeof this.#members.authorization !== 'function') {
+      return;
+    }
     const socket = this.#socket;
     const authorization = await this.#members.authorization().catch(() => {}); // The reconnect after the expiry reports it.
     if (authorization && authorization !== this.#authorization && socket === this.#socket) {
@@ -243,12 +358,20 @@ export class Connection extends EventTarget {
   }
 
   #connect(authorization) {
-    const { socket, opened, fail } = this.#members.openSocket('/watch');
+    try {
+      this.#handle = this.#members.openSocket('/watch');
+    } catch (e) { // A page's security policy can forbid WebSockets.
+      this.#subscriptions.forEach((each) => each.fail(e));
+      this.#setState('idle');
+      return;
+    }
+    const { socket, opened, fail } = this.#handle;
+    this.#sinceHeartbeatFailure = undefined;
     this.#socket = socket;
     this.#authorization = authorization;
     this.#fail = () => {
       this.#closeSocket();
-      fail();
+      fail(this.isOptional ? undefined : 'the WebSocket was closed');
       this.#scheduleReconnect();
     };
     this.#cancel = after(CONNECT_TIMEOUT_MS, this.#fail);
@@ -284,18 +407,22 @@ export class Connection extends EventTarget {
 
   #onFrame(frame, chars) {
     const { tokenState } = this.#members;
+    if (frame.id?.startsWith('heartbeat-')) {
+      this.#heartbeats.get(frame.id)?.(frame);
+      return;
+    }
     if (frame.op === 'authenticated') {
       this.#backoffMs = MIN_BACKOFF_MS;
       tokenState.onAccepted();
     }
     // An error without an ID is the response to `authenticate`.
     const isTokenError = frame.op === 'error' && (frame.status === 401 || !frame.id);
-    if (isTokenError && tokenState.awaitsNewToken(new QuorateError(frame.code, frame.detail))) {
+    if (isTokenError && (this.isOptional || tokenState.awaitsNewToken(new QuorateError(frame.code, frame.detail)))) {
       this.#fail(); // Reconnects with the current token.
       return;
     }
     const subscription = this.#subscriptions.get(frame.id);
-    if (frame.op === 'error' && !subscription) {
+    if (frame.op === 'error' && !frame.id) {
       // An authentication error. Fail every watch, since events would otherwise be missed silently.
       const failure = new QuorateError(frame.code, frame.detail, { status: frame.status, problem: frame });
       this.#subscriptions.forEach((each) => each.fail(failure));
@@ -325,7 +452,7 @@ export class Connection extends EventTarget {
         );
         break;
       case 'error':
-        if (frame.status === 503 || frame.status === 429) {
+        if (frame.status === 503 || (frame.status === 429 && !this.isOptional)) {
           this.#retryRejected(subscription, frame);
         } else {
           subscription.fail(new QuorateError(frame.code, frame.detail, { status: frame.status, path: subscription.query.path, problem: frame }));
@@ -343,7 +470,7 @@ export class Connection extends EventTarget {
     if (socket !== this.#socket || !this.#subscriptions.has(id)) {
       return;
     }
-    if (status === 503 && this.#members.addresses.length > 1) {
+    if (status === 503 && (this.#members.addresses.length > 1 || this.isOptional)) {
       this.#fail();
     } else {
       this.begin(subscription);
@@ -362,11 +489,11 @@ export class Connection extends EventTarget {
       if (Date.now() - this.#lastFrameAtMs > IDLE_TIMEOUT_MS) {
         this.#fail();
       } else {
-        this.#send({ op: 'ping' });
-        this.#schedulePing();
-        if (typeof this.#members.authorization === 'function') {
-          this.#reauthenticate();
+        if (!this.isOptional) { // An optional connection always has subscriptions, which get bookmarks.
+          this.#send({ op: 'ping' });
         }
+        this.#schedulePing();
+        this.#reauthenticate();
       }
     });
   }
@@ -377,7 +504,8 @@ export class Connection extends EventTarget {
       this.#socket.onerror = null;
       this.#socket.onopen = null;
       this.#socket.onmessage = null;
-      this.#socket.close();
+      this.#handle.destroy();
+      this.#heartbeats.forEach((resolve) => resolve());
       this.#socket = undefined;
     }
   }
@@ -386,6 +514,10 @@ export class Connection extends EventTarget {
     this.#socket = undefined;
     this.#cancel();
     if (this.#closed.signal.aborted) {
+      return;
+    }
+    if (this.isOptional) {
+      this.#subscriptions.forEach((each) => each.fail(new QuorateError('CONNECTIONLOSS', 'the WebSocket was closed')));
       return;
     }
     const pauseMs = this.#backoffMs * (0.5 + Math.random());

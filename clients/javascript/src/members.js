@@ -3,6 +3,7 @@ import { TokenState, authorizationOf } from './auth.js';
 import { Call } from './call.js';
 import { QuorateError } from './error.js';
 import { STATUS } from './http.js';
+import { openSocket } from './socket.js';
 import { ConnectionState } from './state.js';
 
 /** Wraps the application's logger, whose exception would stop the heartbeats or a cache. */
@@ -78,15 +79,16 @@ export class Members {
   /**
    * Opens a WebSocket to the member that responded last.
    *
-   * @returns {{socket: WebSocket, opened: () => void, fail: () => void}} the caller reports the result through the callbacks
+   * @returns {{socket: WebSocket, destroy: () => void, opened: () => void, fail: (reason?: string) => void}} the caller
+   *   reports the result through `opened` and `fail`
    */
   openSocket(resource) {
     const member = this.current;
     const address = this.addresses[member];
     return {
-      socket: new WebSocket(address.replace(/^http/, 'ws') + resource),
+      ...openSocket(address.replace(/^http/, 'ws') + resource),
       opened: () => this.state.responded(address),
-      fail: () => this.failOver(member, 'the WebSocket was closed'),
+      fail: (reason) => this.failOver(member, reason),
     };
   }
 

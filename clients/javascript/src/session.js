@@ -1,5 +1,5 @@
 import { QuorateError, notSent } from './error.js';
-import { after, backoffMs, sleep } from './time.js';
+import { Stopwatch, after, backoffMs, sleep } from './time.js';
 
 const HEARTBEATS_PER_TIMEOUT = 4;
 const MAX_ATTEMPT_MS = 5_000;
@@ -153,13 +153,12 @@ export class Session {
   }
 
   async #heartbeat() {
-    const response = await this.#send('PUT');
-    response.expect(204);
-    this.#checkDeadline(); // A late acknowledgement must not mask a missed deadline.
-    this.#acknowledged = response.sent;
     const expected = [...this.ephemerals];
+    const { sent, ephemerals } = await this.#renew();
+    this.#checkDeadline(); // A late acknowledgement must not mask a missed deadline.
+    this.#acknowledged = sent;
     if (expected.length > 0) {
-      const existing = new Set((await this.#send('GET')).fields('ephemerals').ephemerals);
+      const existing = new Set(ephemerals ?? (await this.#send('GET')).fields('ephemerals').ephemerals);
       for (const [path, deleted] of expected) {
         if (!existing.has(path) && this.ephemerals.get(path) === deleted) {
           deleted();
@@ -168,10 +167,27 @@ export class Session {
     }
   }
 
+  /** @returns {Promise<{sent: Stopwatch, ephemerals?: string[]}>} `sent` started with the acknowledged attempt */
+  async #renew() {
+    const { connection } = this.#members;
+    const sent = new Stopwatch();
+    const alive = connection?.acceptsHeartbeats && (await connection.heartbeat(this.headers['Quorate-Session'], this.#attemptMs, this.#stopped.signal));
+    if (alive) {
+      return { sent, ephemerals: alive.ephemerals };
+    }
+    const response = await this.#send('PUT');
+    response.expect(204);
+    return response;
+  }
+
+  get #attemptMs() {
+    return Math.min(MAX_ATTEMPT_MS, this.timeoutMs / HEARTBEATS_PER_TIMEOUT);
+  }
+
   #send(method, request) {
     return this.#members.send(method, `/sessions/${this.id}`, {
       headers: this.headers,
-      attemptMs: Math.min(MAX_ATTEMPT_MS, this.timeoutMs / HEARTBEATS_PER_TIMEOUT),
+      attemptMs: this.#attemptMs,
       withinMs: this.timeoutMs / 2,
       repeatable: true,
       tokenOptional: true,

@@ -1,4 +1,5 @@
 import { onAbort } from './abort.js';
+import { within } from './connection.js';
 import { bytesOf } from './data.js';
 import { QuorateError, closedError } from './error.js';
 import { chunksOf } from './http.js';
@@ -59,7 +60,7 @@ export class Watch {
   #position;
   #origin;
   #yieldsBookmarks;
-  /** The subscription on the client's shared WebSocket; undefined if each watch has its own HTTP stream. */
+  /** The subscription on the client's shared WebSocket; undefined unless the client requires a WebSocket. */
   #subscription;
   #closed = new AbortController();
   #events = this.#run();
@@ -73,15 +74,21 @@ export class Watch {
     this.#origin = new Origin(path, untilAccessChange);
     this.#query = { path, depth, include: data ? 'data' : undefined, initial: snapshot ? 'snapshot' : undefined };
     this.#position = since;
-    if (members.connection) {
-      const query = { path, depth: String(depth), include: data ? ['data'] : undefined, initial: this.#query.initial };
-      this.#subscription = members.connection.subscribe(query, since, this.#origin, bookmarks);
+    if (members.connection && !members.connection.isOptional) {
+      this.#subscription = this.#subscribe();
       this.#closed.signal.addEventListener('abort', () => this.#subscription.end());
     }
     this.ready = this.#subscription?.ready ?? (since || snapshot ? Promise.resolve() : this.#begin(path));
     this.ready.catch(() => {}); // Reading the first event throws the same error.
     const unsubscribe = onAbort([signal, members.closed], () => this.#closed.abort(closedError()));
     onAbort([this.#closed.signal], unsubscribe);
+  }
+
+  #subscribe() {
+    const { depth, include } = this.#query;
+    const query = { ...this.#query, depth: String(depth), include: include && [include] };
+    const { connection } = this.#members;
+    return connection.subscribe(query, this.#position, this.#origin, this.#yieldsBookmarks || connection.isOptional);
   }
 
   async #begin(path) {
@@ -106,7 +113,7 @@ export class Watch {
     const closed = this.#closed.signal;
     try {
       if (this.#subscription) {
-        yield* this.#shared();
+        yield* this.#shared(() => this.#subscription.next());
         return;
       }
       await this.ready;
@@ -130,12 +137,52 @@ export class Watch {
 
   /** Yields the events from one member until its stream breaks. */
   async *#stream() {
-    const stream = await this.#members.send('GET', '/watch', {
+    const signal = this.#closed.signal;
+    const attempt = (isReachable) => this.#members.connection?.attempt(() => this.#subscribe(), { signal, isReachable });
+    let subscription = await attempt(false);
+    if (!subscription) {
+      // A WebSocket does not reveal why it failed. This request outlasts an outage, or reports the exact error.
+      const stream = await this.#openEventStream();
+      try {
+        subscription = await attempt(true);
+        yield* subscription ? [] : this.#read(stream);
+      } finally {
+        stream.end();
+      }
+    }
+    if (subscription) {
+      yield* this.#follow(subscription);
+    }
+  }
+
+  /** Yields the events of a subscription on an optional connection, until it breaks. */
+  async *#follow(subscription) {
+    const unsubscribe = onAbort([this.#closed.signal], () => subscription.end());
+    try {
+      yield* this.#shared(() => within(IDLE_TIMEOUT_MS, this.#closed.signal, subscription.next()));
+    } catch (e) {
+      if (e?.code === 'GONE') {
+        throw e;
+      }
+      this.#members.logger?.debug?.(`Watch interrupted: path=${this.#query.path}, reason=${e?.message}`);
+    } finally {
+      unsubscribe();
+      subscription.end();
+    }
+  }
+
+  /** @returns {Promise<import('./call.js').Stream>} */
+  #openEventStream() {
+    return this.#members.send('GET', '/watch', {
       query: { ...this.#query, since: this.#position },
       stream: true,
       signal: this.#closed.signal,
       withinMs: Infinity,
     });
+  }
+
+  /** @param {import('./call.js').Stream} stream */
+  async *#read(stream) {
     if (stream.response.headers.get('Content-Type')?.startsWith('text/html')) {
       stream.end();
       throw new QuorateError('BADRESPONSE', 'the response is not an event stream: check that the address leads to a member', { status: stream.status });
@@ -170,12 +217,14 @@ export class Watch {
     }
   }
 
-  async *#shared() {
-    for (let frame = await this.#subscription.next(); frame; frame = await this.#subscription.next()) {
+  async *#shared(next) {
+    for (let frame = await next(); frame; frame = await next()) {
       this.#position = frame.pos;
       delete frame.id;
       delete frame.op;
-      yield eventOf(frame);
+      if (this.#yieldsBookmarks || !['bookmark', 'interrupted'].includes(frame.event)) {
+        yield eventOf(frame);
+      }
     }
   }
 

@@ -87,7 +87,7 @@ test('watches share a socket and resume on another member after their last event
 
   assert.equal(sockets.length, 2);
   assert.notEqual(first.address, second.address);
-  assert.match(first.address, /^ws:\/\/[ab]\/below\/watch$/);
+  assert.match(first.address, /^ws:\/\/[ab]\/below\/watch\?socket=\w+$/);
   assert.equal(first.sent[0].op, 'authenticate');
   assert.deepEqual(first.subscription('/lamps').include, ['data']);
   assert.equal(second.subscription('/lamps').since, '0x7.0');
@@ -270,4 +270,34 @@ test('a subscription moves to another member after a 503, and is repeated after 
 
   assert.notEqual(sockets[0].address, sockets[1].address);
   assert.equal((await watch.next()).value.position, '0x6.0');
+});
+
+test('the failure of one watch does not fail the others', async (t) => {
+  const q = await client();
+  t.after(() => q.close());
+  const [, other] = [q.watch('/old', { since: '0x1' }), q.watch('/other')];
+  sockets[0].open();
+  const { id } = sockets[0].subscription('/old');
+
+  sockets[0].receive({ id, op: 'gone', oldest: '0x9' });
+  sockets[0].receive({ id, op: 'error', status: 404, code: 'NOWATCHER' });
+  sockets[0].change('/other', '0xa.0');
+
+  assert.equal((await other.next()).value.position, '0xa.0');
+});
+
+test('the default socket closes with its last watch', async (t) => {
+  const q = await client({ socket: undefined });
+  t.after(() => q.close());
+  const watch = q.watch('/t', { since: '0x5' });
+  const event = watch.next();
+  const socket = await nextSocket();
+  socket.open();
+  socket.receive({ id: socket.subscription('/t').id, op: 'subscribed', zxid: '0x5' });
+  socket.change('/t', '0x6.0');
+  assert.equal((await event).value.position, '0x6.0');
+
+  await watch.close();
+
+  assert.equal(socket.readyState, 3);
 });

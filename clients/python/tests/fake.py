@@ -56,6 +56,9 @@ class FakeMember:
                 pass
 
             def handle_any(self) -> None:
+                if "Upgrade" in self.headers:  # like a proxy without WebSocket support
+                    self.send_error(400)
+                    return
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 request = Received(self.command, self.path, dict(self.headers.items()), body)
                 member.requests.append(request)

@@ -11,7 +11,7 @@ from typing import Any, Callable, NamedTuple, Optional, Union
 
 from ._errors import HistoryError, UnavailableError
 from ._http import Connection, Request, Response
-from ._members import Call, Members, backoff, target
+from ._members import Call, Members, Stream, backoff, target
 from ._runtime import Deadline, Interrupted, Signal, log, sleep
 
 # A member sends a bookmark every 10 s, so a stream that is idle for this long is considered dead.
@@ -56,7 +56,7 @@ class _Restart(Exception):
 
 
 class EventStream:
-    """Reads server-sent events in the background loop, failing over between members.
+    """Reads a watch in the background loop, failing over between members.
 
     With ``snapshot``, if the resume position is no longer in the history, or the cluster or the read access has
     changed, the stream loads a new snapshot and delivers only the differences.
@@ -89,8 +89,7 @@ class EventStream:
                 head, member, connection = await self._open(math.inf if self.opened.is_set else first.left)
                 before, reason = self.position, "the stream ended"
                 try:
-                    with connection.limited(IDLE_TIMEOUT_SECONDS, Deadline(None), self.closed, self._members.closed):
-                        await self._read(connection, head)
+                    await self._read(connection, head)
                 except (OSError, ValueError, _Restart) as e:
                     reason = str(e)
                 finally:
@@ -103,15 +102,16 @@ class EventStream:
                 failures = failures + 1 if self.position == before else 0
                 await sleep(backoff(failures), self.closed, self._members.closed)
 
-    async def _open(self, timeout: float) -> tuple[Response, int, Connection]:
+    async def _open(self, timeout: float) -> tuple[Response, int, Stream]:
         initial = "snapshot" if self._snapshot else None
         if self._snapshot and not self.position:
             self._seen = set()
         since = self.position or None
         resource = target("/watch", self._path, depth=self._depth, include="data", since=since, initial=initial)
+        watch = {"path": str(self._path), "depth": self._depth, "include": ["data"], "since": since, "initial": initial}
         try:
             call = Call(self._members, Request("GET", resource), timeout, expect=(200,), stop=[self.closed])
-            head, member, connection = await call.open_stream()
+            head, member, connection = await call.open_stream(watch)
             if self._continues(head):
                 return head, member, connection
             connection.close()
@@ -131,7 +131,22 @@ class EventStream:
         self._origin.update(origin)
         return True
 
-    async def _read(self, connection: Connection, head: Response) -> None:
+    async def _read(self, stream: Stream, head: Response) -> None:
+        stop = (self.closed, self._members.closed)
+        if isinstance(stream, Connection):
+            with stream.limited(IDLE_TIMEOUT_SECONDS, Deadline(None), *stop):
+                await self._read_sse(stream, head)
+        else:
+            self._on_start(head.header("Quorate-Zxid"))
+            async for frame in stream.messages(IDLE_TIMEOUT_SECONDS, *stop):
+                await self._on_message(frame.get("event", "bookmark"), frame)
+
+    def _on_start(self, zxid: str) -> None:
+        if not self.position and not self._snapshot:
+            self.position = zxid  # All later changes follow this position.
+        self.opened.set()
+
+    async def _read_sse(self, connection: Connection, head: Response) -> None:
         """Source: HTML Living Standard §9.2, "Server-sent events". A member sends one data line for each event."""
         kind = ""
         async for line in _lines(connection.body(head)):
@@ -141,9 +156,7 @@ class EventStream:
             elif name == b"data" and kind != "lagging":  # The stream ends after "lagging"; the watch fails over.
                 await self._on_message(kind, json.loads(value))
             elif not name and value.startswith(b"0x"):
-                if not self.position and not self._snapshot:
-                    self.position = value.decode()  # All later changes follow this position.
-                self.opened.set()
+                self._on_start(value.decode())
 
     async def _on_message(self, kind: str, message: dict[str, Any]) -> None:
         position = str(message["pos"])

@@ -133,7 +133,7 @@ class Connection:
             while line := await self._line():
                 name, _, value = line.partition(":")
                 headers[name.lower()] = value.strip()
-            if int(rest[:3]) >= 200:
+            if int(rest[:3]) >= 200 or rest[:3] == "101":
                 return Response(int(rest[:3]), headers, b"", request.method)
 
     async def body(self, head: Response) -> AsyncIterator[bytes]:
@@ -142,17 +142,21 @@ class Connection:
             pass
         elif "chunked" in head.headers.get("transfer-encoding", "").lower():
             while size := _size((await self._line()).partition(";")[0], 16):
-                yield await self._exactly(size)
+                yield await self.read_exactly(size)
                 await self._line()
             while await self._line():
                 pass  # trailers
         elif "content-length" in head.headers:
-            yield await self._exactly(_size(head.headers["content-length"], 10))
+            yield await self.read_exactly(_size(head.headers["content-length"], 10))
         else:
             while chunk := await self._reader.read(READ_BYTES):
                 yield chunk
             return
         self.is_reusable = "close" not in head.headers.get("connection", "").lower()
+
+    def write(self, data: bytes) -> None:
+        if self.is_open:
+            self._transport.write(data)
 
     def close(self) -> None:
         """Closes the connection from any thread. The member notices immediately, even if a fork shares the socket."""
@@ -170,7 +174,7 @@ class Connection:
         except asyncio.LimitOverrunError:
             raise ConnectionError("the response is not HTTP") from None
 
-    async def _exactly(self, size: int) -> bytes:
+    async def read_exactly(self, size: int) -> bytes:
         try:
             return await self._reader.readexactly(size)
         except asyncio.IncompleteReadError:

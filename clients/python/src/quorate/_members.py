@@ -18,6 +18,7 @@ from ._auth import AsyncCredentials, Authorization
 from ._errors import Problem, QuorateError, bad_response, closed_error, error
 from ._http import Connection, Endpoint, Request, Response
 from ._runtime import Deadline, Interrupted, Signal, race, sleep
+from ._sockets import Frame, Sockets, Subscription
 from ._state import ConnectionState
 
 ATTEMPT_SECONDS = 5.0
@@ -33,6 +34,8 @@ LONG_POLL_SECONDS = 10.0
 
 EVENT_STREAM = "text/event-stream"
 JSON = ("Content-Type", "application/json")
+
+Stream = Union[Connection, Subscription]
 
 _CERTIFICATE_ALERT = re.compile("ALERT_(.*CERTIFICATE|UNKNOWN_CA)")
 
@@ -80,6 +83,7 @@ class Members:
         known = dict(_address(one) for one in named or ["http://localhost:8080"])
         self.addresses = list(known)
         self.endpoints = [Endpoint(address, tls) for address in known]
+        self.sockets = Sockets(self.endpoints)
         self.authorization = Authorization(auth, next((login for login in known.values() if login), ""))
         self.timeout = timeout
         self.state = ConnectionState(self.addresses)
@@ -190,15 +194,18 @@ class Call:
         self._sent_authorization = ""
         self._is_repeatable = True
         self._may_be_applied = False
-        self._is_stream = False
+        self._watch: Optional[Frame] = None
         self._is_urgent = is_urgent
         self._retry_after = 0.0
         self._round_retry_after: list[float] = []  # of the members that were unavailable in this round
-        self._stream: Optional[tuple[int, Connection]] = None
+        self._stream: Optional[tuple[int, Stream]] = None
 
-    async def open_stream(self) -> tuple[Response, int, Connection]:
-        """Returns the response head, the member's index and the connection, which the caller must close."""
-        self._is_stream = True
+    async def open_stream(self, watch: Frame) -> tuple[Response, int, Stream]:
+        """Returns the response head, the member's index and the stream, which the caller must close.
+
+        ``watch`` has the parameters of the request, for a subscription on the shared WebSocket.
+        """
+        self._watch = watch
         head = await self.send()
         assert self._stream is not None
         return (head, *self._stream)
@@ -256,8 +263,32 @@ class Call:
         return error(reasons + "; nothing was applied", "UNAVAILABLE")
 
     async def _attempt(self, index: int) -> Response:
-        endpoint = self._members.endpoints[index]
         request = await self._with_headers()
+        earlier = self._may_be_applied
+        response = await self._subscribe(index, request) or await self._exchange(index, request)
+        if response.status >= 300 and response.status != 304:
+            return await self._rejected(index, response, earlier)
+        if self._expect and response.status not in self._expect:
+            raise bad_response(request.method, response.status, f"has status {response.status}")
+        if self._sent_authorization:
+            self._members.authorization.on_accepted()
+        self._members.state.responded(self._members.addresses[index])
+        return response
+
+    async def _subscribe(self, index: int, request: Request) -> Optional[Response]:
+        if self._watch is None:
+            return None
+        sockets, seconds = self._members.sockets, min(self._attempt_seconds, self._deadline.left)
+        try:
+            response, stream = await sockets.subscribe(index, request.headers, self._watch, seconds, *self._signals)
+        except TimeoutError as e:
+            raise _Retry(f"failed: {e}") from None
+        if stream is not None:
+            self._stream = (index, stream)
+        return response
+
+    async def _exchange(self, index: int, request: Request) -> Response:
+        endpoint = self._members.endpoints[index]
         # The member may have closed an idle connection, so a request that cannot be retried uses a new one.
         connection = (endpoint.take_idle() if self._is_repeatable else None) or await self._connect(endpoint)
         idle_timeout = self._attempt_seconds + self._wait if self._is_repeatable else math.inf
@@ -267,7 +298,7 @@ class Call:
         try:
             with connection.limited(idle_timeout, self._deadline, *self._signals):
                 response = await connection.send(request)
-                if self._is_stream and response.status == 200:
+                if self._watch and response.status == 200:
                     if not response.headers.get("content-type", EVENT_STREAM).startswith(EVENT_STREAM):
                         raise bad_response(request.method, 200, "is not an event stream")
                     self._stream = (index, connection)
@@ -285,13 +316,6 @@ class Call:
             endpoint.release(connection)
         if self._members.closed.is_set:
             endpoint.close_idle()
-        if response.status >= 300 and response.status != 304:
-            return await self._rejected(index, response, earlier)
-        if self._expect and response.status not in self._expect:
-            raise bad_response(request.method, response.status, f"has status {response.status}")
-        if self._sent_authorization:
-            self._members.authorization.on_accepted()
-        self._members.state.responded(endpoint.address)
         return response
 
     async def _with_headers(self) -> Request:

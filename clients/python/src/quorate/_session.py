@@ -8,7 +8,7 @@ import logging
 import math
 import os
 from collections.abc import Sequence
-from typing import Callable
+from typing import Callable, Optional
 
 from . import _clock
 from ._errors import QuorateError
@@ -147,17 +147,31 @@ class Session:
 
     async def _heartbeat(self, interval: float) -> float:
         """Sends a heartbeat, and returns the time at which the acknowledged attempt was sent."""
-        heartbeat = self._call("PUT", interval, 204)
-        await heartbeat.send()
         expected = dict(self.ephemerals)
+        sent_at, paths = await self._renew(interval)
         if expected:
-            existing = set((await self._call("GET", interval, 200).send()).field("ephemerals"))
+            if paths is None:
+                paths = (await self._call("GET", interval, 200).send()).field("ephemerals")
+            existing = set(paths)
             for path, deleted in expected.items():
                 if path not in existing and self.ephemerals.get(path) is deleted:
                     deleted()
         self._check_deadline()  # A late acknowledgement must not mask a missed deadline.
-        self._deadline = max(self._deadline, heartbeat.sent_at + SAFE_FRACTION * self.timeout)
-        return heartbeat.sent_at
+        self._deadline = max(self._deadline, sent_at + SAFE_FRACTION * self.timeout)
+        return sent_at
+
+    async def _renew(self, interval: float) -> tuple[float, Optional[list[str]]]:
+        """Returns the send time of the acknowledged attempt, and the ephemerals if the response lists them."""
+        members, sent_at = self._members, _clock.now()
+        seconds = min(ATTEMPT_SECONDS, interval / 2)
+        alive = await members.sockets.heartbeat(self.header[1], seconds, self.closing, members.fail_over)
+        if alive is not None:
+            member, frame = alive
+            members.state.responded(members.addresses[member])
+            return sent_at, frame.get("ephemerals")
+        heartbeat = self._call("PUT", interval, 204)
+        await heartbeat.send()
+        return heartbeat.sent_at, None
 
     def _call(self, method: str, timeout: float, status: int) -> Call:
         closes = method == "DELETE"

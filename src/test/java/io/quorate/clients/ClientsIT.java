@@ -200,6 +200,13 @@ class ClientsIT {
           awaitZnode(await.path().replace("$me", name), await.exists());
         }
       }
+      case Line.Connections connections -> {
+        for (Player player : players.values()) {
+          await("%s:%d: connections of %s".formatted(scenario.name(), line.number(), player))
+              .atMost(Player.RESPONSE_TIMEOUT)
+              .until(player.proxy()::connectionsInUse, count -> count == connections.count());
+        }
+      }
       case Line.Fault fault -> injectFault(fault, players);
     }
   }
@@ -280,6 +287,7 @@ class ClientsIT {
             case "stall" -> player.proxy().setCondition(PlayerProxy.Condition.STALLED);
             case "mute" -> player.proxy().setCondition(PlayerProxy.Condition.MUTED);
             case "proxy" -> player.proxy().setCondition(PlayerProxy.Condition.NO_ROUTE);
+            case "downgrade" -> player.proxy().setCondition(PlayerProxy.Condition.NO_UPGRADE);
             case "divert" -> player.proxy().setCondition(PlayerProxy.Condition.DIVERTED);
             default -> player.proxy().setCondition(PlayerProxy.Condition.HEALTHY);
           }

@@ -9,7 +9,10 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,6 +25,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * long after their client has timed out. Thread-safe.
  */
 final class PlayerProxy implements AutoCloseable {
+  /** This many heartbeats span at least a session timeout, also with 2 sessions. */
+  private static final int RECENT_REQUESTS = 10;
+
   private static final int CHUNK_BYTES = 16 << 10;
   private static final byte[] NOT_FOUND =
       "HTTP/1.1 404 Not Found\r\nContent-Length: 8\r\nConnection: close\r\n\r\nno route"
@@ -45,11 +51,18 @@ final class PlayerProxy implements AutoCloseable {
     /** Responds to each request with 404, as a proxy without a route does. */
     NO_ROUTE,
     /** Forwards requests only to the last member. Open streams from the others continue. */
-    DIVERTED
+    DIVERTED,
+    /** Forwards requests without their {@code Upgrade} header, as nginx does by default. */
+    NO_UPGRADE
   }
 
   private final List<ServerSocket> listeners = new ArrayList<>();
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+  private final Set<Socket> watchSockets = ConcurrentHashMap.newKeySet();
+
+  /** The connections of the latest requests, oldest first. Guarded by {@link #lock}. */
+  private final Deque<Socket> recentSenders = new ArrayDeque<>();
+
   private final Object lock = new Object();
   private final int diversionTarget;
   private Condition condition = Condition.HEALTHY; // guarded by lock
@@ -90,6 +103,15 @@ final class PlayerProxy implements AutoCloseable {
     if (next == Condition.DISCONNECTED) {
       sockets.forEach(PlayerProxy::close);
     }
+  }
+
+  /** Counts the connections that carry a watch or one of the latest requests, but not idle ones. */
+  int connectionsInUse() {
+    var used = new HashSet<>(watchSockets);
+    synchronized (lock) {
+      used.addAll(recentSenders);
+    }
+    return used.size();
   }
 
   private void accept(ServerSocket listener, int member) {
@@ -142,13 +164,32 @@ final class PlayerProxy implements AutoCloseable {
         }
         if (isRequest) {
           lastMember = member;
+          String text = new String(chunk, 0, count, StandardCharsets.ISO_8859_1);
+          recordRequest(from, text);
+          if (current == Condition.NO_UPGRADE) {
+            text = text.replaceFirst("(?i)\r\nUpgrade: websocket", "");
+          }
+          out.write(text.getBytes(StandardCharsets.ISO_8859_1));
+        } else {
+          out.write(chunk, 0, count);
         }
-        out.write(chunk, 0, count);
       }
     } catch (IOException e) {
       // One side has closed; close the other too.
     }
     closeBoth(from, to);
+  }
+
+  private void recordRequest(Socket client, String text) {
+    if (text.startsWith("GET /watch")) {
+      watchSockets.add(client);
+    }
+    synchronized (lock) {
+      recentSenders.addLast(client);
+      if (recentSenders.size() > RECENT_REQUESTS) {
+        recentSenders.removeFirst();
+      }
+    }
   }
 
   /**
@@ -182,6 +223,7 @@ final class PlayerProxy implements AutoCloseable {
     for (Socket socket : List.of(first, second)) {
       close(socket);
       sockets.remove(socket);
+      watchSockets.remove(socket);
     }
   }
 

@@ -37,6 +37,9 @@ record Scenario(String name, String sessionTimeout, List<Line> lines) {
     /** Waits until a znode exists or is absent. */
     record Await(int number, boolean exists, String path) implements Line {}
 
+    /** Waits until each player uses this many connections. */
+    record Connections(int number, int count) implements Line {}
+
     /** Injects or clears a fault of a player, its network or a member. */
     record Fault(int number, String action, String target) implements Line {}
   }
@@ -72,6 +75,7 @@ record Scenario(String name, String sessionTimeout, List<Line> lines) {
         String[] condition = words[1].split("\\s+", 2);
         lines.add(new Line.Await(number, condition[0].equals("present"), condition[1]));
       }
+      case "connections" -> lines.add(new Line.Connections(number, Integer.parseInt(words[1])));
       case "kill",
           "freeze",
           "thaw",
@@ -83,6 +87,7 @@ record Scenario(String name, String sessionTimeout, List<Line> lines) {
           "mute",
           "proxy",
           "divert",
+          "downgrade",
           "partition",
           "heal",
           "hide",

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  * loaded when {@link Quorate#cache} returns, applies every transaction atomically and in order, and
  * keeps its last state during an outage.
  *
- * <p>Thread-safe. Holds a thread and a connection until the cache or its client is closed.
+ * <p>Thread-safe. Holds a thread and a watch until the cache or its client is closed.
  */
 public final class Cache implements AutoCloseable {
   private static final long RELOAD_DELAY_MS = 200;

@@ -1,9 +1,10 @@
 package io.quorate.client;
 
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandler;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,6 +18,7 @@ final class ClusterClient implements AutoCloseable {
   final Transport transport;
   final ConnectionTracker connectionTracker;
   final Credentials credentials;
+  final SharedSockets sockets;
 
   /** Starts a stopwatch when a request is sent. */
   final Supplier<Stopwatch> stopwatches;
@@ -40,6 +42,7 @@ final class ClusterClient implements AutoCloseable {
     this.stopwatches = stopwatches;
     this.timeout = timeout;
     this.isInterruptible = true;
+    this.sockets = new SharedSockets();
     this.sessions = ConcurrentHashMap.newKeySet();
   }
 
@@ -50,6 +53,7 @@ final class ClusterClient implements AutoCloseable {
     this.stopwatches = shared.stopwatches;
     this.timeout = timeout;
     this.isInterruptible = isInterruptible;
+    this.sockets = shared.sockets;
     this.sessions = shared.sessions;
   }
 
@@ -80,14 +84,26 @@ final class ClusterClient implements AutoCloseable {
     return new Call(this, request).execute();
   }
 
-  /** Sends a request once, without retries. Cancelling the returned future aborts it. */
-  <T> CompletableFuture<HttpResponse<T>> stream(int member, Request request, BodyHandler<T> body) {
+  /**
+   * Opens a watch stream on the current member, without retries.
+   *
+   * @param fallbackMember a member on which the watch cannot use the shared WebSocket
+   */
+  WatchStream watch(Map<String, Object> query, OptionalInt fallbackMember) {
+    int member = connectionTracker.currentMember();
+    Map<String, String> headers;
     try {
-      request.headers(credentials.headers(timeout.toMillis()));
+      headers = credentials.headers(timeout.toMillis());
     } catch (InterruptedException e) {
       throw interruptedError();
     }
-    return transport.sendAsync(connectionTracker.addresses().get(member), request, body);
+    var request = Request.of("GET", "/watch").headers(headers);
+    query.forEach(request::with);
+    Optional<WatchStream> shared =
+        !fallbackMember.equals(OptionalInt.of(member))
+            ? sockets.subscribe(this, member, headers, query)
+            : Optional.empty();
+    return shared.orElseGet(() -> new EventStream(this, member, request));
   }
 
   static QuorateException closedError() {
@@ -122,6 +138,7 @@ final class ClusterClient implements AutoCloseable {
       return;
     }
     transport.abort();
+    sockets.close();
     List<Session> open = List.copyOf(sessions);
     try {
       if (open.size() == 1) { // for a short-lived process, a thread costs more than the request

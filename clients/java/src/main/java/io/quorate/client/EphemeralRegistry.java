@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -114,8 +115,8 @@ final class EphemeralRegistry {
           }
 
           @Override
-          public void alive() {
-            forgetDeletedByOthers(opened);
+          public Optional<Consumer<Set<String>>> ownershipCheck() {
+            return checkForDeletions(opened);
           }
         });
     return opened;
@@ -303,22 +304,14 @@ final class EphemeralRegistry {
 
   // Background work
 
-  private void forgetDeletedByOthers(Session owner) {
-    Map<Ephemeral, Long> updateCounts;
-    synchronized (this) {
-      updateCounts =
-          ephemerals.stream()
-              .filter(tracked -> tracked.owner == owner)
-              .collect(Collectors.toMap(tracked -> tracked, tracked -> tracked.updateCount));
-    }
-    if (updateCounts.isEmpty()) {
-      return;
-    }
-    try {
-      owner.fetchEphemerals().ifPresent(existing -> forgetMissing(updateCounts, existing));
-    } catch (QuorateException e) {
-      // The next heartbeat checks again.
-    }
+  private synchronized Optional<Consumer<Set<String>>> checkForDeletions(Session owner) {
+    Map<Ephemeral, Long> updateCounts =
+        ephemerals.stream()
+            .filter(tracked -> tracked.owner == owner)
+            .collect(Collectors.toMap(tracked -> tracked, tracked -> tracked.updateCount));
+    return updateCounts.isEmpty()
+        ? Optional.empty()
+        : Optional.of(existing -> forgetMissing(updateCounts, existing));
   }
 
   private synchronized void forgetMissing(Map<Ephemeral, Long> updateCounts, Set<String> existing) {

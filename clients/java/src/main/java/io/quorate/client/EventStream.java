@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Source: HTML Living Standard §9.2, "Server-sent events".
  */
-final class EventStream implements Flow.Subscriber<String>, AutoCloseable {
+final class EventStream implements Flow.Subscriber<String>, WatchStream {
   private static final byte[] EMPTY_BODY = {};
   private static final Message END_OF_STREAM = new Message("", Optional.empty(), "");
 
@@ -62,11 +62,13 @@ final class EventStream implements Flow.Subscriber<String>, AutoCloseable {
     }
   }
 
-  EventStream(ClusterClient cluster, Request request) {
+  EventStream(ClusterClient cluster, int member, Request request) {
     connectionTracker = cluster.connectionTracker;
     credentials = cluster.credentials;
-    member = connectionTracker.currentMember();
-    response = cluster.stream(member, request, this::bodySubscriber);
+    this.member = member;
+    response =
+        cluster.transport.sendAsync(
+            connectionTracker.addresses().get(member), request, this::bodySubscriber);
     // A successful response completes before its last lines are delivered, so only onComplete may
     // signal the end of that stream.
     response.whenComplete(
@@ -128,16 +130,18 @@ final class EventStream implements Flow.Subscriber<String>, AutoCloseable {
     messages.add(END_OF_STREAM);
   }
 
-  Optional<String> header(String name) {
+  @Override
+  public Optional<String> header(String name) {
     return headers.flatMap(all -> all.firstValue(name));
   }
 
-  int member() {
+  @Override
+  public int member() {
     return member;
   }
 
-  /** Waits for the next message. Returns empty on timeout or at the end of the stream. */
-  Optional<Message> next(long waitMs) {
+  @Override
+  public Optional<Message> next(long waitMs) {
     Message message;
     try {
       message = messages.poll(waitMs, TimeUnit.MILLISECONDS);
@@ -155,21 +159,23 @@ final class EventStream implements Flow.Subscriber<String>, AutoCloseable {
     return Optional.of(message);
   }
 
-  boolean hasEnded() {
+  @Override
+  public boolean hasEnded() {
     return ended;
   }
 
-  /** Whether the member has started to send events. */
-  boolean isAccepted() {
+  @Override
+  public boolean isAccepted() {
     return isAccepted;
   }
 
-  long idleMs() {
+  @Override
+  public long idleMs() {
     return sinceLastActivity.elapsedMs();
   }
 
-  /** Returns the error response if the request for the stream was rejected. */
-  Optional<Response> rejection() {
+  @Override
+  public Optional<Response> rejection() {
     if (!response.isDone() || response.isCompletedExceptionally()) {
       return Optional.empty();
     }

@@ -7,6 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -92,8 +94,13 @@ public final class Holding extends Znodes implements AutoCloseable {
           }
 
           @Override
-          public void alive() {
-            checkLockNode();
+          public Optional<Consumer<Set<String>>> ownershipCheck() {
+            return Optional.of(
+                paths -> {
+                  if (!paths.contains(lockNodePath)) {
+                    markLost(new Loss(Cause.TAKEN, Duration.ZERO));
+                  }
+                });
           }
         });
     return this;
@@ -116,7 +123,7 @@ public final class Holding extends Znodes implements AutoCloseable {
 
   /**
    * Long-polls for the deletion of the lock node. A client without permission to read the node
-   * detects the deletion in {@link #checkLockNode} instead.
+   * detects the deletion at its next heartbeat instead.
    */
   private void watchLockNode() {
     Map<String, String> conditionalHeaders = Map.of();
@@ -143,7 +150,7 @@ public final class Holding extends Znodes implements AutoCloseable {
         cluster.sleep(POLL_DELAY_MS);
       }
     } catch (QuorateException e) {
-      // The lock was released or lost, or checkLockNode() will detect the deletion.
+      // The lock was released or lost, or a heartbeat will detect the deletion.
     }
   }
 

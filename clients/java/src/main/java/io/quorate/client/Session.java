@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
 /**
  * A client session, kept alive by its own heartbeat thread until it is closed. Thread-safe.
@@ -36,8 +37,13 @@ final class Session implements AutoCloseable {
     /** A member confirmed that the session has expired. Called after {@link #lost}. */
     default void gone() {}
 
-    /** A heartbeat was acknowledged. */
-    default void alive() {}
+    /**
+     * Called before each heartbeat. The returned check receives the paths of the session's
+     * ephemeral znodes, which are read after this call.
+     */
+    default Optional<Consumer<Set<String>>> ownershipCheck() {
+      return Optional.empty();
+    }
   }
 
   private final ClusterClient cluster;
@@ -235,23 +241,37 @@ final class Session implements AutoCloseable {
   }
 
   /** Sends a heartbeat, and waits for the response no longer than the session's local deadline. */
-  private void heartbeat() {
-    long totalTimeoutMs = lost ? timeoutMs : Math.min(timeoutMs / 2, remainingMs());
-    if (totalTimeoutMs <= 0) {
-      return;
-    }
+  private void heartbeat() throws InterruptedException {
+    List<Consumer<Set<String>>> checks =
+        listeners().stream().flatMap(listener -> listener.ownershipCheck().stream()).toList();
     try {
-      Response response = sendHeartbeat(timeoutMs / HEARTBEATS_PER_TIMEOUT, totalTimeoutMs);
-      if (!response.isSuccess()) {
-        markExpired();
-        return;
+      Stopwatch sinceSent = cluster.stopwatches.get();
+      Optional<SharedSocket.Frame> alive = heartbeatOnSocket();
+      if (alive.isEmpty()) {
+        long totalTimeoutMs = heartbeatTimeoutMs();
+        if (totalTimeoutMs <= 0) {
+          return;
+        }
+        Response response = sendHeartbeat(timeoutMs / HEARTBEATS_PER_TIMEOUT, totalTimeoutMs);
+        if (!response.isSuccess()) {
+          markExpired();
+          return;
+        }
+        sinceSent = response.sinceLastAttempt();
       }
       authFailure = Optional.empty();
-      if (!renew(response.sinceLastAttempt())) {
+      if (!renew(sinceSent)) {
         markLost(Cause.SILENCE);
-        sinceLastHeartbeat = response.sinceLastAttempt();
+        sinceLastHeartbeat = sinceSent;
       }
-      listeners().forEach(Listener::alive);
+      if (!checks.isEmpty()) {
+        alive
+            .map(frame -> frame.fields().get("ephemerals"))
+            .map(paths -> Set.copyOf(Json.strings(paths)))
+            .or(this::fetchEphemerals)
+            .ifPresentOrElse(
+                paths -> checks.forEach(check -> check.accept(paths)), this::markExpired);
+      }
     } catch (QuorateException e) {
       boolean isAuthFailure = e.status() == 401 || e.errorCode() == ErrorCode.AUTHFAILED;
       if (isAuthFailure) {
@@ -264,6 +284,18 @@ final class Session implements AutoCloseable {
             "Heartbeat failed: session=" + id + ", reason=" + e.getMessage());
       }
     }
+  }
+
+  private Optional<SharedSocket.Frame> heartbeatOnSocket() throws InterruptedException {
+    Optional<SharedSocket> socket = cluster.sockets.forHeartbeat();
+    long waitMs = Math.min(timeoutMs / HEARTBEATS_PER_TIMEOUT, heartbeatTimeoutMs());
+    return socket.isEmpty() || waitMs <= 0
+        ? Optional.empty()
+        : socket.get().heartbeat(headers.get("Quorate-Session"), waitMs, cluster.connectionTracker);
+  }
+
+  private long heartbeatTimeoutMs() {
+    return lost ? timeoutMs : Math.min(timeoutMs / 2, remainingMs());
   }
 
   /** Extends the local deadline unless it has passed: a lock that was reported lost stays lost. */
@@ -302,7 +334,7 @@ final class Session implements AutoCloseable {
   /**
    * Fetches the paths of the session's ephemeral znodes. Returns empty if the session has expired.
    */
-  Optional<Set<String>> fetchEphemerals() {
+  private Optional<Set<String>> fetchEphemerals() {
     Response response =
         sendRequest("GET", timeoutMs / HEARTBEATS_PER_TIMEOUT, timeoutMs / HEARTBEATS_PER_TIMEOUT);
     return response.isSuccess()

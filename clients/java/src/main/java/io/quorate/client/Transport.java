@@ -13,6 +13,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.WebSocket;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,11 +45,12 @@ import javax.net.ssl.SSLSocketFactory;
  */
 final class Transport implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(15);
   private static final int MAX_CAUSES = 10;
 
   private final Optional<SSLContext> tls;
   private final Optional<SSLSocketFactory> socketFactory;
-  private final boolean isShortLived;
+  final boolean isShortLived;
 
   /** The responses that {@link #abort} cancels. */
   private final Set<CompletableFuture<?>> inFlight = ConcurrentHashMap.newKeySet();
@@ -172,6 +174,19 @@ final class Transport implements AutoCloseable {
     try {
       return track(request, http().sendAsync(builder.build(), body));
     } catch (RejectedExecutionException e) { // closed by another thread
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** Opens a WebSocket, which the caller must close. */
+  CompletableFuture<WebSocket> openSocket(
+      Address member, String target, Map<String, String> headers, WebSocket.Listener listener) {
+    try {
+      WebSocket.Builder builder = http().newWebSocketBuilder().connectTimeout(HANDSHAKE_TIMEOUT);
+      headers.forEach(builder::header);
+      String url = member.resolve(target).toString().replaceFirst("(?i)http", "ws");
+      return builder.buildAsync(URI.create(url), listener);
+    } catch (ConnectException | RejectedExecutionException e) {
       return CompletableFuture.failedFuture(e);
     }
   }

@@ -3,9 +3,11 @@ package io.quorate.client;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * A stream of the changes to a znode or subtree, each delivered exactly once and in order. If the
@@ -32,11 +34,14 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   private final Scope scope;
   private final boolean snapshot;
   private volatile Optional<String> position;
-  private volatile Optional<EventStream> stream = Optional.empty();
+  private volatile Optional<WatchStream> stream = Optional.empty();
   private volatile boolean closed;
   private boolean includesData = true;
   private boolean tracksAccess;
   private Runnable onInterrupted = () -> {};
+
+  /** The member on which the next stream repeats a failed subscription. */
+  private OptionalInt fallbackMember = OptionalInt.empty();
 
   /** The headers of the stream that {@link #position} is from. */
   private final Map<String, String> origin = new HashMap<>();
@@ -162,7 +167,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
         sleep(Math.min(CLOSE_POLL_MS, Math.min(delayMs, remainingMs)));
         continue;
       }
-      EventStream current;
+      WatchStream current;
       try {
         current = stream.orElseGet(this::openStream);
       } catch (QuorateException e) {
@@ -192,7 +197,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     return Optional.empty();
   }
 
-  private void requireContinuity(EventStream current, EventStream.Message message) {
+  private void requireContinuity(WatchStream current, EventStream.Message message) {
     boolean isOtherCluster = hasChanged(current, "Quorate-Cluster");
     if (isOtherCluster
         || (tracksAccess && (hasChanged(current, "Quorate-Access") || message.hasFlag("reload")))) {
@@ -207,14 +212,14 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   }
 
   /** False for a member of an earlier release, which does not send the header. */
-  private boolean hasChanged(EventStream current, String header) {
+  private boolean hasChanged(WatchStream current, String header) {
     return current
         .header(header)
         .filter(value -> !value.equals(origin.computeIfAbsent(header, name -> value)))
         .isPresent();
   }
 
-  private void onMemberStale(EventStream current) {
+  private void onMemberStale(WatchStream current) {
     current.close();
     stream = Optional.empty();
     onInterrupted.run();
@@ -243,16 +248,19 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     }
   }
 
-  private EventStream openStream() {
-    var request = Request.of("GET", "/watch").with("path", path).with("depth", scope.depth);
+  private WatchStream openStream() {
+    var query = new LinkedHashMap<String, Object>();
+    query.put("path", path);
+    query.put("depth", scope.depth);
     if (includesData) {
-      request.with("include", "data");
+      query.put("include", "data");
     }
     if (snapshot) {
-      request.with("initial", "snapshot");
+      query.put("initial", "snapshot");
     }
-    position.ifPresent(last -> request.with("since", last));
-    var opened = new EventStream(cluster, request);
+    position.ifPresent(last -> query.put("since", last));
+    WatchStream opened = cluster.watch(query, fallbackMember);
+    fallbackMember = OptionalInt.empty();
     stream = Optional.of(opened);
     if (closed) {
       opened.close();
@@ -264,10 +272,14 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
    * Closes a broken stream and fails over to another member. Throws if the stream was rejected with
    * a non-retryable error.
    */
-  private void onStreamBroken(EventStream broken) {
+  private void onStreamBroken(WatchStream broken) {
     broken.close();
     stream = Optional.empty();
     if (isClosed()) {
+      return;
+    }
+    if (broken instanceof Subscription subscription && subscription.onBroken()) {
+      fallbackMember = OptionalInt.of(broken.member());
       return;
     }
     onInterrupted.run();
@@ -335,6 +347,6 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    stream.ifPresent(EventStream::close);
+    stream.ifPresent(WatchStream::close);
   }
 }

@@ -74,7 +74,7 @@ final class FakeMember implements AutoCloseable {
 
   /**
    * Records each request and passes it to {@code handler}, except for connectivity probes, which
-   * always succeed.
+   * always succeed, and WebSocket handshakes, which always fail.
    */
   FakeMember(Handler handler) throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -85,6 +85,10 @@ final class FakeMember implements AutoCloseable {
           var request = new ReceivedRequest(exchange);
           if (String.valueOf(request.query()).contains("consistency=local")) {
             request.respond(200, Map.of(), "{}");
+            return;
+          }
+          if (request.header("Upgrade").equals("websocket")) {
+            request.respond(400, Map.of(), "no WebSocket");
             return;
           }
           requests.add(request);

@@ -11,6 +11,7 @@ import io.quorate.server.Coordinator;
 import io.quorate.server.session.SessionService;
 import io.quorate.state.Session;
 import io.quorate.state.State;
+import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -117,6 +118,25 @@ public final class SessionTokens {
         .thenCompose(state -> sessions.keepAlive(id))
         .thenApply(
             done -> coordinator.state().session(id).orElseThrow(SessionTokens::sessionExpired));
+  }
+
+  /**
+   * Renews a session with the guarantee of {@code PUT /sessions/ID}, on which lock holders rely.
+   *
+   * @return the session's ephemeral znodes in a linearizable read; fails with 410 if it has expired
+   *     or was closed
+   */
+  public CompletableFuture<Iterable<ZPath>> renew(long id) {
+    return sessions
+        .keepAlive(id)
+        .thenComposeAsync(renewed -> coordinator.read(Consistency.LINEARIZABLE), executor)
+        .thenApply(
+            state -> {
+              if (state.session(id).isEmpty()) {
+                throw sessionExpired().atZxid(state.zxid());
+              }
+              return state.ephemeralsOf(id);
+            });
   }
 
   private static Problem sessionExpired() {

@@ -3,6 +3,8 @@ package io.quorate.protocol.http.watch;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.server.Failures;
 import io.quorate.state.history.EventPosition;
+import io.quorate.state.tree.ZPath;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /** Builds outbound WebSocket messages: their common fields, and error frames. */
 final class SocketMessages {
   private static final int MAX_DETAIL_CHARS = 500;
+
+  /** Limits the memory of unread heartbeat responses, which no budget is charged for. */
+  static final int MAX_EPHEMERALS_CHARS = 4_096;
 
   private SocketMessages() {}
 
@@ -30,6 +35,21 @@ final class SocketMessages {
     lagging.put("resume", resume.toString());
     lagging.put("sent", sent.toString());
     return lagging;
+  }
+
+  static Map<String, Object> alive(@Nullable String id, Iterable<ZPath> ephemerals) {
+    var alive = of(id, "alive");
+    var paths = new ArrayList<String>();
+    int chars = 0;
+    for (ZPath path : ephemerals) {
+      paths.add(path.toString());
+      chars += paths.getLast().length();
+      if (chars > MAX_EPHEMERALS_CHARS) {
+        return alive;
+      }
+    }
+    alive.put("ephemerals", paths);
+    return alive;
   }
 
   static Map<String, Object> error(@Nullable String id, Throwable failure) {

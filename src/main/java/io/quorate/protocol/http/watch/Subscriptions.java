@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,7 @@ import tools.jackson.databind.JsonNode;
 final class Subscriptions {
   static final int MAX_SUBSCRIPTIONS = 1_000;
   private static final Set<String> SUBSCRIBE_FIELDS =
-      Set.of("op", "id", "path", "depth", "since", "include", "initial", "cluster");
+      Set.of("op", "id", "path", "depth", "since", "include", "initial", "cluster", "window");
   private static final Logger LOG = LoggerFactory.getLogger(Subscriptions.class);
 
   private final HttpAuthenticator httpAuthenticator;
@@ -55,7 +56,13 @@ final class Subscriptions {
   private boolean syncRequested;
   private CompletableFuture<Void> nextSync = new CompletableFuture<>();
 
-  private record Subscription(ZnodeWatchStream stream, Sink sink) {}
+  private record Subscription(ZnodeWatchStream stream, Sink sink) {
+    void close() {
+      sink.unsubscribed = true;
+      stream.close();
+      sink.resumed.countDown();
+    }
+  }
 
   /**
    * @param caller supplies the socket's current identities
@@ -95,12 +102,19 @@ final class Subscriptions {
             detail.scope(WatchMessages.scope(message.path("depth").asString("0"))),
             WatchRequest.position(message.path("since").asString(null)),
             WatchMessages.isSnapshot(message.path("initial").asString(null)));
-    subscribe(id, new WatchRequest(interest, detail, message.path("cluster").asString(null)));
+    subscribe(
+        id,
+        new WatchRequest(interest, detail, message.path("cluster").asString(null)),
+        JsonFields.number(message, "window", 0, 1, Integer.MAX_VALUE));
   }
 
   void subscribe(String id, WatchRequest watch) {
+    subscribe(id, watch, 0);
+  }
+
+  private void subscribe(String id, WatchRequest watch, int windowBytes) {
     HttpCaller reader = caller.get();
-    var sink = new Sink(id, watch.detail(), reader);
+    var sink = new Sink(id, watch.detail(), reader, windowBytes);
     var stream = streams.open(watch.interest(), watch.clusterId(), reader, sink);
     openingCount.incrementAndGet();
     CompletableFuture<?> responded =
@@ -127,6 +141,9 @@ final class Subscriptions {
       response.put("zxid", Json.hex(subscription.stream.startZxid()));
       response.put("clusterId", streams.clusterId());
       response.put("access", subscription.stream.accessToken());
+      if (subscription.sink.windowBytes > 0) {
+        response.put("window", subscription.sink.windowBytes);
+      }
       writer.respond(response);
       executor.execute(() -> run(id, subscription));
     }
@@ -154,14 +171,23 @@ final class Subscriptions {
     }
   }
 
+  /** Continues a paused subscription. Only an error has a response. */
+  void resume(@Nullable String id) {
+    Subscription subscription = id == null ? null : active.get(id);
+    if (subscription == null) {
+      throw new Problem(404, "NOWATCHER", "no such subscription");
+    }
+    subscription.sink.resumed.countDown();
+    writer.releasePermit();
+  }
+
   void unsubscribe(@Nullable String id) {
     opening.join(); // must not overtake its subscribe request
     Subscription subscription = id == null ? null : active.remove(id);
     if (subscription == null) {
       throw new Problem(404, "NOWATCHER", "no such subscription");
     }
-    subscription.sink.unsubscribed = true;
-    subscription.stream.close();
+    subscription.close();
     writer.respond(SocketMessages.of(id, "unsubscribed"));
   }
 
@@ -216,7 +242,7 @@ final class Subscriptions {
 
   /** Closes every stream because the member is stopping. */
   void closeStreams() {
-    active.values().forEach(subscription -> subscription.stream.close());
+    active.values().forEach(Subscription::close);
   }
 
   private void respondGone(String id) {
@@ -236,10 +262,20 @@ final class Subscriptions {
     private final Detail detail;
     private final HttpCaller reader;
 
-    /** Set when the client unsubscribes; checked before each frame is written. */
+    /** The subscription pauses after this many bytes; 0 without flow control. */
+    private final int windowBytes;
+
+    /** Confined to the subscription's thread. */
+    private long bytesSincePause;
+
+    /** Ends the latest pause. */
+    private volatile CountDownLatch resumed = new CountDownLatch(0);
+
+    /** Set when the subscription is closed; checked before each frame is written. */
     private volatile boolean unsubscribed;
 
-    Sink(String id, Detail detail, HttpCaller reader) {
+    Sink(String id, Detail detail, HttpCaller reader, int windowBytes) {
+      this.windowBytes = windowBytes;
       this.id = id;
       this.detail = detail;
       this.reader = reader;
@@ -288,7 +324,7 @@ final class Subscriptions {
       try {
         httpAuthenticator.requireUnexpiredToken(caller.get());
       } catch (Problem e) {
-        respondError(id, e);
+        writer.push(SocketMessages.error(id, e));
         throw new IOException(e.getMessage(), e);
       }
       var sentBytes = new int[1];
@@ -302,6 +338,25 @@ final class Subscriptions {
             return text;
           });
       admissionControl.throttleOutbound(caller.get(), sentBytes[0]);
+      bytesSincePause += sentBytes[0];
+      if (windowBytes > 0 && bytesSincePause >= windowBytes) {
+        pause();
+      }
+    }
+
+    /** Blocks like a write to a client that does not read, but only for this subscription. */
+    private void pause() throws IOException {
+      bytesSincePause = 0;
+      resumed = new CountDownLatch(1);
+      writer.write(() -> unsubscribed ? null : FrameWriter.text(SocketMessages.of(id, "paused")));
+      try {
+        if (!unsubscribed) {
+          resumed.await();
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IOException("interrupted while paused", e);
+      }
     }
 
     @Override

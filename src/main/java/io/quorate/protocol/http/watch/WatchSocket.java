@@ -51,7 +51,7 @@ final class WatchSocket implements SocketResource.Socket {
    * expired.
    */
   private static final Set<String> EXEMPT_OPS =
-      Set.of("authenticate", "ping", "attach", "unsubscribe", "release");
+      Set.of("authenticate", "ping", "attach", "heartbeat", "resume", "unsubscribe", "release");
 
   private static final Logger LOG = LoggerFactory.getLogger(WatchSocket.class);
 
@@ -250,6 +250,8 @@ final class WatchSocket implements SocketResource.Socket {
       switch (op) {
         case "subscribe" -> subscriptions.subscribe(id, message);
         case "unsubscribe" -> subscriptions.unsubscribe(id);
+        case "resume" -> subscriptions.resume(id);
+        case "heartbeat" -> heartbeat(message.path("token").asString(""), id);
         case "attach" -> attach(message.path("token").asString(""), id);
         case "authenticate" -> authenticate(message.path("authorization").asString(""), id);
         case "ping" -> ping(id);
@@ -270,8 +272,8 @@ final class WatchSocket implements SocketResource.Socket {
       }
     }
     throw Problem.badArguments(
-        "\"op\" must be subscribe, unsubscribe, attach, authenticate, ping, lock, group, release,"
-            + " put, take, done, add or barrier");
+        "\"op\" must be subscribe, unsubscribe, resume, heartbeat, attach, authenticate, ping,"
+            + " lock, group, release, put, take, done, add or barrier");
   }
 
   /** Returns the client-chosen request or subscription ID, which every response echoes. */
@@ -289,6 +291,20 @@ final class WatchSocket implements SocketResource.Socket {
     if (currentToken != null) {
       sessionTokens.verify(currentToken).exceptionally(this::onSessionCheckFailed);
     }
+  }
+
+  /** Renews any session once. Unlike a ping, it does not wait for the socket's watches. */
+  private void heartbeat(String sessionToken, @Nullable String id) {
+    sessionTokens
+        .verify(sessionToken)
+        .thenCompose(sessionTokens::renew)
+        .whenCompleteAsync(
+            (ephemerals, failure) ->
+                writer.respond(
+                    failure == null
+                        ? SocketMessages.alive(id, ephemerals)
+                        : SocketMessages.error(id, failure)),
+            executor);
   }
 
   private void ping(@Nullable String id) {

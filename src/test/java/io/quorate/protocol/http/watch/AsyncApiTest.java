@@ -79,6 +79,10 @@ class AsyncApiTest extends WatchTestBase {
     client.send("{'op':'unsubscribe','id':'w'}").await("unsubscribed");
     client.send("{'op':'unsubscribe','id':'w'}").await("error");
     client.send("{'op':'subscribe','id':'g','path':'/tree','since':'0xffffffffff'}").await("gone");
+    client
+        .send("{'op':'subscribe','id':'f','path':'/tree','initial':'snapshot','window':1}")
+        .await("paused");
+    client.send("{'op':'resume','id':'f'}").await("bookmark");
   }
 
   private static void exerciseQueueAndCounter(FrameClient client) throws InterruptedException {
@@ -97,6 +101,7 @@ class AsyncApiTest extends WatchTestBase {
       throws InterruptedException {
     JsonNode session = attach(ann);
     attach(bob);
+    bob.send("{'op':'heartbeat','token':" + session.path("token") + "}").await("alive");
     ann.send("{'op':'barrier','id':'b','path':'/barrier','parties':1}").await("passed");
     ann.send("{'op':'lock','id':'l','path':'/lock','owner':'ann'}").await("held");
     ann.send("{'op':'release','id':'l'}").await("released");

@@ -1,0 +1,134 @@
+package io.quorate.client;
+
+import io.quorate.client.EventStream.Message;
+import io.quorate.client.SharedSocket.Frame;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+
+/** A watch on a {@link SharedSocket}. The member pauses it until each window has been consumed. */
+final class Subscription implements WatchStream {
+  private static final int WINDOW_BYTES = 256 << 10;
+
+  /** The fields of a frame that are not part of {@link Event#json}. */
+  private static final Pattern ENVELOPE = Pattern.compile("^\\{\"id\":\"\\d+\",\"op\":\"\\w+\",");
+
+  private final ClusterClient cluster;
+  private final SharedSocket socket;
+  private final BlockingQueue<Frame> frames = new LinkedBlockingQueue<>();
+  private final String id;
+  private Map<String, String> headers = Map.of();
+  private Optional<Frame> lastFrame = Optional.empty();
+  private Stopwatch sinceLastActivity = Stopwatch.begin();
+
+  Subscription(ClusterClient cluster, SharedSocket socket, Map<String, Object> query) {
+    this.cluster = cluster;
+    this.socket = socket;
+    var fields = new HashMap<>(query);
+    fields.computeIfPresent("include", (name, value) -> List.of(value));
+    fields.put("window", WINDOW_BYTES);
+    this.id = socket.request("subscribe", fields, frames);
+  }
+
+  @Override
+  public Optional<Message> next(long waitMs) {
+    var sinceStart = Stopwatch.begin();
+    while (!hasEnded()) {
+      Frame frame;
+      try {
+        frame = frames.poll(waitMs - sinceStart.elapsedMs(), TimeUnit.MILLISECONDS);
+      } catch (InterruptedException e) {
+        throw ClusterClient.interruptedError();
+      }
+      if (frame == null) {
+        break;
+      }
+      sinceLastActivity = Stopwatch.begin();
+      if (frame.status() >= 500 || frame.status() == 401 || frame.get("stale").equals("true")) {
+        socket.retire();
+      }
+      String op = frame.get("op");
+      if (op.equals("event") || op.equals("bookmark")) {
+        String data = ENVELOPE.matcher(frame.text()).replaceFirst("{");
+        return Optional.of(new Message(op, Optional.of(frame.get("pos")), data));
+      } else if (op.equals("paused")) {
+        socket.send("resume", id, Map.of());
+      } else if (op.equals("subscribed") && frame.fields().containsKey("window")) {
+        headers =
+            Map.of(
+                "Quorate-Cluster", frame.get("clusterId"), "Quorate-Access", frame.get("access"));
+        cluster.sockets.onSubscribed();
+        cluster.credentials.onAccepted();
+        cluster.connectionTracker.onResponse(member());
+      } else {
+        lastFrame = Optional.of(frame);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Handles the failure of this subscription, and returns whether to repeat the attempt with
+   * server-sent events. They pass every proxy, and report the exact error.
+   */
+  boolean onBroken() {
+    if (!hasEnded() && socket.retire()) {
+      cluster.sockets.onTimeout();
+    }
+    return hasEnded() && !isAccepted() && rejection().isEmpty();
+  }
+
+  /** Returns only the rejection of a busy or unavailable member. */
+  @Override
+  public Optional<Response> rejection() {
+    return lastFrame
+        .filter(frame -> frame.status() == 429 || frame.status() == 503)
+        .map(
+            frame ->
+                new Response(
+                    frame.status(),
+                    frame.headers(),
+                    Znodes.bytes(frame.text()),
+                    true,
+                    sinceLastActivity,
+                    sinceLastActivity))
+        .filter(response -> response.code().isPresent());
+  }
+
+  @Override
+  public int member() {
+    return socket.member;
+  }
+
+  @Override
+  public Optional<String> header(String name) {
+    return Optional.ofNullable(headers.get(name)).filter(value -> !value.isEmpty());
+  }
+
+  @Override
+  public boolean isAccepted() {
+    return !headers.isEmpty();
+  }
+
+  @Override
+  public boolean hasEnded() {
+    return lastFrame.isPresent();
+  }
+
+  @Override
+  public long idleMs() {
+    return sinceLastActivity.elapsedMs();
+  }
+
+  @Override
+  public void close() {
+    socket.finish(id);
+    socket.send("unsubscribe", id, Map.of());
+    frames.add(SharedSocket.CLOSED);
+  }
+}

@@ -1,0 +1,211 @@
+"""The WebSockets that carry a client's watches and heartbeats. Confined to the background loop."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import itertools
+import json
+import math
+import os
+import time
+from collections.abc import AsyncIterator
+from typing import Any, Callable, Optional
+
+from . import _websocket
+from ._errors import Problem
+from ._http import Connection, Endpoint, Headers, Response
+from ._runtime import Interrupted, Signal, race, spawn
+
+Frame = dict[str, Any]
+
+WINDOW_BYTES = 256 << 10
+MAX_REQUESTS = 1000  # a member's limit on subscriptions
+MAX_IDLE_SECONDS = 15.0  # Each subscription gets a bookmark every 10 s.
+
+# After a failure, heartbeats use HTTP for long enough that the watches leave a bad member.
+HEARTBEAT_SUSPENSION_SECONDS = 30.0
+
+# Timeouts in a row that suggest a proxy that drops WebSocket traffic. After a success, overload is the likelier cause.
+MAX_TIMEOUTS = 2
+MAX_TIMEOUTS_AFTER_SUCCESS = 10
+SUSPENSION_SECONDS = 60.0
+
+_BUSY = (429, 503)
+_RETRY_AFTER = {"retry-after": "1"}  # for error frames, as members send it over HTTP
+
+
+class _Socket:
+    """Queues each frame for its request, so it never waits for a consumer. Closes with its last request."""
+
+    def __init__(self, member: int, headers: Headers) -> None:
+        self.member = member
+        self.closed = Signal()
+        self.ids = itertools.count(1)
+        self.requests: dict[str, asyncio.Queue[Frame]] = {}  # The window of a subscription limits its queue.
+        self.is_retired = False  # Behind a load balancer, only a new connection can reach another member.
+        self.heartbeats_from = math.inf
+        self.rejection: Optional[Response] = None  # of the handshake
+        self._headers = headers
+        self._received_at = time.monotonic()
+        self._unsent: list[bytes] = []
+        self._connection: Optional[Connection] = None
+
+    def accepts(self, member: int, headers: Headers) -> bool:
+        is_healthy = not self.is_retired and time.monotonic() - self._received_at < MAX_IDLE_SECONDS
+        return is_healthy and (member, headers) == (self.member, self._headers) and len(self.requests) < MAX_REQUESTS
+
+    def send(self, frame: Frame) -> None:
+        data = _websocket.encode(json.dumps(frame).encode())
+        if self._connection is None:
+            self._unsent.append(data)
+        elif not self.closed.is_set:
+            self._connection.write(data)
+
+    async def run(self, endpoint: Endpoint, connect_seconds: float) -> None:
+        try:
+            with contextlib.suppress(OSError, ValueError, Interrupted):
+                await race(self._read(endpoint, connect_seconds), None, self.closed)
+        finally:
+            self.closed.set()
+            for frames in self.requests.values():
+                frames.put_nowait({"op": "closed"})
+
+    async def _read(self, endpoint: Endpoint, connect_seconds: float) -> None:
+        with contextlib.closing(await endpoint.connect(connect_seconds)) as connection:
+            # If a proxy strips the Upgrade header, the unknown parameter prevents an event stream.
+            head = await _websocket.handshake(connection, "/watch?socket=1", self._headers)
+            if head.status in _BUSY:
+                self.rejection = head._replace(body=b"".join([chunk async for chunk in connection.body(head)]))
+            if head.status != 101:
+                return
+            self._connection = connection
+            connection.write(b"".join(self._unsent))
+            self._unsent.clear()
+            async for message in _websocket.messages(connection):
+                self._received_at = time.monotonic()
+                frame = json.loads(message)
+                if frame.get("id") in self.requests:
+                    self.requests[frame["id"]].put_nowait(frame)
+
+
+class _Exchange:
+    """A request on a socket, and the frames with its ID."""
+
+    def __init__(self, socket: _Socket, request: Frame) -> None:
+        self._socket = socket
+        self._id = str(next(socket.ids))
+        self._frames: asyncio.Queue[Frame] = asyncio.Queue()
+        socket.requests[self._id] = self._frames
+        socket.send({**request, "id": self._id})
+
+    async def next(self, seconds: float, *stop: Signal) -> Frame:
+        """Raises `TimeoutError` after ``seconds``, and `Interrupted` on a signal."""
+        if not any(signal.is_set for signal in stop):
+            if not self._frames.empty():
+                return self._frames.get_nowait()
+            with contextlib.suppress(Interrupted):
+                return await race(self._frames.get(), seconds, *stop)
+        if any(signal.is_set for signal in stop):
+            raise Interrupted
+        raise TimeoutError(f"no response for {seconds:.1f} s")
+
+    def close(self) -> None:
+        self._socket.requests.pop(self._id, None)
+        if not self._socket.requests:
+            self._socket.closed.set()
+
+
+class Subscription(_Exchange):
+    """A watch on a socket. The member pauses it until each window has been consumed."""
+
+    async def next(self, seconds: float, *stop: Signal) -> Frame:
+        frame = await super().next(seconds, *stop)
+        if frame.get("status") in (401, 503) or frame.get("stale"):
+            self._socket.is_retired = True
+        return frame
+
+    async def messages(self, idle_seconds: float, *stop: Signal) -> AsyncIterator[Frame]:
+        """Yields events and bookmarks until the subscription ends."""
+        while (frame := await self.next(idle_seconds, *stop))["op"] in ("event", "bookmark", "paused"):
+            if frame["op"] == "paused":
+                self._socket.send({"op": "resume", "id": self._id})
+            else:
+                yield frame
+
+    def close(self) -> None:
+        super().close()
+        self._socket.send({"op": "unsubscribe", "id": self._id})
+
+
+class Sockets:
+    """The sockets of a client. There is more than one only while watches use different members or tokens."""
+
+    def __init__(self, endpoints: list[Endpoint]) -> None:
+        self._endpoints = endpoints
+        self._by_process: dict[int, list[_Socket]] = {}  # A forked child must not use its parent's.
+        self._timeouts_left = MAX_TIMEOUTS
+        self._suspended_until = 0.0
+
+    async def subscribe(
+        self, member: int, headers: Headers, watch: Frame, seconds: float, *stop: Signal
+    ) -> tuple[Optional[Response], Optional[Subscription]]:
+        """Returns the equivalent HTTP response, and after a success the subscription. Raises `TimeoutError`.
+
+        Without a response, the caller uses server-sent events, which pass every proxy and report the exact error.
+        """
+        if time.monotonic() < self._suspended_until:
+            return None, None
+        socket = next((each for each in self._open() if each.accepts(member, headers)), None)
+        if socket is None:
+            socket = _Socket(member, headers)
+            self._open().insert(0, socket)
+            spawn(socket.run(self._endpoints[member], seconds))
+        with contextlib.ExitStack() as cleanup:
+            subscription = Subscription(socket, {"op": "subscribe", **watch, "window": WINDOW_BYTES})
+            cleanup.callback(subscription.close)
+            try:
+                frame = await subscription.next(seconds, *stop)
+            except TimeoutError:
+                self._on_timeout(socket)
+                raise
+            if "window" not in frame:
+                error = socket.rejection or Response(frame.get("status", 0), _RETRY_AFTER, json.dumps(frame).encode())
+                is_busy = error.status in _BUSY and Problem(error.status, error.body, "").is_from_member
+                return error if is_busy else None, None
+            cleanup.pop_all()
+        self._timeouts_left = MAX_TIMEOUTS_AFTER_SUCCESS
+        if socket.heartbeats_from == math.inf:
+            socket.heartbeats_from = 0
+        fields = {"quorate-cluster": "clusterId", "quorate-access": "access", "quorate-zxid": "zxid"}
+        return Response(200, {name: frame[field] for name, field in fields.items() if frame[field]}), subscription
+
+    async def heartbeat(
+        self, token: str, seconds: float, stop: Signal, fail_over: Callable[[int], None]
+    ) -> Optional[tuple[int, Frame]]:
+        """Returns the member and its acknowledgement, or ``None`` if the heartbeat must be sent over HTTP."""
+        socket = next((each for each in self._open() if each.heartbeats_from <= time.monotonic()), None)
+        if socket is None:
+            return None
+        exchange = _Exchange(socket, {"op": "heartbeat", "token": token})
+        with contextlib.closing(exchange), contextlib.suppress(TimeoutError):
+            frame = await exchange.next(seconds, stop)
+            if frame["op"] == "alive":
+                return socket.member, frame
+            if frame.get("code") == "SESSIONEXPIRED":
+                return None
+        socket.heartbeats_from = time.monotonic() + HEARTBEAT_SUSPENSION_SECONDS
+        fail_over(socket.member)
+        return None
+
+    def _on_timeout(self, socket: _Socket) -> None:
+        if not socket.is_retired:
+            socket.is_retired = True
+            self._timeouts_left -= 1
+        if self._timeouts_left <= 0:
+            self._suspended_until = time.monotonic() + SUSPENSION_SECONDS
+
+    def _open(self) -> list[_Socket]:
+        sockets = self._by_process.setdefault(os.getpid(), [])
+        sockets[:] = [each for each in sockets if not each.closed.is_set]
+        return sockets

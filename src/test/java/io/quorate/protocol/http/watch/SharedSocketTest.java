@@ -1,0 +1,82 @@
+package io.quorate.protocol.http.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.client.Quorate;
+import io.quorate.client.Watch;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/** Flow control and heartbeats, with which a client's watches and sessions share a WebSocket. */
+class SharedSocketTest extends WatchTestBase {
+  private final JsonNode session = http().post("/sessions", "{\"timeout\":\"40s\"}").json();
+  private final String token = session.path("token").asString();
+  private final String heartbeat = "{'op':'heartbeat','token':'" + token + "'}";
+
+  @Test
+  void pausedSubscriptionDelaysNeitherHeartbeatsNorOtherSubscriptions() throws Exception {
+    http().put("/znodes/paused", "old");
+    try (var client = new FrameClient(server.port, "/watch")) {
+      client
+          .send("{'op':'subscribe','id':'slow','path':'/paused','initial':'snapshot','window':1}")
+          .await("paused");
+      client.received.clear();
+
+      client.send("{'op':'subscribe','id':'fast','path':'/paused'}").await("subscribed");
+      http().put("/znodes/paused", "new");
+      client.await("event");
+      client.send(heartbeat).await("alive");
+      client.send("{'op':'ping'}").send("{'op':'unsubscribe','id':'slow'}").await("pong");
+
+      assertThat(client.received)
+          .filteredOn(frame -> frame.has("pos"))
+          .extracting(frame -> frame.path("id").asString())
+          .containsOnly("fast");
+    }
+  }
+
+  @Test
+  void heartbeatListsEphemeralsUpToLimit() throws Exception {
+    try (var client = new FrameClient(server.port, "/watch")) {
+      for (int i = 0; i < SocketMessages.MAX_EPHEMERALS_CHARS / 128; i++) {
+        http().with("Quorate-Session", token).put("/znodes/%0127d?mode=ephemeral".formatted(i), "");
+      }
+      assertThat(client.send(heartbeat).await("alive").path("ephemerals").size()).isEqualTo(32);
+
+      http().with("Quorate-Session", token).put("/znodes/excess?mode=ephemeral", "");
+
+      assertThat(client.send(heartbeat).await("alive").has("ephemerals")).isFalse();
+    }
+  }
+
+  @Test
+  void heartbeatFailsForClosedSessionAndInvalidToken() throws Exception {
+    http().with("Quorate-Session", token).delete("/sessions/" + session.path("id").asString());
+
+    try (var client = new FrameClient(server.port, "/watch")) {
+      assertThat(client.send(heartbeat).await("error").path("status").asInt()).isEqualTo(410);
+      assertThat(client.send("{'op':'heartbeat'}").await("error").path("status").asInt())
+          .isEqualTo(401);
+    }
+  }
+
+  /** The libraries would otherwise get an endless event stream in response to their handshake. */
+  @Test
+  void handshakeWithoutUpgradeHeaderIsRejected() {
+    assertThat(http().get("/watch?socket=1").json().path("code").asString())
+        .isEqualTo("BADARGUMENTS");
+  }
+
+  @Test
+  void javaClientReceivesEventLargerThanWindowWithoutFrameFields() {
+    String value = "é😀".repeat(100_000);
+    try (var q = Quorate.connect("http://127.0.0.1:" + server.port);
+        Watch watch = q.watch("/large")) {
+      q.set("/large", value);
+      q.set("/large", "small");
+
+      assertThat(watch.next().text()).isEqualTo(value);
+      assertThat(watch.next().json()).contains("small").doesNotContain("\"op\"", "\"id\"");
+    }
+  }
+}
