@@ -240,10 +240,53 @@ export interface Znodes {
   counter(path: string): Counter;
 }
 
+export interface ServiceInstance {
+  /** Unique within the service. A restarted instance should reuse it. */
+  readonly id: string;
+  /** An IP address or host name. */
+  readonly address: string;
+  readonly port: number;
+  /** Whether the port expects TLS. */
+  readonly secure: boolean;
+  readonly metadata: Readonly<Record<string, string>>;
+  /** False while the instance is drained. */
+  readonly enabled: boolean;
+}
+
+/** A registered instance. It lives with the client's session, and is registered again after an expiry. */
+export interface Registration extends AsyncDisposable {
+  /** The instance with its resolved address, and whether it was last seen enabled. */
+  readonly instance: ServiceInstance;
+  /** Hides the instance from discovery while it stays registered. */
+  drain(options?: CallOptions): Promise<void>;
+  /** Drains the instance, or ends a drain. Fails if the instance was replaced or deregistered. */
+  setEnabled(enabled: boolean, options?: CallOptions): Promise<void>;
+  /** Deregisters the instance, unless another registration has replaced it. After a failure, call it again or close the client. */
+  close(options?: CallOptions): Promise<void>;
+}
+
+/** A live list of the instances of a service. An outage keeps the last list. */
+export interface Service extends AsyncDisposable {
+  /** The enabled instances, sorted by ID. */
+  readonly instances: readonly ServiceInstance[];
+  /** False while the list cannot follow the cluster. */
+  readonly current: boolean;
+  /** Calls `listener` with each subsequent list. Returns a function that removes it. */
+  onChange(listener: (instances: readonly ServiceInstance[]) => unknown): () => void;
+  close(): Promise<void>;
+}
+
 export interface Quorate extends Znodes, AsyncDisposable {
   watch(path: string, options?: WatchOptions): Watch;
   /** Opens a local cache of the subtree at `path`, which need not exist. Resolves when the snapshot is loaded. */
   cache(path: string, options?: CallOptions): Promise<Cache>;
+  /**
+   * Registers an instance of a service, until the registration or the client is closed. It replaces an instance with the
+   * same ID. Without `address`, the member uses the address that the request came from.
+   */
+  register(service: string, instance: Pick<ServiceInstance, 'id' | 'port'> & Partial<ServiceInstance>, options?: CallOptions): Promise<Registration>;
+  /** Opens a live list of the instances of a service, which need not exist. */
+  service(name: string, options?: CallOptions): Promise<Service>;
   /** Acquires a distributed lock, waiting indefinitely or until `signal` is aborted. */
   lock(path: string, options?: LockOptions & { wait?: undefined; every?: undefined }): Promise<Holding>;
   /**

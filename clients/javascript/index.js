@@ -6,6 +6,7 @@ import { Holding, lead, lock } from './src/holding.js';
 import { Members } from './src/members.js';
 import { Presence } from './src/presence.js';
 import { Item, Queue } from './src/queue.js';
+import { Registration, Service } from './src/services.js';
 import { limitsOf, milliseconds } from './src/time.js';
 import { Watch } from './src/watch.js';
 import { Znode, Znodes } from './src/znodes.js';
@@ -25,7 +26,7 @@ function defaultOwner() {
 class Quorate extends Znodes {
   #members;
   #presence;
-  /** The client state that `lock` and `lead` need. */
+  /** The client state that `lock`, `lead` and `register` need. */
   #client;
 
   constructor(members, { timeoutMs, owner }) {
@@ -42,6 +43,14 @@ class Quorate extends Znodes {
 
   cache(path, options) {
     return Cache.open(this.#members, path, options);
+  }
+
+  register(service, instance, options) {
+    return Registration.open(this.#client, service, instance, options);
+  }
+
+  service(name, options) {
+    return Service.open(this.#members, name, options);
   }
 
   lock(path, options) {

@@ -107,6 +107,20 @@ const commands = {
     cache.onChange(() => sizes.add(cache.size));
     cache.onCurrent((isCurrent) => named.set(`${name} current`, isCurrent));
   },
+  async instance(service, id, port, name) {
+    named.set(name, await q.register(service, { id, port: Number(port), metadata: { zone: 'z' } }));
+  },
+  drain: (name) => named.get(name).drain(),
+  enable: (name) => named.get(name).setEnabled(true),
+  enabled: (name) => (named.get(name).instance.enabled ? 'yes' : 'no'),
+  deregister: (name) => named.get(name).close(),
+  disable: (service, id) => q.request('PATCH', `/services/${service}/${id}`, { json: { enabled: false } }),
+  async service(service, name) {
+    const list = await q.service(service);
+    named.set(name, list.instances);
+    list.onChange((instances) => named.set(name, instances));
+  },
+  instances: (name) => named.get(name).map(({ id, address, port, metadata }) => `${id}=${address}:${port}/${metadata.zone}`).join(' ') || 'none',
   failing(name) {
     const fail = () => {
       throw new Error('this listener fails');

@@ -7,12 +7,13 @@ import { Stopwatch, after, backoffMs, sleep } from './time.js';
 
 /**
  * @typedef {object} Ephemeral
- * @property {object} operation the `create` operation, with the most recently written data
+ * @property {object} operation the `create` operation, with the most recently written data. For a service instance, its
+ *   `recreation` returns the request to send instead
  * @property {string} firstPath
  * @property {string} path differs from `firstPath` once a sequential znode has been re-created
  * @property {Session} session
  * @property {Promise<void>} [busy] mutex between the application's writes and a re-creation
- * @property {{session: Session, json: object, key: string}} [unconfirmed] a re-creation to retry with the same idempotency key
+ * @property {{session: Session, request: object, key: string}} [unconfirmed] a re-creation to retry with the same idempotency key
  */
 
 /**
@@ -49,6 +50,21 @@ export class Presence {
   /** The session ID; undefined while there is no session. */
   get sessionId() {
     return this.#session?.id;
+  }
+
+  /** @type {object | undefined} */
+  get sessionHeaders() {
+    return this.#session?.headers;
+  }
+
+  /**
+   * Whether this client has created the znode again since the registration with this `recreation` did.
+   *
+   * @param {string} path
+   * @param {Function} recreation
+   */
+  isSuperseded(path, recreation) {
+    return this.#owned.has(path) && this.#owned.get(path).operation.recreation !== recreation;
   }
 
   /**
@@ -267,13 +283,14 @@ export class Presence {
     }
     const session = await this.#open(limits);
     if (ephemeral.unconfirmed?.session !== session) {
-      ephemeral.unconfirmed = { session, json: { then: [ephemeral.operation] }, key: randomKey() };
+      const request = ephemeral.operation.recreation?.() ?? { method: 'POST', resource: '/txn', json: { then: [ephemeral.operation] } };
+      ephemeral.unconfirmed = { session, request, key: randomKey() };
     }
-    const { json, key } = ephemeral.unconfirmed;
+    const { request: { method, resource, json, headers }, key } = ephemeral.unconfirmed;
     let path;
     try {
-      const response = await this.#members.send('POST', '/txn', { ...limits(), json, headers: { ...session.headers, 'Idempotency-Key': key } });
-      [{ path }] = response.fields('results').results;
+      const response = await this.#members.send(method, resource, { ...limits(), json, headers: { ...headers, ...session.headers, 'Idempotency-Key': key } });
+      [{ path }] = ephemeral.operation.recreation ? [response.fields('path')] : response.fields('results').results;
     } catch (e) {
       if (e?.code === 'SESSIONEXPIRED') {
         session.expire();
@@ -281,6 +298,9 @@ export class Presence {
         delete ephemeral.unconfirmed; // A member would replay this rejection for the same key.
       }
       throw notSent(e);
+    }
+    if (this.isSuperseded(path, ephemeral.operation.recreation)) {
+      return;
     }
     this.#forget(ephemeral);
     this.#add(Object.assign(ephemeral, { path, session, unconfirmed: undefined }));

@@ -32,6 +32,7 @@ from ._events import Event
 from ._http import Response
 from ._locks import AsyncHold, Hold, Leader, Leadership, Lock
 from ._queues import AsyncItem, AsyncQueue, Item, Queue
+from ._services import AsyncRegistration, AsyncService, Registration, Service, ServiceInstance
 from ._state import State
 from ._transactions import AsyncTransaction, Transaction
 from ._watches import AsyncWatch, Watch
@@ -45,6 +46,8 @@ __all__ = [
     "AsyncHold",
     "AsyncItem",
     "AsyncQueue",
+    "AsyncRegistration",
+    "AsyncService",
     "AsyncTransaction",
     "AsyncWatch",
     "BadVersionError",
@@ -66,7 +69,10 @@ __all__ = [
     "Permission",
     "Queue",
     "QuorateError",
+    "Registration",
     "Response",
+    "Service",
+    "ServiceInstance",
     "Stat",
     "State",
     "Transaction",

@@ -17,6 +17,7 @@ from ._members import JSON, Members, duration, target
 from ._members import query as query_string
 from ._queues import AsyncQueue
 from ._runtime import Deadline, dispatch_to_current_loop
+from ._services import AsyncRegistration, AsyncService, ServiceInstance
 from ._state import State
 from ._transactions import AsyncTransaction, create_operation
 from ._watches import AsyncWatch
@@ -176,6 +177,26 @@ class AsyncClient:
 
     def cache(self, path: str, *, timeout: Optional[float] = None) -> AsyncCache:
         return AsyncCache(self._members, path, timeout)
+
+    # Services
+
+    async def register(
+        self,
+        service: str,
+        id: str,
+        port: int,
+        *,
+        address: str = "",
+        secure: bool = False,
+        metadata: Optional[Mapping[str, str]] = None,
+        enabled: bool = True,
+        timeout: Optional[float] = None,
+    ) -> AsyncRegistration:
+        instance = ServiceInstance(id, address, port, secure, dict(metadata or {}), enabled)
+        return await AsyncRegistration(self._members, self._ephemerals, service, instance)._open(timeout)
+
+    async def service(self, name: str, *, timeout: Optional[float] = None) -> AsyncService:
+        return await AsyncService._open(self._members, name, timeout)
 
     # Recipes
 

@@ -193,6 +193,14 @@ class AsyncCache(_CacheView):
     async def close(self) -> None:
         self._replica.stream.closed.set()
 
+    def _on_change_in_background(self, listener: Callable[[Event], object]) -> None:
+        """For the client's own listeners, which neither block nor raise."""
+
+        def dispatch(call: Callable[[], object]) -> None:
+            call()
+
+        self._replica.change_listeners.add(listener, dispatch)
+
     def __await__(self) -> Generator[Any, None, AsyncCache]:
         return self.__aenter__().__await__()
 

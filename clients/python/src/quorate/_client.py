@@ -16,6 +16,7 @@ from ._locks import Leader, Leadership, Lock
 from ._members import Members
 from ._queues import Queue
 from ._runtime import Worker, require_blocking, run
+from ._services import Registration, Service
 from ._state import State
 from ._transactions import Transaction
 from ._watches import Watch
@@ -146,6 +147,34 @@ class Client:
     def cache(self, path: str, *, timeout: Optional[float] = None) -> Cache:
         """Opens a local cache of the subtree at ``path``, which need not exist. Returns once the snapshot is loaded."""
         return Cache(self._members, path, timeout)
+
+    # Services
+
+    def register(
+        self,
+        service: str,
+        id: str,
+        port: int,
+        *,
+        address: str = "",
+        secure: bool = False,
+        metadata: Optional[Mapping[str, str]] = None,
+        enabled: bool = True,
+        timeout: Optional[float] = None,
+    ) -> Registration:
+        """Registers an instance of a service, until the registration or this client is closed.
+
+        It replaces an instance with the same ``id``, such as its predecessor before a restart. Without ``address``, the
+        member uses the address that the request came from.
+        """
+        registering = self._async.register(
+            service, id, port, address=address, secure=secure, metadata=metadata, enabled=enabled, timeout=timeout
+        )
+        return Registration(run(registering))
+
+    def service(self, name: str, *, timeout: Optional[float] = None) -> Service:
+        """Opens a live list of the instances of a service, which need not exist."""
+        return Service(run(self._async.service(name, timeout=timeout)))
 
     # Recipes
 

@@ -16,7 +16,7 @@ from ._members import JSON, Members, backoff
 from ._runtime import Deadline, Mutex, Signal, log, sleep, spawn
 from ._session import Session
 
-# An operation in the JSON format of POST /txn.
+# An operation in the JSON format of POST /txn. For a service instance, "recreation" returns the request to send.
 Operation = dict[str, Any]
 
 # Sends operations, given the session headers (if any are needed) and a timeout.
@@ -87,6 +87,11 @@ class Ephemerals:
                     session.expire()
                     if e.outcome == "unknown" and len(operations) > 1:
                         raise
+
+    def is_superseded(self, path: str, recreation: Optional[Callable[[], Request]]) -> bool:
+        """Whether this client has created the znode again since the registration with this ``recreation`` did."""
+        ephemeral = self._owned.get(path)
+        return ephemeral is not None and ephemeral.operation.get("recreation") != recreation
 
     async def _send(
         self, operations: list[Operation], session: Optional[Session], deadline: Deadline, send: Send
@@ -222,18 +227,25 @@ class Ephemerals:
         if self._owned.get(ephemeral.first_path) is not ephemeral or not ephemeral.session.expired.is_set:
             return
         session = await self._session(deadline)
+        recreation = ephemeral.operation.get("recreation")
         if ephemeral.unconfirmed is None or ephemeral.unconfirmed[0] is not session:
-            headers = [JSON, session.header, ("Idempotency-Key", os.urandom(16).hex())]
-            body = json.dumps({"then": [ephemeral.operation]}).encode()
-            ephemeral.unconfirmed = (session, Request("POST", "/txn", body, headers))
+            if recreation:
+                request = recreation()
+            else:
+                request = Request("POST", "/txn", json.dumps({"then": [ephemeral.operation]}).encode(), [JSON])
+            headers = [*request.headers, session.header, ("Idempotency-Key", os.urandom(16).hex())]
+            ephemeral.unconfirmed = (session, request._replace(headers=headers))
         try:
-            path = (await self._members.call(ephemeral.unconfirmed[1], deadline.left)).field("results")[0]["path"]
+            response = await self._members.call(ephemeral.unconfirmed[1], deadline.left)
+            path = response.field("path") if recreation else response.field("results")[0]["path"]
         except QuorateError as e:
             if e.code == "SESSIONEXPIRED":
                 session.expire()
             elif e.status >= 400 and e.outcome == "not-applied":
                 ephemeral.unconfirmed = None  # A member would replay this rejection for the same key.
             raise not_sent(e) from None
+        if self.is_superseded(path, recreation):
+            return
         self._forget(ephemeral)
         ephemeral.path, ephemeral.session, ephemeral.unconfirmed = path, session, None
         self._add(ephemeral)

@@ -45,6 +45,9 @@ final class EphemeralRegistry {
 
     boolean hasWarned;
 
+    /** Present for a service instance, whose data the member generates. */
+    Optional<Registration> registration = Optional.empty();
+
     Ephemeral(String path, CreateArgs createArgs, Session owner) {
       this.originalPath = path;
       this.path = path;
@@ -87,7 +90,7 @@ final class EphemeralRegistry {
 
   // Session management
 
-  private synchronized Optional<Session> currentSession() {
+  synchronized Optional<Session> currentSession() {
     return session.filter(candidate -> !candidate.isExpired());
   }
 
@@ -158,6 +161,24 @@ final class EphemeralRegistry {
     if (owner.isExpired()) {
       startRestore();
     }
+  }
+
+  /** Records the znode of a service instance. */
+  synchronized void onRegistered(String path, Registration registration, Session owner) {
+    onCreated(
+        path, new CreateArgs(path, new byte[0], CreateMode.EPHEMERAL, Optional.empty()), owner);
+    byPath.get(path).registration = Optional.of(registration);
+  }
+
+  /** Whether this client has created the znode again since {@code registration} did. */
+  synchronized boolean isSuperseded(String path, Registration registration) {
+    return find(path)
+        .filter(tracked -> !tracked.registration.equals(Optional.of(registration)))
+        .isPresent();
+  }
+
+  synchronized boolean awaitsRecreation(String path) {
+    return find(path).filter(this::isMissing).isPresent();
   }
 
   /** Records that {@code owner} now owns a znode, which may be tracked already. */
@@ -386,16 +407,17 @@ final class EphemeralRegistry {
   }
 
   private boolean recreate(Ephemeral ephemeral, Session owner) {
-    CreateArgs createArgs;
+    Optional<Registration> registration;
+    Request request;
     synchronized (this) {
       if (!isMissing(ephemeral)) {
         return false;
       }
-      createArgs = ephemeral.createArgs;
+      registration = ephemeral.registration;
+      request = registration.map(Registration::recreation).orElseGet(ephemeral.createArgs::request);
     }
     // No deadline: a new request after an unknown outcome could create a duplicate znode.
-    Response response =
-        cluster.execute(createArgs.request().headers(owner.headers()).retryForever(true));
+    Response response = cluster.execute(request.headers(owner.headers()).retryForever(true));
     String path = response.field("path").toString();
     synchronized (this) {
       if (isMissing(ephemeral)) {
@@ -410,7 +432,11 @@ final class EphemeralRegistry {
         return true;
       }
     }
-    undoCreate(path, response);
+    if (registration.isEmpty()) {
+      undoCreate(path, response);
+    } else if (!isSuperseded(path, registration.get())) {
+      registration.get().deregister(owner);
+    }
     return false;
   }
 

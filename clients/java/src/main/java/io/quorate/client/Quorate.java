@@ -354,6 +354,19 @@ public final class Quorate extends Znodes implements AutoCloseable {
     return Cache.load(cluster, path);
   }
 
+  /**
+   * Registers an instance of a service, until the registration or this client is closed. It
+   * replaces an instance with the same ID, such as its predecessor before a restart.
+   */
+  public Registration register(String service, ServiceInstance instance) {
+    return Registration.open(cluster, ephemeralRegistry, service, instance);
+  }
+
+  /** Returns a loaded, live list of the instances of a service, which need not exist yet. */
+  public Service service(String name) {
+    return new Service(cluster, name);
+  }
+
   /** Watches a znode and all its descendants, starting with the next change. */
   public Watch watch(String path) {
     return watch(path, Watch.Scope.TREE, Watch.Begin.NOW);

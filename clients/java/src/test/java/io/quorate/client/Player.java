@@ -189,8 +189,29 @@ public final class Player {
       }
       case "blocking" ->
           ((Cache) handles.get(first)).onChange(event -> new CompletableFuture<>().join());
+      case "instance" -> {
+        var instance = ServiceInstance.of(second, "", Integer.parseInt(third));
+        handles.put(words.get(3), q.register(first, instance.withMetadata(Map.of("zone", "z"))));
+      }
+      case "drain" -> ((Registration) handles.get(first)).drain();
+      case "enable" -> ((Registration) handles.get(first)).setEnabled(true);
+      case "enabled" -> {
+        return Optional.of(((Registration) handles.get(first)).instance().enabled() ? "yes" : "no");
+      }
+      case "deregister" -> ((Registration) handles.get(first)).close();
+      case "disable" ->
+          q.send(
+              "PATCH",
+              Service.resource(first, second),
+              Map.of("Content-Type", "application/json"),
+              Znodes.bytes("{\"enabled\":false}"));
+      case "service" -> {
+        Service service = q.service(first);
+        service.onChange(instances -> cacheReports.put(second + " instances", format(instances)));
+        cacheReports.putIfAbsent(second + " instances", format(service.instances()));
+      }
       case "cache" -> openCache(q.cache(first), second);
-      case "sizes", "current" -> {
+      case "sizes", "current", "instances" -> {
         return Optional.of(cacheReports.getOrDefault(first + " " + command, "none"));
       }
       case "cached" -> {
@@ -243,6 +264,16 @@ public final class Player {
   private static String format(Acl entry) {
     String perms = entry.perms().stream().map(Player::lowerCase).collect(Collectors.joining(","));
     return entry.scheme() + ":" + entry.id() + ":" + perms;
+  }
+
+  private static String format(List<ServiceInstance> instances) {
+    return instances.stream()
+        .map(
+            each ->
+                "%s=%s:%d/%s"
+                    .formatted(each.id(), each.address(), each.port(), each.metadata().get("zone")))
+        .reduce((left, right) -> left + " " + right)
+        .orElse("none");
   }
 
   private static Acl parseAcl(String entry) {
