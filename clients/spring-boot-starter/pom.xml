@@ -7,7 +7,7 @@
   <artifactId>quorate-spring-boot-starter</artifactId>
   <version>0.1.0-SNAPSHOT</version>
   <name>Quorate for Spring Boot</name>
-  <description>A client of Quorate as a bean of Spring Boot, with health, events of leadership and the locks of ShedLock.</description>
+  <description>A client of Quorate as a bean of Spring Boot, with imported configuration, health, events of leadership and the locks of ShedLock.</description>
   <url>https://quorate.io</url>
   <licenses>
     <license>
@@ -31,6 +31,8 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The oldest that it works with. -->
     <spring-boot.version>4.0.10</spring-boot.version>
+    <!-- The newest for that Spring Boot. Its rebinder resets removed properties without exposing the defaults of the others. -->
+    <spring-cloud-context.version>5.0.5</spring-cloud-context.version>
     <shedlock.version>7.10.1</shedlock.version>
     <japicmp.version>0.27.0</japicmp.version>
   </properties>
@@ -57,6 +59,11 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter</artifactId>
       <version>${spring-boot.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.cloud</groupId>
+      <artifactId>spring-cloud-context</artifactId>
+      <version>${spring-cloud-context.version}</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

@@ -2,18 +2,21 @@ package io.quorate.spring;
 
 import io.quorate.client.Quorate;
 import io.quorate.shedlock.QuorateLockProvider;
-import java.util.Objects;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.context.properties.PropertyMapper;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
@@ -34,19 +37,7 @@ public class QuorateAutoConfiguration {
       QuorateProperties properties,
       ObjectProvider<SslBundles> bundles,
       ObjectProvider<QuorateCustomizer> customizers) {
-    var connection =
-        Quorate.to(properties.url().toArray(String[]::new))
-            .session(properties.session())
-            .timeout(properties.timeout());
-    PropertyMapper map = PropertyMapper.get();
-    map.from(properties::owner).whenHasText().to(connection::owner);
-    map.from(properties::user)
-        .whenHasText()
-        .to(user -> connection.user(user, Objects.requireNonNullElse(properties.password(), "")));
-    map.from(properties::token).whenHasText().to(connection::token);
-    map.from(properties::sslBundle)
-        .whenHasText()
-        .to(name -> connection.tls(bundles.getObject().getBundle(name).createSslContext()));
+    var connection = properties.toConnection(name -> bundles.getObject().getBundle(name));
     customizers.orderedStream().forEach(customizer -> customizer.customize(connection));
     return connection.connectLater();
   }
@@ -55,6 +46,19 @@ public class QuorateAutoConfiguration {
   Candidacies quorateCandidacies(
       Quorate client, QuorateProperties properties, ApplicationEventPublisher events) {
     return new Candidacies(client, properties.lead(), events);
+  }
+
+  /** Applies if the application imports configuration from Quorate. */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnBean(value = ConfigImports.class, search = SearchStrategy.CURRENT)
+  @ConditionalOnClass(ContextRefresher.class)
+  @ConditionalOnBooleanProperty(name = "spring.cloud.refresh.enabled", matchIfMissing = true)
+  static class RefreshConfiguration {
+    @Bean
+    ConfigWatcher quorateConfigWatcher(
+        ConfigImports imports, ConfigurableApplicationContext context) {
+      return new ConfigWatcher(imports, new ConfigRebinder(context));
+    }
   }
 
   /** Applies if Spring Boot's health support is on the class path. */

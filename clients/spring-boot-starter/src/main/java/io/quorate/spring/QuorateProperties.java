@@ -1,10 +1,15 @@
 package io.quorate.spring;
 
+import io.quorate.client.Quorate;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.PropertyMapper;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.ssl.SslBundle;
 
 /**
  * The {@code quorate.*} configuration properties.
@@ -32,4 +37,19 @@ public record QuorateProperties(
     @DefaultValue("30s") Duration timeout,
     @Nullable String owner,
     @DefaultValue List<String> lead,
-    @DefaultValue("/shedlock") String shedlock) {}
+    @DefaultValue("/shedlock") String shedlock) {
+
+  Quorate.Connection toConnection(Function<String, SslBundle> bundlesByName) {
+    var connection = Quorate.to(url.toArray(String[]::new)).session(session).timeout(timeout);
+    PropertyMapper map = PropertyMapper.get();
+    map.from(owner).whenHasText().to(connection::owner);
+    map.from(user)
+        .whenHasText()
+        .to(name -> connection.user(name, Objects.requireNonNullElse(password, "")));
+    map.from(token).whenHasText().to(connection::token);
+    map.from(sslBundle)
+        .whenHasText()
+        .to(name -> connection.tls(bundlesByName.apply(name).createSslContext()));
+    return connection;
+  }
+}

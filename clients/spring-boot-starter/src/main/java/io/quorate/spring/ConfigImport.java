@@ -1,0 +1,140 @@
+package io.quorate.spring;
+
+import io.quorate.client.Cache;
+import io.quorate.client.ErrorCode;
+import io.quorate.client.Quorate;
+import io.quorate.client.QuorateException;
+import io.quorate.client.Znode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.apache.commons.logging.Log;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.config.ConfigDataResource;
+import org.springframework.boot.env.OriginTrackedMapPropertySource;
+import org.springframework.core.env.MapPropertySource;
+
+/**
+ * One imported subtree, with the property sources of its last accepted snapshot. An application has
+ * one instance per path. Thread-safe.
+ */
+final class ConfigImport extends ConfigDataResource {
+  private final String path;
+  private final boolean optional;
+  private final Quorate.Connection connection;
+  private final ConfigLayout layout;
+  private volatile @Nullable Snapshot accepted;
+
+  /**
+   * The properties of one state of the subtree.
+   *
+   * @param generation counts the accepted snapshots, and makes the names of their sources unique
+   * @param sources in ascending order of precedence
+   * @param paths the znodes that were readable
+   */
+  record Snapshot(long generation, List<MapPropertySource> sources, Set<String> paths) {
+    static final Snapshot EMPTY = new Snapshot(0, List.of(), Set.of());
+  }
+
+  ConfigImport(String path, boolean optional, Quorate.Connection connection, ConfigLayout layout) {
+    super(optional);
+    this.path = path;
+    this.optional = optional;
+    this.connection = connection;
+    this.layout = layout;
+  }
+
+  String path() {
+    return path;
+  }
+
+  boolean optional() {
+    return optional;
+  }
+
+  /** Names the empty property source that marks this import's position in the environment. */
+  String markerName() {
+    return ConfigImportResolver.PREFIX + path;
+  }
+
+  /** Returns a new client, which the caller closes. */
+  Quorate connect() {
+    return connection.connectLater();
+  }
+
+  boolean isLoaded() {
+    return accepted != null;
+  }
+
+  Snapshot accepted() {
+    return Objects.requireNonNullElse(accepted, Snapshot.EMPTY);
+  }
+
+  void accept(Snapshot snapshot) {
+    accepted = snapshot;
+  }
+
+  /**
+   * Parses the cache's current state, without accepting it.
+   *
+   * @throws InvalidConfigException if a znode is invalid, or a required subtree is missing
+   * @throws QuorateException if a znode is unreadable, or the cluster is unavailable
+   */
+  Snapshot read(Quorate client, Cache cache, Log log) {
+    List<Znode> znodes = cache.all();
+    Set<String> paths = znodes.stream().map(Znode::path).collect(Collectors.toUnmodifiableSet());
+    requireReadAccess(client, znodes, paths);
+    if (znodes.isEmpty() && !optional) {
+      throw new InvalidConfigException(
+          path + " does not exist. Create it, or import optional:" + this);
+    }
+    Snapshot previous = accepted();
+    paths.stream()
+        .filter(znode -> !previous.paths().contains(znode))
+        .sorted()
+        .forEach(znode -> layout.logIfSkipped(znode, log));
+    long generation = previous.generation() + 1;
+    var sources = new ArrayList<MapPropertySource>();
+    for (MapPropertySource source : layout.parse(znodes)) {
+      String name = this + " [" + source.getName() + "] #" + generation;
+      sources.add(new OriginTrackedMapPropertySource(name, source.getSource(), true));
+    }
+    return new Snapshot(generation, List.copyOf(sources), paths);
+  }
+
+  /**
+   * A cache omits the znodes that its client may not read, so a denied password would pass for an
+   * unset one. Reading each omitted znode throws {@code NOAUTH} in that case. Costs one request per
+   * folder.
+   */
+  private void requireReadAccess(Quorate client, List<Znode> znodes, Set<String> paths) {
+    Set<String> parents =
+        paths.stream()
+            .map(child -> child.substring(0, child.lastIndexOf('/')))
+            .collect(Collectors.toSet());
+    var expected = new TreeSet<>(accepted().paths());
+    expected.add(path);
+    for (Znode znode : znodes) {
+      if (znode.data().length == 0 || parents.contains(znode.path())) {
+        try {
+          client.children(znode.path()).forEach(name -> expected.add(znode.path() + "/" + name));
+        } catch (QuorateException e) {
+          if (e.errorCode() != ErrorCode.NONODE) { // deleted since the snapshot
+            throw e;
+          }
+        }
+      }
+    }
+    expected.stream()
+        .filter(znode -> !paths.contains(znode) && !layout.isSkipped(znode))
+        .forEach(client::find);
+  }
+
+  @Override
+  public String toString() {
+    return markerName();
+  }
+}

@@ -1,0 +1,67 @@
+package io.quorate.spring;
+
+import io.quorate.client.Cache;
+import io.quorate.client.ErrorCode;
+import io.quorate.client.Quorate;
+import io.quorate.client.QuorateException;
+import java.util.ArrayList;
+import java.util.Map;
+import org.apache.commons.logging.Log;
+import org.springframework.boot.context.config.ConfigData;
+import org.springframework.boot.context.config.ConfigDataLoader;
+import org.springframework.boot.context.config.ConfigDataLoaderContext;
+import org.springframework.boot.logging.DeferredLogFactory;
+import org.springframework.core.env.MapPropertySource;
+
+/**
+ * Loads an import at startup. Spring Cloud's {@code /actuator/refresh} calls it again, and gets the
+ * last accepted snapshot.
+ */
+final class ConfigImportLoader implements ConfigDataLoader<ConfigImport> {
+  private final Log log;
+
+  ConfigImportLoader(DeferredLogFactory logs) {
+    this.log = logs.getLog(ConfigImportLoader.class);
+  }
+
+  @Override
+  public ConfigData load(ConfigDataLoaderContext context, ConfigImport configImport) {
+    if (!configImport.isLoaded()) {
+      configImport.accept(fetch(configImport));
+    }
+    var sources = new ArrayList<>(configImport.accepted().sources());
+    sources.add(new MapPropertySource(configImport.markerName(), Map.of()));
+    return new ConfigData(sources);
+  }
+
+  /** Closes its client, because nothing else would if the application then fails to start. */
+  private ConfigImport.Snapshot fetch(ConfigImport configImport) {
+    try (Quorate client = configImport.connect();
+        Cache cache = client.cache(configImport.path())) {
+      ConfigImport.Snapshot snapshot = configImport.read(client, cache, log);
+      log.info(
+          "Imported configuration: path="
+              + configImport.path()
+              + ", znodes="
+              + snapshot.paths().size());
+      return snapshot;
+    } catch (QuorateException e) {
+      boolean isUnavailable = e.errorCode() == ErrorCode.CONNECTIONLOSS;
+      if (isUnavailable && configImport.optional()) {
+        log.warn(
+            "Starting without optional configuration, because the cluster is unavailable: path="
+                + configImport.path());
+        return ConfigImport.Snapshot.EMPTY;
+      }
+      throw new IllegalStateException(
+          "Cannot import "
+              + configImport
+              + ": "
+              + (isUnavailable
+                  ? "the cluster did not respond within quorate.timeout. Check quorate.url and, for HTTPS, quorate.ssl-bundle"
+                  : e.getMessage()
+                      + ". Check quorate.url, the credentials and their read permission"),
+          e);
+    }
+  }
+}

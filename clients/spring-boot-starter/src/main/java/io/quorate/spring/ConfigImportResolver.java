@@ -1,0 +1,101 @@
+package io.quorate.spring;
+
+import io.quorate.client.Quorate;
+import java.util.List;
+import org.apache.commons.logging.Log;
+import org.springframework.boot.autoconfigure.ssl.PropertiesSslBundle;
+import org.springframework.boot.autoconfigure.ssl.SslProperties;
+import org.springframework.boot.bootstrap.ConfigurableBootstrapContext;
+import org.springframework.boot.context.config.ConfigDataLocation;
+import org.springframework.boot.context.config.ConfigDataLocationResolver;
+import org.springframework.boot.context.config.ConfigDataLocationResolverContext;
+import org.springframework.boot.context.config.Profiles;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.logging.DeferredLogFactory;
+import org.springframework.boot.ssl.SslBundle;
+
+/** Resolves {@code spring.config.import=quorate:/path}, once the active profiles are known. */
+final class ConfigImportResolver implements ConfigDataLocationResolver<ConfigImport> {
+  static final String PREFIX = "quorate:";
+
+  private final Log log;
+
+  ConfigImportResolver(DeferredLogFactory logs) {
+    this.log = logs.getLog(ConfigImportResolver.class);
+  }
+
+  @Override
+  public boolean isResolvable(
+      ConfigDataLocationResolverContext context, ConfigDataLocation location) {
+    return location.hasPrefix(PREFIX);
+  }
+
+  @Override
+  public List<ConfigImport> resolve(
+      ConfigDataLocationResolverContext context, ConfigDataLocation location) {
+    return List.of();
+  }
+
+  @Override
+  public List<ConfigImport> resolveProfileSpecific(
+      ConfigDataLocationResolverContext context, ConfigDataLocation location, Profiles profiles) {
+    String path = location.getNonPrefixedValue(PREFIX).strip().replaceFirst("(?<=.)/$", "");
+    if (!path.matches("(/[^/;]+)+")) {
+      throw new InvalidConfigException(
+          "A quorate: import takes the absolute path of one znode, as in quorate:/config/shop."
+              + " Separate imports with commas, and set the members' addresses in quorate.url");
+    }
+    return List.of(
+        ConfigImports.of(context.getBootstrapContext())
+            .computeIfAbsent(
+                path,
+                () ->
+                    new ConfigImport(
+                        path,
+                        location.isOptional(),
+                        connection(context, path),
+                        new ConfigLayout(path, profiles.getAccepted(), context.getBinder()))));
+  }
+
+  private Quorate.Connection connection(ConfigDataLocationResolverContext context, String path) {
+    Binder binder = context.getBinder();
+    QuorateProperties properties = binder.bindOrCreate("quorate", QuorateProperties.class);
+    Quorate.Connection connection = properties.toConnection(name -> sslBundle(binder, name));
+    ConfigurableBootstrapContext bootstrap = context.getBootstrapContext();
+    if (bootstrap.isRegistered(QuorateCustomizer.class)) {
+      bootstrap.get(QuorateCustomizer.class).customize(connection);
+    }
+    bootstrap.addCloseListener(
+        event -> {
+          Binder complete = Binder.get(event.getApplicationContext().getEnvironment());
+          if (!complete
+              .bindOrCreate("quorate", QuorateProperties.class)
+              .url()
+              .equals(properties.url())) {
+            log.warn(
+                "The import does not use the quorate.url of a file that Spring loads after it: path="
+                    + path
+                    + ". Set quorate.url in the file with the import, or in the environment.");
+          }
+        });
+    return connection;
+  }
+
+  /**
+   * Builds the bundle from its properties, because the {@code SslBundles} bean does not exist yet.
+   */
+  private static SslBundle sslBundle(Binder binder, String name) {
+    SslProperties.Bundles bundles =
+        binder.bindOrCreate("spring.ssl", SslProperties.class).getBundle();
+    if (bundles.getPem().containsKey(name)) {
+      return PropertiesSslBundle.get(bundles.getPem().get(name));
+    }
+    if (bundles.getJks().containsKey(name)) {
+      return PropertiesSslBundle.get(bundles.getJks().get(name));
+    }
+    throw new InvalidConfigException(
+        "quorate.ssl-bundle names the unknown bundle "
+            + name
+            + ". Define it under spring.ssl.bundle, in the file with the import");
+  }
+}

@@ -1,0 +1,132 @@
+package io.quorate.spring;
+
+import io.quorate.client.Cache;
+import io.quorate.client.Quorate;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Follows each import on its own thread and client, from application startup to shutdown.
+ * Thread-safe.
+ */
+final class ConfigWatcher implements SmartLifecycle {
+  private static final Log LOG = LogFactory.getLog(ConfigWatcher.class);
+
+  /** Changes within this time cause one refresh. */
+  private static final long BATCH_DELAY_MS = 100;
+
+  private static final long MAX_RETRY_DELAY_MS = 5_000;
+  private static final long STOP_TIMEOUT_MS = 10_000;
+
+  private final ConfigImports imports;
+  private final ConfigRebinder rebinder;
+
+  /** Guarded by this. */
+  private List<Thread> threads = List.of();
+
+  /** Separate from the interrupt status, which a bean may clear while it is rebound. */
+  private volatile boolean running;
+
+  ConfigWatcher(ConfigImports imports, ConfigRebinder rebinder) {
+    this.imports = imports;
+    this.rebinder = rebinder;
+  }
+
+  @Override
+  public synchronized void start() {
+    running = true;
+    threads =
+        imports.all().stream()
+            .map(
+                each ->
+                    Thread.ofPlatform()
+                        .daemon()
+                        .name("quorate-config-" + each.path())
+                        .start(() -> watchLoop(each)))
+            .toList();
+  }
+
+  @Override
+  public synchronized void stop() {
+    running = false;
+    threads.forEach(Thread::interrupt);
+    try {
+      for (Thread thread : threads) {
+        thread.join(STOP_TIMEOUT_MS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  @Override
+  public boolean isRunning() {
+    return running;
+  }
+
+  private void watchLoop(ConfigImport configImport) {
+    String loggedFailure = "";
+    try (Quorate client = configImport.connect()) {
+      while (running) {
+        try (Cache cache = client.cache(configImport.path())) {
+          var changes = new Semaphore(0);
+          cache.onChange(event -> changes.release());
+          do {
+            refresh(configImport, client, cache);
+            loggedFailure = "";
+          } while (awaitChange(changes));
+        } catch (RuntimeException e) {
+          if (!running) {
+            return;
+          }
+          if (!e.toString().equals(loggedFailure)) {
+            loggedFailure = e.toString();
+            LOG.warn(
+                "Cannot read configuration; keeping the last good values and retrying: path="
+                    + configImport.path()
+                    + ", reason="
+                    + e);
+          }
+          Thread.sleep(
+              ThreadLocalRandom.current().nextLong(MAX_RETRY_DELAY_MS / 2, MAX_RETRY_DELAY_MS));
+        }
+      }
+    } catch (InterruptedException e) {
+      // The application is stopping.
+    }
+  }
+
+  private void refresh(ConfigImport configImport, Quorate client, Cache cache) {
+    try {
+      Set<String> keys = rebinder.apply(configImport, configImport.read(client, cache, LOG));
+      if (!keys.isEmpty()) {
+        // No names: a stray line of a secret properties file is parsed as one.
+        LOG.info(
+            "Refreshed configuration: path="
+                + configImport.path()
+                + ", changedProperties="
+                + keys.size());
+      }
+    } catch (InvalidConfigException e) {
+      LOG.error(
+          "Invalid configuration; keeping the last good values: path="
+              + configImport.path()
+              + ", reason="
+              + e.getMessage());
+    }
+  }
+
+  private boolean awaitChange(Semaphore changes) throws InterruptedException {
+    if (running) {
+      changes.acquire();
+      Thread.sleep(BATCH_DELAY_MS);
+      changes.drainPermits();
+    }
+    return running;
+  }
+}
