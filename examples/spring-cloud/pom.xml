@@ -15,7 +15,7 @@
   <version>1</version>
 
   <properties>
-    <java.version>17</java.version>
+    <java.version>21</java.version>
     <spring-cloud-zookeeper.version>5.0.1</spring-cloud-zookeeper.version>
   </properties>
 
@@ -24,6 +24,12 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-webmvc</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spring-boot-starter</artifactId>
+      <version>0.1.0-SNAPSHOT</version>
+    </dependency>
+    <!-- Only for the profile "zookeeper". -->
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-starter-zookeeper-config</artifactId>
