@@ -72,8 +72,14 @@ final class ApplicationProcess implements AutoCloseable {
     return tree.root();
   }
 
-  /** Stops the command and every process that it has started. */
-  synchronized void stop() {
+  /** Stops the command and every process that it has started, unless a shutdown will. */
+  void stop() {
+    if (!isShuttingDown) {
+      stopTree();
+    }
+  }
+
+  private synchronized void stopTree() {
     if (tree != null) {
       tree.stop(stopTimeoutMs);
     }
@@ -95,7 +101,7 @@ final class ApplicationProcess implements AutoCloseable {
     try {
       beforeShutdown.run();
     } finally {
-      stop();
+      stopTree();
     }
     synchronized (this) {
       if (tree != null && !tree.root().isAlive()) {

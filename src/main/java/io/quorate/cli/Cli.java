@@ -325,7 +325,9 @@ public final class Cli {
             SubtreeCommands.Export.class,
             SubtreeCommands.Import.class,
             RuleCommand.class));
-    groups.put("Application commands:", byName(RunCommand.class, PullCommand.class));
+    groups.put(
+        "Application commands:",
+        byName(RunCommand.class, PullCommand.class, RegisterCommand.class, ServicesCommand.class));
     groups.put(
         "Lock, leader election and queue commands:",
         byName(

@@ -10,8 +10,11 @@ import io.quorate.cli.client.ProcessArguments;
 import io.quorate.client.Quorate;
 import io.quorate.client.Quorate.Place;
 import io.quorate.client.QuorateException;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -106,17 +109,22 @@ final class LockCommands {
     }
   }
 
-  private static String host() {
+  /** Java reports only a name that resolves, so Linux is asked for any other. */
+  static Optional<String> hostName() {
     try {
-      return InetAddress.getLocalHost().getHostName();
-    } catch (UnknownHostException e) {
-      return "unknown";
+      return Optional.of(InetAddress.getLocalHost().getHostName());
+    } catch (UnknownHostException unresolved) {
+      try {
+        return Optional.of(Files.readString(Path.of("/proc/sys/kernel/hostname")).strip());
+      } catch (IOException e) {
+        return Optional.empty();
+      }
     }
   }
 
   /** Returns the default owner name, {@code host:pid}. */
   private static String defaultOwner() {
-    return host() + ":" + ProcessHandle.current().pid();
+    return hostName().orElse("unknown") + ":" + ProcessHandle.current().pid();
   }
 
   @Command(

@@ -317,7 +317,8 @@ public final class CliClient {
     return connection();
   }
 
-  private Quorate.Connection connection() {
+  /** Like {@link #connection(Request)}, for a command that can start during an outage. */
+  public Quorate.Connection connection() {
     try {
       var connection = Quorate.to(servers().stream().map(URI::toString).toArray(String[]::new));
       settings.tls().ifPresent(connection::tls);
