@@ -270,7 +270,7 @@ public final class TransactionBuilder {
       response.requireSuccess();
     } catch (CliException e) {
       int failed =
-          List.of(400, 409, 422).contains(response.status())
+          List.of(400, 409, 422, 507).contains(response.status())
               ? response.json().path("failed").asInt(-1)
               : -1;
       if (failed < 0 || failed >= sent.size()) {
