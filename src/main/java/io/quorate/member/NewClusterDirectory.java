@@ -12,6 +12,7 @@ import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.State;
+import io.quorate.state.StateBuilder;
 import io.quorate.state.history.History;
 import io.quorate.state.mvcc.ApplyContext;
 import io.quorate.state.mvcc.KeySpace;
@@ -214,21 +215,14 @@ public final class NewClusterDirectory {
                   ? ApplyContext.at(zxid, source.timeMs())
                   : ApplyContext.LEVEL_4);
     }
-    return State.assemble(
-            zxid,
-            source.timeMs(),
-            0,
-            source.tree(),
-            source.sessions(),
-            ZooVector.empty(Comparator.<Integer>naturalOrder()),
-            source.idempotencyCache(),
-            History.startingAfter(zxid),
-            source.settings(),
-            source.level(),
-            source.policies())
-        .withKeys(keys)
-        .withMigration(source.migration().forRestoredCluster())
-        .withRules(source.rules(), source.kept());
+    var parts = new StateBuilder(source);
+    parts.zxid = zxid;
+    parts.term = 0;
+    parts.nextBatches = ZooVector.empty(Comparator.<Integer>naturalOrder());
+    parts.history = History.startingAfter(zxid);
+    parts.keys = keys;
+    parts.migration = source.migration().forRestoredCluster();
+    return parts.assemble(source.tree());
   }
 
   /** Returns a zxid above any that a lost cluster may have assigned after {@code known}. */

@@ -21,6 +21,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,25 +111,19 @@ public record State(
 
   /** The state before the first command. */
   public static State initial(ClusterSettings settings) {
-    return new State(
-        0,
-        0,
-        0,
-        initialTree(),
-        ZooVector.empty(Comparator.<Long>naturalOrder()),
-        ZooVector.empty(Comparator.<OwnedPath>naturalOrder()),
-        ZooVector.empty(Comparator.<Reapable>naturalOrder()),
-        ZooVector.empty(Comparator.<LockNode>naturalOrder()),
-        ZooVector.empty(Comparator.<Integer>naturalOrder()),
-        IdempotencyCache.NONE,
-        History.startingAfter(0),
-        settings,
-        FormatLevel.FIRST,
-        Policies.NONE,
-        Migration.NONE,
-        KeySpace.EMPTY,
-        Rules.NONE,
-        KeptVersions.NONE);
+    var parts = new StateBuilder();
+    parts.sessions = ZooVector.empty(Comparator.<Long>naturalOrder());
+    parts.nextBatches = ZooVector.empty(Comparator.<Integer>naturalOrder());
+    parts.idempotencyCache = IdempotencyCache.NONE;
+    parts.history = History.startingAfter(0);
+    parts.settings = settings;
+    parts.level = FormatLevel.FIRST;
+    parts.policies = Policies.NONE;
+    parts.migration = Migration.NONE;
+    parts.keys = KeySpace.EMPTY;
+    parts.rules = Rules.NONE;
+    parts.kept = KeptVersions.NONE;
+    return parts.assemble(initialTree());
   }
 
   /**
@@ -143,19 +138,13 @@ public record State(
       ZooVector<Long, Session> sessions,
       long ensembleDigest,
       Migration.DigestCheck digestCheck) {
-    return assemble(
-            zxid,
-            0,
-            0,
-            tree,
-            sessions,
-            ZooVector.empty(Comparator.<Integer>naturalOrder()),
-            IdempotencyCache.NONE,
-            History.startingAfter(zxid),
-            ClusterSettings.NO_HISTORY,
-            level,
-            Policies.NONE)
-        .withMigration(Migration.NONE.with(ensembleDigest, digestCheck));
+    var parts = new StateBuilder(initial(ClusterSettings.NO_HISTORY));
+    parts.zxid = zxid;
+    parts.level = level;
+    parts.sessions = sessions;
+    parts.history = History.startingAfter(zxid);
+    parts.migration = Migration.NONE.with(ensembleDigest, digestCheck);
+    return parts.assemble(tree);
   }
 
   /**
@@ -187,77 +176,17 @@ public record State(
    * policies are omitted, since they contain hashes.
    */
   public State withoutZnodes() {
-    State empty = initial(settings);
-    return assemble(
-            zxid,
-            timeMs,
-            term,
-            empty.tree.withDigestFunction(FormatLevel.digestFunction(level)),
-            empty.sessions,
-            nextBatches,
-            IdempotencyCache.NONE,
-            History.startingAfter(zxid),
-            settings,
-            level,
-            Policies.NONE)
-        .withKeys(keys)
-        .withRules(rules.ofKeys(), kept.withoutZnodes());
-  }
-
-  /** Builds a state from its parts and computes the indexes derived from the tree, in O(n). */
-  public static State assemble(
-      long zxid,
-      long timeMs,
-      long term,
-      ZnodeTree tree,
-      ZooVector<Long, Session> sessions,
-      ZooVector<Integer, NextBatch> nextBatches,
-      IdempotencyCache idempotencyCache,
-      History history,
-      ClusterSettings settings,
-      int level,
-      Policies policies) {
-    var indexes =
-        new Object() {
-          ZooVector<OwnedPath, ZPath> ephemerals =
-              ZooVector.empty(Comparator.<OwnedPath>naturalOrder());
-          ZooVector<Reapable, ZPath> reapable =
-              ZooVector.empty(Comparator.<Reapable>naturalOrder());
-          ZooVector<LockNode, ZPath> lockNodes =
-              ZooVector.empty(Comparator.<LockNode>naturalOrder());
-        };
-    tree.forEach(
-        (path, node) -> {
-          if (node.isEphemeral()) {
-            indexes.ephemerals =
-                indexes.ephemerals.put(new OwnedPath(node.ephemeralOwner(), path), path);
-            LockNode lockNode = LockNode.of(path, node.czxid());
-            if (lockNode != null) {
-              indexes.lockNodes = indexes.lockNodes.put(lockNode, path);
-            }
-          } else if (node.isReapable()) {
-            indexes.reapable = indexes.reapable.put(Reapable.of(path, node), path);
-          }
-        });
-    return new State(
-        zxid,
-        timeMs,
-        term,
-        tree,
-        sessions,
-        indexes.ephemerals,
-        indexes.reapable,
-        indexes.lockNodes,
-        nextBatches,
-        idempotencyCache,
-        history,
-        settings,
-        level,
-        policies,
-        Migration.NONE,
-        KeySpace.EMPTY,
-        Rules.NONE,
-        KeptVersions.NONE);
+    var parts = new StateBuilder(initial(settings));
+    parts.zxid = zxid;
+    parts.timeMs = timeMs;
+    parts.term = term;
+    parts.nextBatches = nextBatches;
+    parts.history = History.startingAfter(zxid);
+    parts.level = level;
+    parts.keys = keys;
+    parts.rules = rules.ofKeys();
+    parts.kept = kept.withoutZnodes();
+    return parts.assemble(initialTree().withDigestFunction(FormatLevel.digestFunction(level)));
   }
 
   /** Returns how often the whole tree was replaced, without a history of the changes. */
@@ -375,56 +304,25 @@ public record State(
 
   /** Returns this state with another history, which must end at or before {@link #zxid}. */
   public State withHistory(History other) {
-    return with(nextBatches, other, migration, keys, rules, kept);
+    return with(next -> next.history = other);
   }
 
   public State withMigration(Migration other) {
-    return with(nextBatches, history, other, keys, rules, kept);
+    return with(next -> next.migration = other);
   }
 
   public State withKeys(KeySpace other) {
-    return with(nextBatches, history, migration, other, rules, kept);
-  }
-
-  public State withRules(Rules other) {
-    return with(nextBatches, history, migration, keys, other, kept);
-  }
-
-  /** Returns this state with other rules, and the versions that they have kept. */
-  public State withRules(Rules other, KeptVersions otherKept) {
-    return with(nextBatches, history, migration, keys, other, otherKept);
+    return with(next -> next.keys = other);
   }
 
   public State withNextBatch(int member, NextBatch nextBatch) {
-    return with(nextBatches.put(member, nextBatch), history, migration, keys, rules, kept);
+    return with(next -> next.nextBatches = nextBatches.put(member, nextBatch));
   }
 
-  private State with(
-      ZooVector<Integer, NextBatch> otherBatches,
-      History otherHistory,
-      Migration otherMigration,
-      KeySpace otherKeys,
-      Rules otherRules,
-      KeptVersions otherKept) {
-    return new State(
-        zxid,
-        timeMs,
-        term,
-        tree,
-        sessions,
-        ephemerals,
-        reapable,
-        lockNodes,
-        otherBatches,
-        idempotencyCache,
-        otherHistory,
-        settings,
-        level,
-        policies,
-        otherMigration,
-        otherKeys,
-        otherRules,
-        otherKept);
+  private State with(Consumer<StateBuilder> change) {
+    var next = new StateBuilder(this);
+    change.accept(next);
+    return next.build(tree);
   }
 
   /**

@@ -1,21 +1,11 @@
 package io.quorate.state.apply;
 
-import io.quorate.state.ClusterSettings;
 import io.quorate.state.FormatLevel;
-import io.quorate.state.IdempotencyCache;
-import io.quorate.state.LockNode;
-import io.quorate.state.Migration;
 import io.quorate.state.MirroredTree;
-import io.quorate.state.Policies;
-import io.quorate.state.Session;
 import io.quorate.state.State;
-import io.quorate.state.history.History;
-import io.quorate.state.kept.KeptVersions;
-import io.quorate.state.mvcc.KeySpace;
-import io.quorate.state.rules.Rules;
+import io.quorate.state.StateBuilder;
 import io.quorate.state.tree.TreeDraft;
 import io.quorate.state.tree.ZPath;
-import io.quorate.state.tree.ZooVector;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -26,50 +16,17 @@ import org.jspecify.annotations.Nullable;
  * A mutable working copy of a {@link State}, to which commands are applied in order. Not
  * thread-safe.
  */
-final class StateDraft {
-  long zxid;
-  long timeMs;
-  long term;
+final class StateDraft extends StateBuilder {
   final TreeDraft tree;
-  ZooVector<Long, Session> sessions;
-  ZooVector<State.OwnedPath, ZPath> ephemerals;
-  ZooVector<State.Reapable, ZPath> reapable;
-  ZooVector<LockNode, ZPath> lockNodes;
-  ZooVector<Integer, State.NextBatch> nextBatches;
-  IdempotencyCache idempotencyCache;
-  History history;
-  ClusterSettings settings;
-  int level;
-  Policies policies;
-  Migration migration;
-  KeySpace keys;
-  Rules rules;
-  KeptVersions kept;
   final WorkBudget budget;
   private @Nullable Boolean hasQuotas;
   private final Map<ZPath, Quota.Lookup> quotaLookups = new LinkedHashMap<>(0);
   private @Nullable Optional<ZPath> mirrorRoot;
 
   StateDraft(State from, WorkBudget budget) {
+    super(from);
     this.budget = budget;
-    zxid = from.zxid();
-    timeMs = from.timeMs();
-    term = from.term();
     tree = new TreeDraft(from.tree());
-    sessions = from.sessions();
-    ephemerals = from.ephemerals();
-    reapable = from.reapable();
-    lockNodes = from.lockNodes();
-    nextBatches = from.nextBatches();
-    idempotencyCache = from.idempotencyCache();
-    history = from.history();
-    settings = from.settings();
-    level = from.level();
-    policies = from.policies();
-    migration = from.migration();
-    keys = from.keys();
-    rules = from.rules();
-    kept = from.kept();
   }
 
   /** Caches {@link Quota#anyExists} until {@link #invalidateCaches} clears it. */
@@ -132,24 +89,6 @@ final class StateDraft {
 
   /** Returns an immutable state with all changes so far. */
   State state() {
-    return new State(
-        zxid,
-        timeMs,
-        term,
-        tree.tree(),
-        sessions,
-        ephemerals,
-        reapable,
-        lockNodes,
-        nextBatches,
-        idempotencyCache,
-        history,
-        settings,
-        level,
-        policies,
-        migration,
-        keys,
-        rules,
-        kept);
+    return build(tree.tree());
   }
 }

@@ -1,13 +1,13 @@
 package io.quorate.state.codec;
 
 import io.quorate.state.ApplyResult;
-import io.quorate.state.ClusterSettings;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.IdempotencyCache;
 import io.quorate.state.Migration;
 import io.quorate.state.Policies;
 import io.quorate.state.Session;
 import io.quorate.state.State;
+import io.quorate.state.StateBuilder;
 import io.quorate.state.Submission;
 import io.quorate.state.bytes.ByteReader;
 import io.quorate.state.bytes.MalformedException;
@@ -50,40 +50,33 @@ final class CheckpointReader {
     try {
       int version = readVersion();
       int level = version < CheckpointCodec.VERSION ? FormatLevel.FIRST : readLevel();
-      long zxid = readSignedField("zxid");
-      long timeMs = readSignedField("timeMs");
-      long term = readSignedField("term");
+      var parts = new StateBuilder();
+      parts.zxid = readSignedField("zxid");
+      parts.timeMs = readSignedField("timeMs");
+      parts.term = readSignedField("term");
       long retainedAfter = readSignedField("heldAfter");
       ByteReader in = headerField("settings");
-      ClusterSettings settings = PreconditionCodec.readSettings(in);
+      parts.settings = PreconditionCodec.readSettings(in);
       in.expectEnd();
-      ZooVector<Integer, State.NextBatch> nextBatches = readNextBatches();
+      parts.nextBatches = readNextBatches();
       ByteReader sizes = headerField("sizes");
       DigestFunction function = FormatLevel.digestFunction(level);
       MigrationSnapshotBuilder migrationSnapshot =
           header.containsKey("migration") ? new MigrationSnapshotBuilder(function) : null;
       ZnodeTree tree = readTree(function, sizes.readNonNegativeInt(), migrationSnapshot);
-      ZooVector<Long, Session> sessions =
+      parts.sessions =
           readMap(
               CheckpointCodec.SESSIONS, sizes.readNonNegativeInt(), CheckpointCodec::readSession);
-      History history = readHistory(version, retainedAfter, sizes.readNonNegativeInt());
-      IdempotencyCache results = readResults(sizes.readNonNegativeInt());
+      parts.history = readHistory(version, retainedAfter, sizes.readNonNegativeInt());
+      parts.idempotencyCache = readResults(sizes.readNonNegativeInt());
       sizes.expectEnd();
-      return State.assemble(
-              zxid,
-              timeMs,
-              term,
-              tree,
-              sessions,
-              nextBatches,
-              results,
-              history,
-              settings,
-              level,
-              readPolicies())
-          .withMigration(readMigration(migrationSnapshot, level))
-          .withKeys(readKeySpace())
-          .withRules(readRules(), readKeptVersions());
+      parts.level = level;
+      parts.policies = readPolicies();
+      parts.migration = readMigration(migrationSnapshot, level);
+      parts.keys = readKeySpace();
+      parts.rules = readRules();
+      parts.kept = readKeptVersions();
+      return parts.assemble(tree);
     } catch (MalformedException e) {
       throw new CorruptCheckpointException("Checkpoint: " + e.getMessage());
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.state.Command;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
+import io.quorate.state.StateBuilder;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
@@ -78,7 +79,9 @@ class HeapBudgetTest {
       State state = server.coordinator().state();
       long bytes = Heaps.usedBytes(state);
 
-      assertThat(bytes - Heaps.usedBytes(state.withRules(state.rules(), KeptVersions.NONE)))
+      var withoutKept = new StateBuilder(state);
+      withoutKept.kept = KeptVersions.NONE;
+      assertThat(bytes - Heaps.usedBytes(withoutKept.assemble(state.tree())))
           .as("4 old values; the current one is counted in the tree")
           .isBetween(4L * LARGE, 5L * LARGE);
       assertThat(Heaps.budget(bytes, () -> 0).hasCapacityFor(update, LARGE, state)).isFalse();

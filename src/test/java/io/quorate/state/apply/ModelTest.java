@@ -8,6 +8,7 @@ import io.quorate.state.Command;
 import io.quorate.state.LeaderStamp;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
+import io.quorate.state.StateBuilder;
 import io.quorate.state.Submission;
 import io.quorate.state.apply.StateMachine.CommandResult;
 import io.quorate.state.bytes.ByteReader;
@@ -201,19 +202,9 @@ class ModelTest {
    * the tree.
    */
   private static void assertIndexesMatchTree(State state) {
-    State rebuilt =
-        State.assemble(
-            state.zxid(),
-            state.timeMs(),
-            state.term(),
-            state.tree(),
-            state.sessions(),
-            state.nextBatches(),
-            state.idempotencyCache(),
-            restored(state.history()),
-            state.settings(),
-            state.level(),
-            state.policies());
+    var parts = new StateBuilder(state);
+    parts.history = restored(state.history());
+    State rebuilt = parts.assemble(state.tree());
     assertThat(States.describe(state)).isEqualTo(States.describe(rebuilt));
     assertThat(state.history().changeCount())
         .isLessThanOrEqualTo(state.settings().historyMaxEvents());

@@ -10,6 +10,7 @@ import io.quorate.state.FormatLevel;
 import io.quorate.state.LeaderStamp;
 import io.quorate.state.Policies;
 import io.quorate.state.State;
+import io.quorate.state.StateBuilder;
 import io.quorate.state.Submission;
 import io.quorate.state.apply.RandomCommands;
 import io.quorate.state.apply.StateMachine;
@@ -184,18 +185,10 @@ class CheckpointCodecTest {
   }
 
   private static State atFirstLevel(State state) {
-    return State.assemble(
-        state.zxid(),
-        state.timeMs(),
-        state.term(),
-        state.tree().withDigestFunction(DigestFunction.FIRST),
-        state.sessions(),
-        state.nextBatches(),
-        state.idempotencyCache(),
-        state.history(),
-        state.settings(),
-        FormatLevel.FIRST,
-        Policies.NONE);
+    var parts = new StateBuilder(state);
+    parts.level = FormatLevel.FIRST;
+    parts.policies = Policies.NONE;
+    return parts.assemble(state.tree().withDigestFunction(DigestFunction.FIRST));
   }
 
   private static State raiseLevel(State state, int level) {
