@@ -24,7 +24,7 @@ class LimitsPageTest {
       restore of znodes | protocol/http/znode/RestorePlan MAX_CHANGES MAX_ACL_CHARS
       missing parents | state/apply/ZnodeApplier MAX_NEW_PARENTS
       path depth | state/apply/ZnodeApplier MAX_DEPTH
-      data of a quota znode | state/apply/Quota MAX_BYTES
+      data of a quota znode | state/apply/ZooKeeperQuotas MAX_BYTES
       ACL | state/tree/Acl MAX_ENTRIES MAX_CHARS
       cached result of a write | state/IdempotencyCache MAX_RESULT_BYTES
       policies | state/Policies MAX_COUNT MAX_CHARS

@@ -260,7 +260,8 @@ final class CommandContext {
       return false;
     }
     ZPath quotaPath = draft.quotaPath(path);
-    return quotaPath != null && Quota.isExceeded(tree, draft.level, quotaPath, count, bytes);
+    return quotaPath != null
+        && ZooKeeperQuotas.isExceeded(tree, draft.level, quotaPath, count, bytes);
   }
 
   /**
@@ -270,13 +271,13 @@ final class CommandContext {
    */
   @Nullable Bytes measureQuotaUsage(ZPath quotaPath) {
     if (draft.level < FormatLevel.WORK_LIMITS) {
-      return Quota.measureUsage(tree, quotaPath);
+      return ZooKeeperQuotas.measureUsage(tree, quotaPath);
     }
     int maxCount =
         (int) Math.min(budget.remaining() * WorkBudget.VISITS_PER_UNIT, Integer.MAX_VALUE - 1);
     int count = tree.countBelow(quotaPath, maxCount + 1);
     budget.spend(1 + 2L * count / WorkBudget.VISITS_PER_UNIT);
-    return count > maxCount ? null : Quota.measureUsage(tree, quotaPath);
+    return count > maxCount ? null : ZooKeeperQuotas.measureUsage(tree, quotaPath);
   }
 
   /** Adds znodes and bytes to the usage of the quota that covers {@code path}, if any. */
@@ -285,10 +286,10 @@ final class CommandContext {
       return;
     }
     ZPath quotaPath = draft.quotaPath(path);
-    ZPath statsPath = quotaPath == null ? null : Quota.statsPath(quotaPath);
+    ZPath statsPath = quotaPath == null ? null : ZooKeeperQuotas.statsPath(quotaPath);
     Znode stats = statsPath == null ? null : tree.find(statsPath);
-    if (statsPath != null && stats != null && Quota.isParsable(stats, draft.level)) {
-      setDataSilently(statsPath, stats, Quota.addUsage(stats, count, bytes));
+    if (statsPath != null && stats != null && ZooKeeperQuotas.isParsable(stats, draft.level)) {
+      setDataSilently(statsPath, stats, ZooKeeperQuotas.addUsage(stats, count, bytes));
     }
   }
 
@@ -343,7 +344,7 @@ final class CommandContext {
   void replaceWith(State other, long newZxid) {
     assignZxid(newZxid, draft.timeMs);
     tree.resetTo(other.tree().withDigestFunction(FormatLevel.digestFunction(draft.level)));
-    draft.invalidateCaches(Quota.ROOT);
+    draft.invalidateCaches(ZooKeeperQuotas.ROOT);
     draft.history = History.startingAfter(newZxid);
     var keeper = new VersionKeeper(draft, draft.rules);
     keeper.recordTreeReplacement(newZxid);

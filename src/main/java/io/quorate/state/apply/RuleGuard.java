@@ -114,7 +114,7 @@ final class RuleGuard {
   }
 
   private static @Nullable Rejected checkRecipeData(CommandContext context, ZPath path) {
-    if (path.isWithin(Quota.ROOT)) {
+    if (path.isWithin(ZooKeeperQuotas.ROOT)) {
       return null;
     }
     context.spendOnMatching(path);

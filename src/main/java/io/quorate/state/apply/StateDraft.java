@@ -20,7 +20,7 @@ final class StateDraft extends StateBuilder {
   final TreeDraft tree;
   final WorkBudget budget;
   private @Nullable Boolean hasQuotas;
-  private final Map<ZPath, Quota.Lookup> quotaLookups = new LinkedHashMap<>(0);
+  private final Map<ZPath, ZooKeeperQuotas.Lookup> quotaLookups = new LinkedHashMap<>(0);
   private @Nullable Optional<ZPath> mirrorRoot;
 
   StateDraft(State from, WorkBudget budget) {
@@ -29,10 +29,10 @@ final class StateDraft extends StateBuilder {
     tree = new TreeDraft(from.tree());
   }
 
-  /** Caches {@link Quota#anyExists} until {@link #invalidateCaches} clears it. */
+  /** Caches {@link ZooKeeperQuotas#anyExists} until {@link #invalidateCaches} clears it. */
   boolean hasQuotas() {
     if (hasQuotas == null) {
-      hasQuotas = Quota.anyExists(tree);
+      hasQuotas = ZooKeeperQuotas.anyExists(tree);
     }
     return hasQuotas;
   }
@@ -43,13 +43,13 @@ final class StateDraft extends StateBuilder {
    * znodes that are hundreds of levels deep.
    */
   @Nullable ZPath quotaPath(ZPath path) {
-    if (!hasQuotas() || Quota.isExempt(path)) {
+    if (!hasQuotas() || ZooKeeperQuotas.isExempt(path)) {
       return null;
     }
     var uncached = new ArrayList<ZPath>();
-    Quota.Lookup lookup = null;
+    ZooKeeperQuotas.Lookup lookup = null;
     for (ZPath ancestor = path; lookup == null; ancestor = ancestor.parent()) {
-      lookup = ancestor.isRoot() ? Quota.Lookup.NONE : quotaLookups.get(ancestor);
+      lookup = ancestor.isRoot() ? ZooKeeperQuotas.Lookup.NONE : quotaLookups.get(ancestor);
       if (lookup == null) {
         uncached.add(ancestor);
       }
@@ -78,7 +78,7 @@ final class StateDraft extends StateBuilder {
 
   /** Must be called when a znode is created or deleted at {@code path}, or that is rolled back. */
   void invalidateCaches(ZPath path) {
-    if (path.isWithin(Quota.ROOT)) {
+    if (path.isWithin(ZooKeeperQuotas.ROOT)) {
       hasQuotas = null;
       quotaLookups.clear();
     }

@@ -100,7 +100,7 @@ final class ZnodeApplier {
     if (rejection != null) {
       return rejection;
     }
-    ZPath quotaPath = Quota.trackedPath(path);
+    ZPath quotaPath = ZooKeeperQuotas.trackedPath(path);
     Bytes usage = quotaPath == null ? null : context.measureQuotaUsage(quotaPath);
     Rejected overBudget = context.checkBudget();
     if (overBudget != null) {

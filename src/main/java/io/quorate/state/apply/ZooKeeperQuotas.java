@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * the root and the system znodes have no quota, and usage updates change neither the version nor
  * the zxid.
  */
-final class Quota {
+final class ZooKeeperQuotas {
   static final ZPath ROOT = ZPath.of("/zookeeper/quota");
   private static final ZPath ZOOKEEPER = ZPath.of("/zookeeper");
   private static final String LIMITS = "zookeeper_limits";
@@ -32,7 +32,7 @@ final class Quota {
    */
   private static final int MAX_BYTES = 1_024;
 
-  private Quota() {}
+  private ZooKeeperQuotas() {}
 
   /** Whether the limits or usage in {@code node} are small enough to parse at this format level. */
   static boolean isParsable(Znode node, int level) {
