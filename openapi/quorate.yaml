@@ -6605,7 +6605,7 @@ paths:
           type: string
       - name: If-Match
         in: header
-        description: "The ETag of the rules, which is their version in quotes. A mismatch\
+        description: "The ETag of the rules, or their version in quotes. A mismatch\
           \ is 412."
         schema:
           type: string
@@ -6720,7 +6720,7 @@ paths:
           type: string
       - name: If-Match
         in: header
-        description: "The ETag of the rules, which is their version in quotes. A mismatch\
+        description: "The ETag of the rules, or their version in quotes. A mismatch\
           \ is 412."
         schema:
           type: string
@@ -9901,6 +9901,17 @@ components:
           description: "Several rules, in place of the other fields."
           items:
             $ref: "#/components/schemas/Rule"
+        maxBytes:
+          type: integer
+          format: int64
+          description: "Quota on usedBytes, in a rule without match. A size such as\
+            \ \"100MB\" is accepted too."
+          minimum: 1
+        maxCount:
+          type: integer
+          format: int64
+          description: "Quota on usedCount, in a rule without match."
+          minimum: 1
     Node:
       type: object
       properties:
@@ -10542,6 +10553,17 @@ components:
           description: The number of versions that outlive the history.
           maximum: 1000
           minimum: 0
+        maxBytes:
+          type: integer
+          format: int64
+          description: "Quota on usedBytes, in a rule without match. A size such as\
+            \ \"100MB\" is accepted too."
+          minimum: 1
+        maxCount:
+          type: integer
+          format: int64
+          description: "Quota on usedCount, in a rule without match."
+          minimum: 1
     RuleSet:
       type: object
       properties:
@@ -10558,6 +10580,15 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/Rule"
+        usedBytes:
+          type: integer
+          format: int64
+          description: "With a quota: the size of the znodes' data, or of the keys\
+            \ and their values."
+        usedCount:
+          type: integer
+          format: int64
+          description: "With a quota: the number of znodes or keys."
       required:
       - rules
       - version
@@ -10594,6 +10625,15 @@ components:
             type: string
         existing:
           $ref: "#/components/schemas/ExistingValues"
+        usedBytes:
+          type: integer
+          format: int64
+          description: "With a quota: the size of the znodes' data, or of the keys\
+            \ and their values."
+        usedCount:
+          type: integer
+          format: int64
+          description: "With a quota: the number of znodes or keys."
       required:
       - existing
       - rules

@@ -146,6 +146,9 @@ public final class FormatLevel {
   /** Queues and barriers keep working after their znodes were copied to another path or cluster. */
   public static final int COPIED_RECIPES = 7;
 
+  /** Rules may have quotas. */
+  public static final int QUOTAS = 7;
+
   private FormatLevel() {}
 
   /** Digests use {@link DigestFunction#XXH3}. */

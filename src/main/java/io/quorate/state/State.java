@@ -5,6 +5,7 @@ import io.quorate.state.history.History;
 import io.quorate.state.history.TreeEvent;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeySpace;
+import io.quorate.state.rules.QuotaUsage;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
@@ -43,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param keys the etcd key space, which is separate from the tree
  * @param rules the rules on subtrees and key prefixes
  * @param kept the versions that rules keep beyond the history
+ * @param quotaUsage the usage of the rules' quotas, derived from the tree and the keys
  */
 public record State(
     long zxid,
@@ -62,7 +64,8 @@ public record State(
     Migration migration,
     KeySpace keys,
     Rules rules,
-    KeptVersions kept) {
+    KeptVersions kept,
+    QuotaUsage quotaUsage) {
 
   /** Key of the ephemerals index, ordered by session and then by path. */
   public record OwnedPath(long sessionId, ZPath path) implements Comparable<OwnedPath> {
@@ -312,7 +315,13 @@ public record State(
   }
 
   public State withKeys(KeySpace other) {
-    return with(next -> next.keys = other);
+    return with(
+        next -> {
+          next.keys = other;
+          if (other.keys() != keys.keys()) {
+            next.measureQuotaUsage(tree);
+          }
+        });
   }
 
   public State withNextBatch(int member, NextBatch nextBatch) {
@@ -326,11 +335,11 @@ public record State(
   }
 
   /**
-   * Returns the digest of the leases, users, roles, rules and kept versions, for the consistency
-   * check.
+   * Returns the digest of the leases, users, roles, rules, kept versions and quota usage, for the
+   * consistency check.
    */
   public long metadataDigest() {
-    return keys.metadataDigest() + rules.digest() + kept.digest();
+    return keys.metadataDigest() + rules.digest() + kept.digest() + quotaUsage.digest();
   }
 
   /**

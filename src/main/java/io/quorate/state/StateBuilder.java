@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.quorate.state.history.History;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeySpace;
+import io.quorate.state.rules.QuotaUsage;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -34,6 +35,7 @@ public class StateBuilder {
   public KeySpace keys;
   public Rules rules;
   public KeptVersions kept;
+  public QuotaUsage quotaUsage;
 
   /** Starts without any part. */
   @SuppressWarnings("NullAway.Init") // checked by build
@@ -58,6 +60,7 @@ public class StateBuilder {
     keys = from.keys();
     rules = from.rules();
     kept = from.kept();
+    quotaUsage = from.quotaUsage();
   }
 
   /** Computes the parts that are derived from the data, in O(n), and builds the state. */
@@ -66,7 +69,13 @@ public class StateBuilder {
     reapable = ZooVector.empty(Comparator.<State.Reapable>naturalOrder());
     lockNodes = ZooVector.empty(Comparator.<LockNode>naturalOrder());
     tree.forEach(this::index);
+    measureQuotaUsage(tree);
     return build(tree);
+  }
+
+  /** Must be called after the whole tree or key space was replaced. */
+  public final void measureQuotaUsage(ZnodeTree tree) {
+    quotaUsage = QuotaUsage.measure(rules, tree, keys.keys());
   }
 
   private void index(ZPath path, Znode node) {
@@ -101,6 +110,7 @@ public class StateBuilder {
         requireNonNull(migration, "migration"),
         requireNonNull(keys, "keys"),
         requireNonNull(rules, "rules"),
-        requireNonNull(kept, "kept"));
+        requireNonNull(kept, "kept"),
+        requireNonNull(quotaUsage, "quotaUsage"));
   }
 }

@@ -42,12 +42,14 @@ final class KvWorkload implements Workload {
   private final Set<Long> leases = new TreeSet<>();
   private final Map<String, Long> leaseByKey = new TreeMap<>();
   private final Map<String, Long> modRevisions = new HashMap<>();
+  private final QuotaModel quota;
   private long lastLease;
   private long term;
 
   KvWorkload(Requests requests, Registers keys) {
     this.requests = requests;
     this.keys = keys;
+    quota = new QuotaModel(requests, new RuleScope.KeyPrefix(PREFIX));
     deadlines = new Deadlines(requests.trace);
   }
 
@@ -77,9 +79,7 @@ final class KvWorkload implements Workload {
                 case 1 -> new Command.OfKeys(new KeyCommand.Compact(keys.randomPosition()));
                 case 2 -> new Command.PurgeKeys(RANGE);
                 default ->
-                    new Command.SetRules(
-                        new RuleScope.KeyPrefix(PREFIX),
-                        List.of(new Rule(null, null, null, false, random.nextInt(6))));
+                    quota.setRules(node, new Rule(null, null, null, false, random.nextInt(6)));
               });
       case 8 ->
           transact(
@@ -182,7 +182,8 @@ final class KvWorkload implements Workload {
             txn.compares().stream()
                 .allMatch(
                     compare -> compare.operand().equals(modRevisionOf(compare.range().from())));
-        if (holds) {
+        if (holds
+            && quota.admit(sizes -> txn.success().forEach(op -> resize(op, sizes)), outcome)) {
           txn.success().forEach(this::apply);
         }
         if (outcome instanceof Outcome.OfKeys(long revision, KeyOutcome.Transacted done)) {
@@ -193,17 +194,29 @@ final class KvWorkload implements Workload {
       }
       case Command.PurgeKeys purge -> keys.purge();
       case Command.KeySteps steps -> requests.trace.count(RareBranch.KEY_HISTORY_TRIMMED);
-      default -> {}
+      default -> quota.onCommand(submission.command(), outcome);
     }
     if (keys.updates.size() > updateCount) {
       keys.commit(keys.position() + 1);
     }
   }
 
+  private void resize(Txn.Op op, Map<String, Integer> sizes) {
+    if (op instanceof Txn.DeleteRange delete) {
+      sizes.keySet().removeIf(name -> delete.range().contains(Bytes.utf8(name)));
+    } else if (op instanceof Txn.Put put && isValidLease(put.lease().orElseThrow())) {
+      sizes.put(Registers.text(put.key()), put.key().size() + put.value().orElseThrow().size());
+    }
+  }
+
+  private boolean isValidLease(long lease) {
+    return lease == 0 || leases.contains(lease);
+  }
+
   private void apply(Txn.Op op) {
     if (op instanceof Txn.Put put) {
       long lease = put.lease().orElseThrow();
-      if (lease == 0 || leases.contains(lease)) {
+      if (isValidLease(lease)) {
         String name = Registers.text(put.key());
         keys.put(name, put.value().orElseThrow());
         leaseByKey.put(name, lease);
@@ -222,12 +235,14 @@ final class KvWorkload implements Workload {
   private void deleteIf(Predicate<String> matches) {
     for (String name : keys.current.keySet().stream().filter(matches).toList()) {
       keys.delete(name);
+      quota.delete(name);
       modRevisions.remove(name);
     }
   }
 
   @Override
   public void onEntry(State after) {
+    quota.onEntry(after);
     term = after.term();
     keys.onEntry(after.zxid());
     assertThat(List.of(valuesOf(after), after.keys().revision(), after.keys().leases().size()))

@@ -49,12 +49,14 @@ final class ZnodeWorkload implements Workload {
   private final List<Submission> retriable = new ArrayList<>();
   private final Map<ZPath, Integer> versions = new HashMap<>();
   private final Set<ZPath> restricted = new HashSet<>();
+  private final QuotaModel quota;
   private boolean validates;
 
   ZnodeWorkload(Requests requests, Registers znodes, SessionWorkload sessions) {
     this.requests = requests;
     this.znodes = znodes;
     this.sessions = sessions;
+    quota = new QuotaModel(requests, SCOPE);
   }
 
   @Override
@@ -73,7 +75,7 @@ final class ZnodeWorkload implements Workload {
               author,
               new Command.SetAcl(
                   path(index), requests.oneIn(2) ? OWNER_WRITES : Acl.OPEN, Precondition.NONE));
-      case 1 -> requests.write(node, Author.CLUSTER, randomAdministration());
+      case 1 -> requests.write(node, Author.CLUSTER, randomAdministration(node));
       case 2, 3 ->
           write(
               node,
@@ -98,20 +100,19 @@ final class ZnodeWorkload implements Workload {
     }
   }
 
-  private Command randomAdministration() {
+  private Command randomAdministration(Node node) {
     return switch (requests.random.nextInt(6)) {
       case 0 -> new Command.RemoveRules(SCOPE);
       case 1 -> new Command.PurgeZnodes(ROOT);
       default ->
-          new Command.SetRules(
-              SCOPE,
-              List.of(
-                  new Rule(
-                      Glob.parse("r*"),
-                      requests.oneIn(3) ? null : Rule.Format.JSON,
-                      null,
-                      false,
-                      requests.random.nextInt(6))));
+          quota.setRules(
+              node,
+              new Rule(
+                  Glob.parse("r*"),
+                  requests.oneIn(3) ? null : Rule.Format.JSON,
+                  null,
+                  false,
+                  requests.random.nextInt(6)));
     };
   }
 
@@ -160,7 +161,9 @@ final class ZnodeWorkload implements Workload {
     } else if (!ops.isEmpty() && error != ErrorCode.INVALIDVALUE) {
       assertThat(error == null)
           .as("success of %s: %s", Requests.describe(command), outcome)
-          .isEqualTo(ops.stream().allMatch(op -> succeeds(op, submission.author())));
+          .isEqualTo(
+              ops.stream().allMatch(op -> succeeds(op, submission.author()))
+                  && quota.admit(sizes -> ops.forEach(op -> resize(op, sizes)), outcome));
     }
     if (error == ErrorCode.NOAUTH) {
       requests.trace.count(RareBranch.PERMISSION_DENIED);
@@ -169,6 +172,7 @@ final class ZnodeWorkload implements Workload {
       return;
     }
     ops.forEach(this::apply);
+    quota.onCommand(command, outcome);
     if (command instanceof Command.OfRules rules && rules.scope().equals(SCOPE)) {
       validates = rules instanceof Command.SetRules set && set.rules().getFirst().format() != null;
     } else if (command instanceof Command.PurgeZnodes) {
@@ -209,6 +213,16 @@ final class ZnodeWorkload implements Workload {
     };
   }
 
+  private static void resize(Command.Op op, Map<String, Integer> sizes) {
+    Bytes value = valueOf(op);
+    if (value != null) {
+      sizes.put(ROOT.name(), 0);
+      sizes.put(op.path().name(), value.size());
+    } else if (op instanceof Command.Delete) {
+      sizes.remove(op.path().name());
+    }
+  }
+
   private void apply(Command.Op op) {
     ZPath path = op.path();
     Bytes value = valueOf(op);
@@ -228,6 +242,7 @@ final class ZnodeWorkload implements Workload {
 
   @Override
   public void onEntry(State after) {
+    quota.onEntry(after);
     assertThat(valuesOf(after.tree())).as("znodes").isEqualTo(znodes.current);
     znodes.commit(after.zxid());
     znodes.onEntry(after.zxid());

@@ -212,8 +212,7 @@ public final class MirrorFollower implements SmartLifecycle {
       if (rules.isEmpty() || !isActive()) {
         return;
       }
-      for (Command change :
-          MirroredRules.changes(mirror, rules.get(), coordinator.state().rules())) {
+      for (Command change : MirroredRules.changes(mirror, rules.get(), coordinator.state())) {
         if (submit(change).outcome() instanceof Outcome.Rejected rejected) {
           LOG.warn("Mirroring a rule failed and will be retried: reason={}", rejected.detail());
         }

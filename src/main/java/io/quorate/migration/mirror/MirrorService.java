@@ -82,7 +82,7 @@ final class MirrorService {
     Optional<String> keysReason = keysExcludedReason(requested, state);
     Mirror mirror =
         keysReason.isEmpty() ? requested.withKeyPhase(Mirror.KeyPhase.COPYING) : requested;
-    requireNoRuleLoss(mirror, state.rules());
+    requireNoRuleLoss(mirror, state);
     var ops = new ArrayList<Command.Op>();
     ops.add(creation(mirror, state));
     if (state.find(mirror.into()) == null) {
@@ -140,14 +140,15 @@ final class MirrorService {
   }
 
   /** Rejects a mirror that would remove a rule of this cluster, and so might unmask a secret. */
-  private void requireNoRuleLoss(Mirror mirror, Rules local) {
+  private void requireNoRuleLoss(Mirror mirror, State state) {
+    Rules local = state.rules();
     try {
       Optional<JsonNode> source =
           local.isEmpty() ? Optional.empty() : sources.source(mirror).rules();
       if (source.isEmpty()) {
         return;
       }
-      for (Command change : MirroredRules.changes(mirror, source.get(), local)) {
+      for (Command change : MirroredRules.changes(mirror, source.get(), state)) {
         if (change instanceof Command.OfRules rules && local.at(rules.scope()) != null) {
           throw conflict(
               "the mirror would replace this cluster's rules on "
@@ -298,7 +299,7 @@ final class MirrorService {
       Source source = sources.source(mirror);
       Optional<JsonNode> rules = source.rules();
       if (rules.isPresent()) {
-        commands.addAll(MirroredRules.changes(mirror, rules.get(), state.rules()));
+        commands.addAll(MirroredRules.changes(mirror, rules.get(), state));
       }
       for (JsonNode purge :
           source.purges(mirror.purgeZxid()).orElseGet(Json.MAPPER::createArrayNode)) {

@@ -3,7 +3,9 @@ package io.quorate.migration.mirror;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.rules.RuleDocuments;
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
+import io.quorate.state.State;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
@@ -28,8 +30,12 @@ final class MirroredRules {
    *
    * @param source the source's response to {@code GET /rules}
    */
-  static List<Command> changes(Mirror mirror, JsonNode source, Rules local) throws IOException {
+  static List<Command> changes(Mirror mirror, JsonNode source, State state) throws IOException {
+    Rules local = state.rules();
     Map<RuleScope, List<Rule>> wanted = read(mirror, source);
+    if (state.level() < FormatLevel.QUOTAS) { // a quota must not hold back the other rules
+      wanted.replaceAll((scope, rules) -> rules.stream().map(Rule::withoutQuota).toList());
+    }
     var commands = new ArrayList<Command>();
     wanted.forEach(
         (scope, rules) -> {

@@ -13,7 +13,6 @@ import io.quorate.server.kv.LeaseTracker.LeaseOp;
 import io.quorate.server.kv.LeaseTracker.LeaseRequest;
 import io.quorate.server.monitoring.ActivityTracker;
 import io.quorate.state.Command;
-import io.quorate.state.ErrorCode;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.Outcome;
@@ -294,24 +293,24 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
 
   private static Outcome.OfKeys outcome(WriteResult result) {
     if (!(result.outcome() instanceof Outcome.OfKeys outcome)) {
-      if (result.outcome() instanceof Outcome.Rejected rejected
-          && rejected.code() == ErrorCode.NOTREADONLY) {
-        throw new NotAppliedException(Reason.READ_ONLY, rejected.detail());
-      }
-      if (result.outcome() instanceof Outcome.Rejected rejected
-          && rejected.code() == ErrorCode.INVALIDVALUE) {
-        throw new InvalidValueException(rejected.detail());
-      }
-      // The other rejections are temporary: the work limit of the log entry, or rules that keep
-      // changing.
-      String detail =
-          result.outcome() instanceof Outcome.Rejected rejected ? rejected.detail() : "not applied";
-      throw new NotAppliedException(Reason.OVERLOADED, detail);
+      throw result.outcome() instanceof Outcome.Rejected rejected
+          ? failureOf(rejected)
+          : new NotAppliedException(Reason.OVERLOADED, "not applied");
     }
     if (outcome.outcome() instanceof KeyOutcome.Rejected(KeyError error)) {
       throw new KeyErrorException(error);
     }
     return outcome;
+  }
+
+  private static RuntimeException failureOf(Outcome.Rejected rejected) {
+    return switch (rejected.code()) {
+      case NOTREADONLY -> new NotAppliedException(Reason.READ_ONLY, rejected.detail());
+      case INVALIDVALUE -> new InvalidValueException(rejected.detail());
+      case QUOTAEXCEEDED -> new QuotaExceededException(rejected.detail());
+      // The others are temporary: the work limit of the log entry, or rules that keep changing.
+      default -> new NotAppliedException(Reason.OVERLOADED, rejected.detail());
+    };
   }
 
   private static <T> CompletableFuture<T> failWith(KeyError error) {

@@ -8,6 +8,7 @@ import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.Session;
 import io.quorate.state.State;
+import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.WaitQueue;
 import io.quorate.state.apply.StateMachine.CommandResult;
@@ -17,7 +18,11 @@ import io.quorate.state.history.History;
 import io.quorate.state.history.HistoryEntry;
 import io.quorate.state.kept.VersionStore;
 import io.quorate.state.mvcc.ApplyContext;
+import io.quorate.state.mvcc.KeyMap;
+import io.quorate.state.mvcc.KeyRange;
+import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.Rules;
+import io.quorate.state.rules.Usage;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
@@ -48,6 +53,11 @@ final class CommandContext {
   private ZooVector<Long, Session> sessions;
   private final long revisionBefore;
 
+  /** Null if no rule has a quota. */
+  private final @Nullable QuotaTracker quotas;
+
+  private boolean enforcesRuleQuotas;
+
   /** Whether the command consumes a zxid even if it leaves the tree unchanged. */
   private boolean consumesZxid;
 
@@ -67,6 +77,7 @@ final class CommandContext {
     this.sessions = draft.sessions;
     this.revisionBefore = draft.keys.revision();
     this.budget = draft.budget;
+    this.quotas = draft.quotaUsage.isEmpty() ? null : new QuotaTracker(draft);
     budget.beginCommand();
   }
 
@@ -85,6 +96,9 @@ final class CommandContext {
     }
     draft.sessions = sessions;
     indexes.commitTo(draft);
+    if (quotas != null) {
+      quotas.commitTo(draft);
+    }
     return new CommandResult(new ApplyResult(outcome, draft.zxid), entry, false);
   }
 
@@ -153,6 +167,7 @@ final class CommandContext {
   // Tree changes, which also update the indexes and quota usage
 
   void insert(ZPath path, Znode node, ZPath parentPath, Znode parent) {
+    trackRuleQuotas(path, 1, node.dataLength());
     tree.create(path, node, parentPath, parent);
     draft.invalidateCaches(path);
     // A create increments the parent's cversion.
@@ -167,6 +182,7 @@ final class CommandContext {
 
   void replace(ZPath path, Znode node, Znode after) {
     budget.spend(costOfData(node) + costOfData(after));
+    trackRuleQuotas(path, 0, after.dataLength() - node.dataLength());
     put(path, node, after);
     addQuotaUsage(path, 0, after.dataLength() - node.dataLength());
     indexes.replace(path, node, after);
@@ -250,10 +266,70 @@ final class CommandContext {
 
   private void releaseQuotaUsage(ZPath path, Znode node) {
     budget.spend(costOfData(node));
+    trackRuleQuotas(path, -1, -node.dataLength());
     addQuotaUsage(path, -1, -node.dataLength());
   }
 
-  // Quotas
+  // Quotas of rules
+
+  /**
+   * Enables {@link #findQuotaExcess}, unless the submission adds no data or another cluster has
+   * admitted it. Usage is tracked either way.
+   */
+  void enforceRuleQuotasOn(Submission submission) {
+    enforcesRuleQuotas =
+        quotas != null && submission.command().mayGrow() && !submission.isReplicated();
+  }
+
+  /** Attributes the following changes to an operation of a transaction. */
+  void beginOperation(int index) {
+    if (quotas != null) {
+      quotas.beginOperation(index);
+    }
+  }
+
+  /**
+   * Must precede a change that adds data. A command with a single change then needs a savepoint,
+   * which flushes the tree's write buffer, only if it will be rejected.
+   */
+  private void trackRuleQuotas(ZPath path, int count, int bytes) {
+    if (quotas != null && (count != 0 || bytes != 0)) {
+      quotas.trackZnode(path, new Usage(count, bytes));
+      if (changes.isEmpty() && findQuotaExcess() != null) {
+        setSavepoint();
+      }
+    }
+  }
+
+  /** Returns a quota that the command has violated so far, or null. */
+  QuotaTracker.@Nullable Excess findQuotaExcess() {
+    return quotas != null && enforcesRuleQuotas ? quotas.findExcess() : null;
+  }
+
+  /** Returns a rejection if a change to {@code keys} violates a quota, else null. */
+  @Nullable Rejected checkKeyQuotas(KeyMap keys) {
+    if (quotas != null) {
+      quotas.trackKeys(keys);
+    }
+    QuotaTracker.Excess excess = findQuotaExcess();
+    return excess == null ? null : excess.rejection();
+  }
+
+  /** Charges for measuring the usage of a new quota. Returns false if that exceeds the budget. */
+  boolean chargeScan(RuleScope scope) {
+    int maxCount =
+        (int) Math.min(budget.remaining() * WorkBudget.VISITS_PER_UNIT, Integer.MAX_VALUE - 1);
+    int count =
+        switch (scope) {
+          case RuleScope.Subtree(ZPath root) -> tree.countBelow(root, maxCount + 1);
+          case RuleScope.KeyPrefix(Bytes prefix) ->
+              draft.keys.keys().count(KeyRange.ofPrefix(prefix));
+        };
+    budget.spend(1 + 2L * count / WorkBudget.VISITS_PER_UNIT);
+    return count <= maxCount;
+  }
+
+  // ZooKeeper's quotas
 
   boolean isOverQuota(ZPath path, int count, int bytes) {
     if (!draft.settings.quotaEnforced()) {
@@ -270,14 +346,9 @@ final class CommandContext {
    * @return null if the subtree is too large to scan within the work budget
    */
   @Nullable Bytes measureQuotaUsage(ZPath quotaPath) {
-    if (draft.level < FormatLevel.WORK_LIMITS) {
-      return ZooKeeperQuotas.measureUsage(tree, quotaPath);
-    }
-    int maxCount =
-        (int) Math.min(budget.remaining() * WorkBudget.VISITS_PER_UNIT, Integer.MAX_VALUE - 1);
-    int count = tree.countBelow(quotaPath, maxCount + 1);
-    budget.spend(1 + 2L * count / WorkBudget.VISITS_PER_UNIT);
-    return count > maxCount ? null : ZooKeeperQuotas.measureUsage(tree, quotaPath);
+    return draft.level < FormatLevel.WORK_LIMITS || chargeScan(new RuleScope.Subtree(quotaPath))
+        ? ZooKeeperQuotas.measureUsage(tree, quotaPath)
+        : null;
   }
 
   /** Adds znodes and bytes to the usage of the quota that covers {@code path}, if any. */
@@ -345,6 +416,7 @@ final class CommandContext {
     assignZxid(newZxid, draft.timeMs);
     tree.resetTo(other.tree().withDigestFunction(FormatLevel.digestFunction(draft.level)));
     draft.invalidateCaches(ZooKeeperQuotas.ROOT);
+    draft.measureQuotaUsage(tree.tree());
     draft.history = History.startingAfter(newZxid);
     var keeper = new VersionKeeper(draft, draft.rules);
     keeper.recordTreeReplacement(newZxid);

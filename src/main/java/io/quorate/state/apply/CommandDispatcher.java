@@ -44,6 +44,7 @@ final class CommandDispatcher {
   static StateMachine.CommandResult dispatch(StateDraft draft, Submission submission) {
     Command command = submission.command();
     var context = new CommandContext(draft, submission.author());
+    context.enforceRuleQuotasOn(submission);
     Rejected rejection = new SessionApplier(context).validateAuthor();
     if (rejection == null) {
       rejection = RuleGuard.checkVersion(draft.rules, submission);
@@ -58,6 +59,10 @@ final class CommandDispatcher {
             : rejection;
     if (outcome.isRejection()) {
       return context.reject(outcome);
+    }
+    QuotaTracker.Excess excess = context.findQuotaExcess();
+    if (excess != null) {
+      return context.reject(excess.rejection());
     }
     if (unwrap(command, draft.level) instanceof Command.OfCluster clusterCommand) {
       new ClusterApplier(draft).apply(clusterCommand);
@@ -190,13 +195,18 @@ final class CommandDispatcher {
     context.setSavepoint();
     var results = new ArrayList<Outcome>(ops.size());
     for (Command.Op op : ops) {
+      context.beginOperation(results.size());
       Outcome result = execute(op);
       if (result instanceof Rejected rejected) {
         return new Outcome.MultiRejected(succeeded, results.size(), ops.size(), rejected);
       }
       results.add(result);
     }
-    return new Outcome.MultiResult(succeeded, results);
+    QuotaTracker.Excess excess = context.findQuotaExcess();
+    return excess == null
+        ? new Outcome.MultiResult(succeeded, results)
+        : new Outcome.MultiRejected(
+            succeeded, excess.operationIndex(), ops.size(), excess.rejection());
   }
 
   private Outcome execute(Command.Op op) {

@@ -83,6 +83,9 @@ final class KeyApplier {
     context.spend(isBudgeted ? applied.keptBytes() / WorkBudget.KEPT_BYTES_PER_UNIT : 0);
     if (applied.after() != draft.keys) {
       Rejected rejection = invalid.check(applied.after(), draft.keys.revision());
+      if (rejection == null) {
+        rejection = context.checkKeyQuotas(applied.after().keys());
+      }
       if (rejection != null) {
         return rejection;
       }

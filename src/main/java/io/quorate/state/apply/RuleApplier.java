@@ -11,6 +11,7 @@ import io.quorate.state.State;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
 import io.quorate.state.rules.Rules;
+import io.quorate.state.rules.Usage;
 import io.quorate.state.tree.Identity;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -61,21 +62,38 @@ final class RuleApplier {
               + (fullCapacity ? "" : ", half of that for non-operators")
               + ": remove some, or cover several paths with one pattern");
     }
+    if (hasQuota(changed.at(set.scope())) && !hasQuota(draft.rules.at(set.scope()))) {
+      context.chargeScan(set.scope());
+      Rejected overBudget = checkBudget(set, "measure their usage");
+      if (overBudget != null) {
+        return overBudget;
+      }
+    }
     var keeper = new VersionKeeper(draft, changed);
     if (keepsVersions(changed.at(set.scope()))) {
       keeper.track(set.scope(), context.zxid());
-      Rejected overBudget = context.checkBudget();
+      Rejected overBudget = checkBudget(set, "start keeping their versions");
       if (overBudget != null) {
-        return overBudget.code() == ErrorCode.TOOLARGE
-            ? Rejected.of(
-                ErrorCode.TOOLARGE,
-                set.path(),
-                "too many values exist to start keeping their versions in one step: set the rule"
-                    + " on narrower paths or prefixes")
-            : overBudget;
+        return overBudget;
       }
     }
     return store(set.scope(), changed, keeper);
+  }
+
+  private @Nullable Rejected checkBudget(Command.SetRules set, String action) {
+    Rejected overBudget = context.checkBudget();
+    return overBudget != null && overBudget.code() == ErrorCode.TOOLARGE
+        ? Rejected.of(
+            ErrorCode.TOOLARGE,
+            set.path(),
+            "too many values exist to "
+                + action
+                + " in one step: set the rule on narrower paths or prefixes")
+        : overBudget;
+  }
+
+  private static boolean hasQuota(@Nullable RuleSet set) {
+    return set != null && set.quota().hasLimit();
   }
 
   private static boolean keepsVersions(@Nullable RuleSet set) {
@@ -117,8 +135,23 @@ final class RuleApplier {
       keeper.startCoverage(scope, context.zxid());
     }
     draft.kept = keeper.result();
+    updateQuotaUsage(draft.rules.at(scope), changed.at(scope));
     draft.rules = changed;
     context.consumeZxid();
     return Outcome.DONE;
+  }
+
+  /** Scans the scope only if it had no quota. */
+  private void updateQuotaUsage(@Nullable RuleSet before, @Nullable RuleSet after) {
+    Usage known = null;
+    if (before != null && hasQuota(before)) {
+      known = draft.quotaUsage.of(before);
+      draft.quotaUsage = draft.quotaUsage.without(before);
+    }
+    if (after != null && hasQuota(after)) {
+      Usage usage =
+          known != null ? known : Usage.ofScope(after.scope(), context.tree(), draft.keys.keys());
+      draft.quotaUsage = draft.quotaUsage.with(after, usage);
+    }
   }
 }

@@ -89,6 +89,9 @@ final class RuleGuard {
    * format or schema applies. Commands that only move or delete existing data are never rejected.
    */
   static Outcome applyRecipe(CommandContext context, Command command, Supplier<Outcome> applier) {
+    if (context.rules().hasSubtreeQuotas() && command.mayGrow()) {
+      context.setSavepoint(); // quotas are checked after the last change
+    }
     if (!context.rules().hasValidation() || !command.mayGrow()) {
       return applier.get();
     }

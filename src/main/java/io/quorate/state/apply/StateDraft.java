@@ -4,6 +4,7 @@ import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.State;
 import io.quorate.state.StateBuilder;
+import io.quorate.state.rules.Quota;
 import io.quorate.state.tree.TreeDraft;
 import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
@@ -43,7 +44,7 @@ final class StateDraft extends StateBuilder {
    * znodes that are hundreds of levels deep.
    */
   @Nullable ZPath quotaPath(ZPath path) {
-    if (!hasQuotas() || ZooKeeperQuotas.isExempt(path)) {
+    if (!hasQuotas() || Quota.isExempt(path)) {
       return null;
     }
     var uncached = new ArrayList<ZPath>();

@@ -1,6 +1,8 @@
 package io.quorate.state.apply;
 
 import io.quorate.state.FormatLevel;
+import io.quorate.state.rules.Quota;
+import io.quorate.state.rules.Usage;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.TreeDraft;
@@ -22,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ZooKeeperQuotas {
   static final ZPath ROOT = ZPath.of("/zookeeper/quota");
-  private static final ZPath ZOOKEEPER = ZPath.of("/zookeeper");
+
   private static final String LIMITS = "zookeeper_limits";
   private static final String STATS = "zookeeper_stats";
 
@@ -65,6 +67,18 @@ final class ZooKeeperQuotas {
       return value == null ? -1 : value;
     }
 
+    Usage usage() {
+      return new Usage(get("count"), get("bytes"));
+    }
+
+    Quota hardLimits() {
+      return new Quota(limit("countHardLimit"), limit("byteHardLimit"));
+    }
+
+    private long limit(String name) {
+      return get(name) < 0 ? Quota.UNLIMITED : get(name);
+    }
+
     /** Older ZooKeeper parsers stop at the second {@code =}, so they see only count and bytes. */
     Bytes serialize() {
       var text = new StringBuilder();
@@ -85,11 +99,6 @@ final class ZooKeeperQuotas {
   static boolean anyExists(TreeDraft tree) {
     Znode root = tree.find(ROOT);
     return root != null && root.numChildren() > 0;
-  }
-
-  /** Whether {@code path} is a system znode, to which no quota applies. */
-  static boolean isExempt(ZPath path) {
-    return path.isWithin(ZOOKEEPER);
   }
 
   /**
@@ -126,12 +135,10 @@ final class ZooKeeperQuotas {
         || !isParsable(statsNode, level)) {
       return false;
     }
-    Values limits = Values.parse(limitsNode);
-    Values stats = Values.parse(statsNode);
-    long maxCount = limits.get("countHardLimit");
-    long maxBytes = limits.get("byteHardLimit");
-    return count != 0 && maxCount > -1 && stats.get("count") + count > maxCount
-        || bytes != 0 && maxBytes > -1 && stats.get("bytes") + bytes > maxBytes;
+    Quota quota = Values.parse(limitsNode).hardLimits();
+    Usage after = Values.parse(statsNode).usage().plus(new Usage(count, bytes));
+    return count != 0 && quota.isCountExceededBy(after)
+        || bytes != 0 && quota.isSizeExceededBy(after);
   }
 
   /** Returns the path of the stats znode for the quota on {@code quotaPath}. */
@@ -160,19 +167,8 @@ final class ZooKeeperQuotas {
 
   /** Counts the znodes and bytes of the subtree at {@code path}. */
   static Bytes measureUsage(TreeDraft tree, ZPath path) {
-    long[] sums = new long[2];
-    Znode root = tree.find(path);
-    if (root != null) {
-      sums[0] = 1;
-      sums[1] = root.dataLength();
-      tree.forEachNodeBelow(
-          path,
-          node -> {
-            sums[0]++;
-            sums[1] += node.dataLength();
-          });
-    }
-    return Bytes.utf8("count=" + sums[0] + ",bytes=" + sums[1]);
+    Usage usage = Usage.ofSubtree(tree.tree(), path);
+    return Bytes.utf8("count=" + usage.count() + ",bytes=" + usage.bytes());
   }
 
   private static @Nullable Znode find(TreeDraft tree, ZPath quotaPath, String name) {

@@ -64,6 +64,17 @@ public final class KeyMap {
                 KeyValue.unpack(key).key(), after == null ? null : KeyValue.unpack(after)));
   }
 
+  /** Like {@link #diff}, with the key before and after; null where it is absent. */
+  public void diffVersions(
+      KeyMap older, BiConsumer<@Nullable KeyValue, @Nullable KeyValue> visitor) {
+    records.diff(
+        older.records,
+        (key, before, after) ->
+            visitor.accept(
+                before == null ? null : KeyValue.unpack(before),
+                after == null ? null : KeyValue.unpack(after)));
+  }
+
   /**
    * Bulk-loads keys in strictly ascending order. Not thread-safe; {@link #build} may be called only
    * once.

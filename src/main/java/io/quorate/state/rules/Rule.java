@@ -11,15 +11,20 @@ import org.jspecify.annotations.Nullable;
  * @param schema the JSON Schema that values must satisfy, as text
  * @param secret whether values are masked wherever they are shown in passing
  * @param keepVersions the number of versions of each znode or key that outlive the history
+ * @param quota limits all znodes or keys of the scope together
  */
 public record Rule(
     @Nullable Glob match,
     @Nullable Format format,
     @Nullable String schema,
     boolean secret,
-    int keepVersions) {
+    int keepVersions,
+    Quota quota) {
   public static final int MAX_SCHEMA_CHARS = 256 << 10;
   public static final int MAX_KEEP_VERSIONS = 1_000;
+
+  /** The highest limit of a quota: the largest integer that every JSON parser reads exactly. */
+  public static final long MAX_QUOTA = (1L << 53) - 1;
 
   /** The syntax of a value. */
   public enum Format {
@@ -40,6 +45,38 @@ public record Rule(
     if (keepVersions < 0 || keepVersions > MAX_KEEP_VERSIONS) {
       throw new IllegalArgumentException("keepVersions must be 0 to " + MAX_KEEP_VERSIONS);
     }
+    checkLimit("maxCount", quota.maxCount());
+    checkLimit("maxBytes", quota.maxBytes());
+    if (quota.hasLimit() && match != null) {
+      throw new IllegalArgumentException(
+          "maxBytes and maxCount cover the whole path or prefix; set them in a rule without match");
+    }
+  }
+
+  /** Creates a rule without a quota. */
+  public Rule(
+      @Nullable Glob match,
+      @Nullable Format format,
+      @Nullable String schema,
+      boolean secret,
+      int keepVersions) {
+    this(match, format, schema, secret, keepVersions, Quota.NONE);
+  }
+
+  /** Creates a rule that has only a quota. */
+  public static Rule of(Quota quota) {
+    return new Rule(null, null, null, false, 0, quota);
+  }
+
+  private static void checkLimit(String name, long limit) {
+    if (limit != Quota.UNLIMITED && (limit < 1 || limit > MAX_QUOTA)) {
+      throw new IllegalArgumentException(
+          name + " must be 1 to " + MAX_QUOTA + "; omit it for no limit");
+    }
+  }
+
+  public Rule withoutQuota() {
+    return new Rule(match, format, schema, secret, keepVersions);
   }
 
   /** Whether values must be validated against this rule. */

@@ -10,6 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Encodes rules for the log and for checkpoints. The tags are persisted and must never change. */
 public final class RuleCodec {
+  // The flags of a rule.
+  private static final int SECRET = 1;
+  private static final int HAS_QUOTA = 2;
+
   private RuleCodec() {}
 
   public static void write(ByteWriter out, Rules rules) {
@@ -57,8 +61,11 @@ public final class RuleCodec {
       out.writeNullableString(rule.match() == null ? null : rule.match().toString())
           .writeByte(tagOf(rule.format()))
           .writeNullableString(rule.schema())
-          .writeByte(rule.secret() ? 1 : 0)
+          .writeByte((rule.secret() ? SECRET : 0) | (rule.quota().hasLimit() ? HAS_QUOTA : 0))
           .writeVarint(rule.keepVersions());
+      if (rule.quota().hasLimit()) {
+        out.writeVarint(rule.quota().maxCount()).writeVarint(rule.quota().maxBytes());
+      }
     }
   }
 
@@ -68,20 +75,30 @@ public final class RuleCodec {
     var rules = new ArrayList<Rule>(count);
     try {
       for (int i = 0; i < count; i++) {
-        String match = in.readNullableString();
-        rules.add(
-            new Rule(
-                match == null ? null : Glob.parse(match),
-                readFormat(in),
-                in.readNullableString(),
-                in.readBoolean(),
-                in.readNonNegativeInt()));
+        rules.add(readRule(in));
       }
       RuleSet.check(scope, rules);
     } catch (IllegalArgumentException e) {
       throw new MalformedException("invalid rule: " + e.getMessage());
     }
     return rules;
+  }
+
+  private static Rule readRule(ByteReader in) throws MalformedException {
+    String match = in.readNullableString();
+    Rule.Format format = readFormat(in);
+    String schema = in.readNullableString();
+    int flags = in.readByte();
+    if ((flags & ~(SECRET | HAS_QUOTA)) != 0) {
+      throw new MalformedException("unknown rule flags " + flags);
+    }
+    return new Rule(
+        match == null ? null : Glob.parse(match),
+        format,
+        schema,
+        (flags & SECRET) != 0,
+        in.readNonNegativeInt(),
+        (flags & HAS_QUOTA) == 0 ? Quota.NONE : new Quota(in.readVarint(), in.readVarint()));
   }
 
   private static int tagOf(Rule.@Nullable Format format) {

@@ -30,11 +30,30 @@ public record RuleSet(RuleScope scope, List<Rule> rules, long version) {
         throw new IllegalArgumentException(
             "match is relative to " + scope + "; remove its leading slash");
       }
+      if (rule.quota().hasLimit()
+          && scope instanceof RuleScope.Subtree subtree
+          && Quota.isExempt(subtree.path())) {
+        throw new IllegalArgumentException(
+            "no quota applies within /zookeeper; use a policy to restrict writes there");
+      }
     }
   }
 
   public boolean keepsVersions() {
     return rules.stream().anyMatch(rule -> rule.keepVersions() > 0);
+  }
+
+  /** Returns the lowest limits of these rules. */
+  public Quota quota() {
+    return quotaOf(rules);
+  }
+
+  public static Quota quotaOf(List<Rule> rules) {
+    Quota quota = Quota.NONE;
+    for (Rule rule : rules) {
+      quota = quota.and(rule.quota());
+    }
+    return quota;
   }
 
   /** The entity tag, without the quotes that HTTP adds. */

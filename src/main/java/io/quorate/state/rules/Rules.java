@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,8 @@ public final class Rules {
   private final long version;
   private final ScopeIndex subtrees;
   private final ScopeIndex keyPrefixes;
+  private final ScopeIndex subtreeQuotas;
+  private final ScopeIndex keyQuotas;
   private final int count;
   private final int bytes;
   private final long digest;
@@ -43,6 +46,8 @@ public final class Rules {
     this.version = version;
     this.subtrees = subtrees;
     this.keyPrefixes = keyPrefixes;
+    subtreeQuotas = subtrees.withQuota();
+    keyQuotas = keyPrefixes.withQuota();
     var entries = new ArrayList<>(subtrees.entries());
     entries.addAll(keyPrefixes.entries());
     int ruleCount = 0;
@@ -119,6 +124,19 @@ public final class Rules {
     return keepsVersions;
   }
 
+  public boolean hasSubtreeQuotas() {
+    return !subtreeQuotas.entries().isEmpty();
+  }
+
+  public boolean hasKeyQuotas() {
+    return !keyQuotas.entries().isEmpty();
+  }
+
+  /** Like {@link #all}, but only the sets that have a quota. */
+  public List<RuleSet> withQuota() {
+    return all().stream().filter(set -> set.quota().hasLimit()).toList();
+  }
+
   /** Returns all rule sets: those of subtrees, then those of key prefixes, each sorted. */
   public List<RuleSet> all() {
     return Stream.concat(subtrees.entries().stream(), keyPrefixes.entries().stream())
@@ -189,6 +207,20 @@ public final class Rules {
                 SEQUENCE_DIGITS));
     rules.addAll(matching(onSequential(parent, namePrefix), entry -> pathOf(entry).name(), 0));
     return rules;
+  }
+
+  /** Visits the sets against whose quota a znode counts, outermost first. */
+  public void forEachQuota(ZPath path, Consumer<RuleSet> visitor) {
+    if (hasSubtreeQuotas() && !Quota.isExempt(path)) {
+      subtreeQuotas
+          .enclosing(ScopeIndex.prefixOf(path))
+          .forEach(entry -> visitor.accept(entry.set()));
+    }
+  }
+
+  /** Visits the sets against whose quota an etcd key counts, outermost first. */
+  public void forEachQuota(Bytes key, Consumer<RuleSet> visitor) {
+    keyQuotas.enclosing(key).forEach(entry -> visitor.accept(entry.set()));
   }
 
   public boolean isSecret(ZPath path) {

@@ -61,6 +61,11 @@ final class ScopeIndex {
     return Bytes.utf8(path.isRoot() ? "/" : path + "/");
   }
 
+  /** Returns the index of the sets that have a quota. */
+  ScopeIndex withQuota() {
+    return new ScopeIndex(entries.stream().filter(entry -> entry.set.quota().hasLimit()).toList());
+  }
+
   List<Entry> entries() {
     return entries;
   }

@@ -5,7 +5,6 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -152,13 +151,6 @@ public final class TreeDraft {
   /** See {@link ZnodeTree#forEachBelow}. */
   public void forEachBelow(ZPath top, BiConsumer<ZPath, Znode> visitor) {
     tree().forEachBelow(top, visitor);
-  }
-
-  /**
-   * Like {@link #forEachBelow}, but does not decode the paths, which costs more than the traversal.
-   */
-  public void forEachNodeBelow(ZPath top, Consumer<Znode> visitor) {
-    tree().forEachNodeBelow(top, visitor);
   }
 
   /** See {@link ZnodeTree#countBelow}. */

@@ -310,7 +310,7 @@ public final class ZnodeTree {
   }
 
   /** Visits all descendants of {@code top}, in the order of {@link #forEachBelow}. */
-  void forEachNodeBelow(ZPath top, Consumer<Znode> visitor) {
+  public void forEachNodeBelow(ZPath top, Consumer<Znode> visitor) {
     visitBelow(top, Integer.MAX_VALUE, visitor);
   }
 

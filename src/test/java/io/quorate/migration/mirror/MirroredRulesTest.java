@@ -79,4 +79,27 @@ class MirroredRulesTest {
       awaitState(standby, state -> state.rules().matching(path).isEmpty());
     }
   }
+
+  @Test
+  void standbyCopiesDataBeyondAQuotaAndEnforcesItAfterPromotion() {
+    try (WebServer source = WebServer.start();
+        WebServer standby = WebServer.start()) {
+      operator(source).put("/znodes/shop/a?parents=true", "12345");
+      operator(source).post("/txn", "{\"then\":[{\"put\":\"app/a\",\"value\":\"1\"}]}");
+      operator(source).put("/rules?path=/shop", "{\"maxCount\":1}");
+      operator(source).put("/rules?prefix=app/", "{\"maxBytes\":1}");
+
+      operator(standby)
+          .post(
+              "/mirror",
+              "{\"from\":\"http://127.0.0.1:%d\",\"user\":\"admin:secret\"}"
+                  .formatted(source.port));
+      await().until(() -> operator(standby).get("/mirror").text().contains("\"following\""));
+      operator(standby).post("/mirror/promote", "");
+
+      assertThat(operator(standby).get("/rules").text())
+          .contains("\"usedBytes\":5,\"usedCount\":2", "\"usedBytes\":6,\"usedCount\":1");
+      assertThat(operator(standby).put("/znodes/shop/b", "").status()).isEqualTo(507);
+    }
+  }
 }

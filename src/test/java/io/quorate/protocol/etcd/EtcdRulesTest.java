@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.config.AuditLevel;
 import io.quorate.state.Command;
+import io.quorate.state.rules.Quota;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Bytes;
@@ -45,6 +46,22 @@ class EtcdRulesTest {
           "kv/txn",
           Map.of("success", List.of(put("app/a", "[2]")), "failure", List.of(put("app/a", "{"))));
       assertThat(etcd.get("app/a")).isEqualTo("[2]");
+    }
+  }
+
+  @Test
+  void exceededQuotaIsResourceExhausted() throws Exception {
+    try (TestServer member = TestServer.start();
+        var server = new EtcdTestServer(member.server.keys(), AuditLevel.OFF)) {
+      member.submit(
+          new Command.SetRules(
+              new RuleScope.KeyPrefix(Bytes.utf8("app/")), List.of(Rule.of(new Quota(1, 100)))));
+      EtcdGateway etcd = EtcdGateway.at(server.port());
+      long revision = etcd.put("app/a", "1");
+
+      assertThatThrownBy(() -> etcd.put("app/b", "1"))
+          .hasMessageContainingAll("\"code\":8,", "etcdserver: quota exceeded", "maxCount 1;");
+      assertThat(etcd.put("other", "1")).isEqualTo(revision + 1);
     }
   }
 }

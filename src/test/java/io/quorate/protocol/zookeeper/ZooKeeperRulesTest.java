@@ -11,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
+import io.quorate.state.rules.Quota;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.ZPath;
@@ -110,5 +111,20 @@ class ZooKeeperRulesTest {
     await().until(() -> zxids.size() == 400);
     assertThat(replies).isEqualTo(expected);
     assertThat(zxids).isSorted();
+  }
+
+  @Test
+  void exceededQuotaGetsQuotaExceeded() throws Exception {
+    rig.member.submit(
+        new Command.SetRules(
+            new RuleScope.Subtree(ZPath.of("/config")), List.of(Rule.of(new Quota(2, 1)))));
+    Op create = Op.create("/config/b", VALID, OPEN_ACL_UNSAFE, PERSISTENT);
+
+    assertThatThrownBy(() -> client.setData("/config/a", new byte[2], -1))
+        .isInstanceOf(KeeperException.QuotaExceededException.class);
+    assertThatThrownBy(() -> client.multi(List.of(create)))
+        .isInstanceOf(KeeperException.QuotaExceededException.class);
+    client.multi(List.of(create, Op.delete("/config/a", -1)));
+    assertThat(client.getChildren("/config", false)).containsExactly("b");
   }
 }

@@ -5,6 +5,7 @@ import io.quorate.server.IndeterminateException;
 import io.quorate.server.NotAppliedException;
 import io.quorate.server.kv.InvalidValueException;
 import io.quorate.server.kv.KeyErrorException;
+import io.quorate.server.kv.QuotaExceededException;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.mvcc.KeyError;
 import io.vertx.grpc.common.GrpcStatus;
@@ -75,6 +76,8 @@ public final class EtcdException extends RuntimeException {
       case KeyErrorException rejected -> of(rejected.error());
       case InvalidValueException invalid ->
           serverError(GrpcStatus.INVALID_ARGUMENT, String.valueOf(invalid.getMessage()));
+      case QuotaExceededException exceeded ->
+          serverError(GrpcStatus.RESOURCE_EXHAUSTED, String.valueOf(exceeded.getMessage()));
       case NotAppliedException notApplied -> of(notApplied);
       // etcd clients do not retry a write after this error.
       case IndeterminateException indeterminate ->

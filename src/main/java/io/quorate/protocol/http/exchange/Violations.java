@@ -3,7 +3,6 @@ package io.quorate.protocol.http.exchange;
 import io.quorate.server.WriteResult;
 import io.quorate.server.rules.InvalidValue;
 import io.quorate.server.rules.Violation;
-import io.quorate.state.ErrorCode;
 import io.quorate.state.Outcome;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
@@ -33,7 +32,11 @@ public final class Violations {
 
   /** Returns the status for a transaction in which one operation was rejected. */
   public static int statusOf(Outcome.MultiRejected failed) {
-    return failed.rejection().code() == ErrorCode.INVALIDVALUE ? 422 : 409;
+    return switch (failed.rejection().code()) {
+      case INVALIDVALUE -> 422;
+      case QUOTAEXCEEDED -> 507;
+      default -> 409;
+    };
   }
 
   /** Returns the fields that a problem document has because of an invalid value, if any. */

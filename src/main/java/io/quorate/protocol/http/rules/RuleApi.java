@@ -31,7 +31,7 @@ interface RuleApi {
   @Api.Param(
       name = "If-Match",
       in = ParameterIn.HEADER,
-      description = "The ETag of the rules, which is their version in quotes. A mismatch is 412.")
+      description = "The ETag of the rules, or their version in quotes. A mismatch is 412.")
   @Api.Param(
       name = "If-None-Match",
       in = ParameterIn.HEADER,

@@ -18,6 +18,7 @@ import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.server.Coordinator;
+import io.quorate.server.NotAppliedException;
 import io.quorate.server.WriteResult;
 import io.quorate.server.rules.Folders;
 import io.quorate.server.rules.InvalidRuleException;
@@ -37,6 +38,7 @@ import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
 import io.quorate.state.rules.ScopedRule;
+import io.quorate.state.rules.Usage;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
@@ -96,6 +98,12 @@ class RuleController implements RuleApi {
     State state = stateReader.linearizableState();
     requireChangeable(state, scope, caller);
     List<Rule> rules = RuleDocuments.read(scope, bodyReader.json(request, body));
+    boolean hasQuota = RuleSet.quotaOf(rules).hasLimit();
+    if (hasQuota && state.level() < FormatLevel.QUOTAS) { // also for a dry run
+      throw new NotAppliedException(
+          NotAppliedException.Reason.UPGRADING,
+          "quotas are not supported until all members are upgraded and the upgrade is finalized");
+    }
     List<String> ignoredKeywords = checkSchemas(rules, state.level());
     var command = new Command.SetRules(scope, rules, precondition(request, target, state, caller));
     Long version = null;
@@ -110,6 +118,7 @@ class RuleController implements RuleApi {
       version = stored == null ? state.rules().version() : stored.version();
     }
     TextOrBase64 prefix = RuleDocuments.prefix(scope);
+    Usage usage = hasQuota ? usage(scope, state) : null;
     return response.json(
         new RuleSchemas.RulesSet(
             RuleDocuments.path(scope),
@@ -118,7 +127,15 @@ class RuleController implements RuleApi {
             version,
             rules.stream().map(RuleDocuments::write).toList(),
             ignoredKeywords.isEmpty() ? null : ignoredKeywords,
-            ExistingValueCheck.run(validator, state, caller.identities(), scope, rules)));
+            ExistingValueCheck.run(validator, state, caller.identities(), scope, rules),
+            usage == null ? null : usage.bytes(),
+            usage == null ? null : usage.count()));
+  }
+
+  /** Scans the scope if it has no quota yet, as in a dry run. */
+  private static Usage usage(RuleScope scope, State state) {
+    Usage tracked = RuleDocuments.usage(state.rules().at(scope), state);
+    return tracked != null ? tracked : Usage.ofScope(scope, state.tree(), state.keys().keys());
   }
 
   /** Returns the keywords that have no effect. */
@@ -207,7 +224,7 @@ class RuleController implements RuleApi {
         state ->
             scope != null && !new RuleAccess(state, caller.identities()).maySee(scope)
                 || !ConditionalHeaders.isCached(
-                    request, etag(scope, visibleSets(scope, caller, state)));
+                    request, etag(scope, visibleSets(scope, caller, state), state));
     // The ACL of any znode can decide whether the caller sees a rule.
     State state = longPoll.awaitState(ZPath.ROOT, LongPoll.ANY_DEPTH, hasChanged, seconds);
     return readRules(request, scope, caller, state).header("Preference-Applied", "wait=" + seconds);
@@ -220,7 +237,7 @@ class RuleController implements RuleApi {
       throw Problems.noAuth("not allowed to read or write " + scope, caller).atZxid(state.zxid());
     }
     List<RuleSet> sets = visibleSets(scope, caller, state);
-    String etag = etag(scope, sets);
+    String etag = etag(scope, sets, state);
     boolean isCached = ConditionalHeaders.isCached(request, etag);
     if (scope != null
         && sets.isEmpty()
@@ -233,10 +250,12 @@ class RuleController implements RuleApi {
     }
     Response response = Response.of(200).zxid(state.zxid()).etag(etag);
     return scope != null
-        ? response.json(RuleDocuments.write(sets.getFirst()))
+        ? response.json(RuleDocuments.write(sets.getFirst(), state))
         : response.json(
             state.rules().sizeBytes(),
-            () -> new RuleSchemas.RuleList(sets.stream().map(RuleDocuments::write).toList()));
+            () ->
+                new RuleSchemas.RuleList(
+                    sets.stream().map(set -> RuleDocuments.write(set, state)).toList()));
   }
 
   private static List<RuleSet> visibleSets(
@@ -249,13 +268,26 @@ class RuleController implements RuleApi {
         .toList();
   }
 
-  private static String etag(@Nullable RuleScope scope, List<RuleSet> sets) {
-    if (scope != null) {
-      return sets.isEmpty() ? ConditionalHeaders.ABSENT_ETAG : sets.getFirst().etag();
-    }
+  /** The usage is a suffix of one scope's tag, which {@code If-Match} ignores. */
+  private static String etag(@Nullable RuleScope scope, List<RuleSet> sets, State state) {
     var hash = new EtagHash();
-    sets.forEach(set -> hash.add(set.version()));
-    return "r" + hash;
+    for (RuleSet set : sets) {
+      hash.add(set.version());
+      Usage usage = RuleDocuments.usage(set, state);
+      if (usage != null) {
+        hash.add(usage.count()).add(usage.bytes());
+      }
+    }
+    if (scope == null) {
+      return "r" + hash;
+    }
+    if (sets.isEmpty()) {
+      return ConditionalHeaders.ABSENT_ETAG;
+    }
+    RuleSet set = sets.getFirst();
+    return set.quota().hasLimit()
+        ? set.etag() + ConditionalHeaders.VIEW_SEPARATOR + hash
+        : set.etag();
   }
 
   @Override

@@ -1,20 +1,25 @@
 package io.quorate.protocol.http.rules;
 
+import io.quorate.config.ByteSize;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.TextOrBase64;
+import io.quorate.state.State;
 import io.quorate.state.rules.Glob;
+import io.quorate.state.rules.Quota;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
+import io.quorate.state.rules.Usage;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.util.RawValue;
 
 /** Converts rules from and to JSON. */
@@ -43,13 +48,28 @@ public final class RuleDocuments {
   }
 
   private static Rule readRule(JsonNode json) {
+    if (json instanceof ObjectNode fields && fields.path("maxBytes").isString()) {
+      fields.put("maxBytes", readSize(fields.path("maxBytes").asString()));
+    }
     var rule = JsonRecords.read(JsonFields.dropNulls(json), "a rule", RuleSchemas.Rule.class);
     return new Rule(
         rule.match() == null ? null : Glob.parse(rule.match()),
         rule.format() == null ? null : readFormat(rule.format()),
         readSchema((JsonNode) rule.schema()),
         rule.secret(),
-        rule.keepVersions());
+        rule.keepVersions(),
+        new Quota(readLimit(rule.maxCount()), readLimit(rule.maxBytes())));
+  }
+
+  private static long readSize(String text) {
+    return ByteSize.parse(text)
+        .orElseThrow(
+            () -> Problem.badArguments("\"maxBytes\" must be a size such as 4096 or \"100MB\""));
+  }
+
+  /** A number is never read as unlimited, so that {@link Rule} checks its range. */
+  private static long readLimit(@Nullable Long limit) {
+    return limit == null ? Quota.UNLIMITED : Math.min(limit, Rule.MAX_QUOTA + 1);
   }
 
   private static Rule.Format readFormat(String name) {
@@ -78,11 +98,23 @@ public final class RuleDocuments {
     return TextOrBase64.of(scope instanceof RuleScope.KeyPrefix keys ? keys.prefix() : null);
   }
 
-  static RuleSchemas.RuleSet write(RuleSet set) {
+  /** Returns the usage of a rule set of {@code state}; null if it has no quota. */
+  static @Nullable Usage usage(@Nullable RuleSet set, State state) {
+    return set != null && set.quota().hasLimit() ? state.quotaUsage().of(set) : null;
+  }
+
+  static RuleSchemas.RuleSet write(RuleSet set, State state) {
+    Usage usage = usage(set, state);
     TextOrBase64 prefix = prefix(set.scope());
     List<RuleSchemas.Rule> rules = set.rules().stream().map(RuleDocuments::write).toList();
     return new RuleSchemas.RuleSet(
-        path(set.scope()), prefix.text(), prefix.base64(), set.version(), rules);
+        path(set.scope()),
+        prefix.text(),
+        prefix.base64(),
+        set.version(),
+        rules,
+        usage == null ? null : usage.bytes(),
+        usage == null ? null : usage.count());
   }
 
   static RuleSchemas.Rule write(Rule rule) {
@@ -91,7 +123,13 @@ public final class RuleDocuments {
         rule.format() == null ? null : name(rule.format()),
         rule.schema() == null ? null : new RawValue(rule.schema()),
         rule.secret(),
-        rule.keepVersions());
+        rule.keepVersions(),
+        writeLimit(rule.quota().maxBytes()),
+        writeLimit(rule.quota().maxCount()));
+  }
+
+  private static @Nullable Long writeLimit(long limit) {
+    return limit == Quota.UNLIMITED ? null : limit;
   }
 
   static String name(Rule.Format format) {

@@ -20,6 +20,12 @@ final class RuleSchemas {
   private static final String SCHEMA = "A JSON Schema (2020-12) without external references.";
   private static final String SECRET = "Whether values are masked where they are shown in passing.";
   private static final String KEEP_VERSIONS = "The number of versions that outlive the history.";
+  private static final String MAX_BYTES =
+      "Quota on usedBytes, in a rule without match. A size such as \"100MB\" is accepted too.";
+  private static final String MAX_COUNT = "Quota on usedCount, in a rule without match.";
+  private static final String USED_BYTES =
+      "With a quota: the size of the znodes' data, or of the keys and their values.";
+  private static final String USED_COUNT = "With a quota: the number of znodes or keys.";
 
   private static final String RULE =
       "{\"match\":\"**/*.yml\",\"format\":\"yaml\",\"schema\":{\"required\":[\"pool\"]},"
@@ -45,7 +51,9 @@ final class RuleSchemas {
           @Nullable Object schema,
       @Schema(description = SECRET) boolean secret,
       @Schema(description = KEEP_VERSIONS, minimum = "0", maximum = "" + MAX_KEEP_VERSIONS)
-          int keepVersions) {}
+          int keepVersions,
+      @Schema(description = MAX_BYTES, minimum = "1") @Nullable Long maxBytes,
+      @Schema(description = MAX_COUNT, minimum = "1") @Nullable Long maxCount) {}
 
   @Api.Sample(name = "yaml", value = RULE)
   @Schema(name = "NewRules")
@@ -58,7 +66,9 @@ final class RuleSchemas {
       @Schema(description = SCHEMA) Map<String, Object> schema,
       @Schema(description = SECRET) Boolean secret,
       @Schema(description = KEEP_VERSIONS) Integer keepVersions,
-      @Schema(description = "Several rules, in place of the other fields.") List<Rule> rules) {}
+      @Schema(description = "Several rules, in place of the other fields.") List<Rule> rules,
+      @Schema(description = MAX_BYTES, minimum = "1") Long maxBytes,
+      @Schema(description = MAX_COUNT, minimum = "1") Long maxCount) {}
 
   @Schema(
       name = "RuleSet",
@@ -68,7 +78,9 @@ final class RuleSchemas {
       @Nullable String prefix,
       @Nullable String prefixBase64,
       long version,
-      List<Rule> rules) {}
+      List<Rule> rules,
+      @Schema(description = USED_BYTES) @Nullable Long usedBytes,
+      @Schema(description = USED_COUNT) @Nullable Long usedCount) {}
 
   @Api.Sample(name = "all", value = "{\"rules\":[{" + FIELDS + "}]}")
   @Schema(
@@ -97,7 +109,9 @@ final class RuleSchemas {
       List<Rule> rules,
       @Schema(description = "Keywords of the schemas that have no effect; possibly typos.")
           @Nullable List<String> ignoredKeywords,
-      ExistingValues existing) {}
+      ExistingValues existing,
+      @Schema(description = USED_BYTES) @Nullable Long usedBytes,
+      @Schema(description = USED_COUNT) @Nullable Long usedCount) {}
 
   @Schema(
       name = "ExistingValues",

@@ -29,8 +29,8 @@ final class SubtreeTransaction {
    * Checks that the transaction was applied.
    *
    * @param consequence appended to the error detail to tell the client what the rejection means
-   * @throws Problem 409 if it was rejected because the znodes changed after the state was read, or
-   *     422 if a value violates a rule
+   * @throws Problem 409 if it was rejected because the znodes changed after the state was read, 422
+   *     if a value violates a rule, or 507 if it exceeds a quota
    */
   static void requireApplied(WriteResult result, String consequence) {
     if (result.outcome() instanceof Outcome.MultiRejected failed) {

@@ -1,0 +1,91 @@
+package io.quorate.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.state.Command;
+import io.quorate.state.ErrorCode;
+import io.quorate.state.FormatLevel;
+import io.quorate.state.Outcome;
+import io.quorate.state.State;
+import io.quorate.state.rules.Quota;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.Usage;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/** The model of the quota on one subtree or key prefix. */
+final class QuotaModel {
+  private final Requests requests;
+  private final RuleScope scope;
+  private final Map<String, Integer> sizes = new HashMap<>();
+  private Quota quota = Quota.NONE;
+
+  QuotaModel(Requests requests, RuleScope scope) {
+    this.requests = requests;
+    this.scope = scope;
+  }
+
+  /** Returns a command that sets {@code rule}, sometimes with a quota near the current usage. */
+  Command setRules(Node node, Rule rule) {
+    if (!requests.oneIn(3) || node.server().coordinator().state().level() < FormatLevel.QUOTAS) {
+      return new Command.SetRules(scope, List.of(rule));
+    }
+    Usage used = usageOf(sizes);
+    var limits =
+        new Quota(
+            1 + requests.random.nextLong(2 * used.count() + 2),
+            1 + requests.random.nextLong(3 * used.bytes() + 50));
+    return new Command.SetRules(scope, List.of(rule, Rule.of(limits)));
+  }
+
+  void onCommand(Command command, Outcome outcome) {
+    if (command instanceof Command.OfRules change
+        && change.scope().equals(scope)
+        && !outcome.isRejection()) {
+      quota = change instanceof Command.SetRules set ? set.rules().getLast().quota() : Quota.NONE;
+    }
+  }
+
+  /**
+   * Checks the outcome of a write that only the quota can reject, and returns whether it is
+   * admitted.
+   *
+   * @param write changes the sizes by name
+   */
+  boolean admit(Consumer<Map<String, Integer>> write, Outcome outcome) {
+    var changed = new HashMap<>(sizes);
+    write.accept(changed);
+    Usage before = usageOf(sizes);
+    Usage after = usageOf(changed);
+    boolean fits =
+        after.count() <= Math.max(before.count(), quota.maxCount())
+            && after.bytes() <= Math.max(before.bytes(), quota.maxBytes());
+    assertThat(Requests.errorOf(outcome))
+        .as("error of a write from %s to %s under %s", before, after, quota)
+        .isEqualTo(fits ? null : ErrorCode.QUOTAEXCEEDED);
+    if (fits) {
+      write.accept(sizes);
+    }
+    return fits;
+  }
+
+  void delete(String name) {
+    sizes.remove(name);
+  }
+
+  void onEntry(State after) {
+    if (quota.hasLimit()) {
+      assertThat(after.quotaUsage().of(Objects.requireNonNull(after.rules().at(scope))))
+          .as("usage of %s", scope)
+          .isEqualTo(usageOf(sizes));
+    }
+  }
+
+  private static Usage usageOf(Map<String, Integer> sizes) {
+    return new Usage(sizes.size(), sizes.values().stream().mapToLong(size -> size).sum());
+  }
+}
