@@ -7015,6 +7015,9 @@ paths:
                       writesPerSecond: 0.2
                       writeMs: 1.4
                       slowestWriteMs: 9.8
+                    largest:
+                    - path: /app
+                      heapBytes: 52428800
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -8478,6 +8481,11 @@ components:
           description: "The last hour in 30 s intervals, oldest first."
           items:
             $ref: "#/components/schemas/RecentSpan"
+        largest:
+          type: array
+          description: The largest subtrees and key prefixes that the caller may read.
+          items:
+            $ref: "#/components/schemas/LargeScope"
     AddedItem:
       type: object
       properties:
@@ -9448,6 +9456,19 @@ components:
         lease:
           type: string
           description: Lease ID in hexadecimal; absent if the key has no lease.
+    LargeScope:
+      type: object
+      properties:
+        path:
+          type: string
+        prefix:
+          type: string
+        prefixBase64:
+          type: string
+        heapBytes:
+          type: integer
+          format: int64
+          description: "Heap usage of the current data, estimated from a sample."
     LastTurn:
       type: object
       properties:

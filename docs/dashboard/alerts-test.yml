@@ -188,3 +188,15 @@ tests:
           - exp_labels: {job: quorate, severity: warning}
             exp_annotations: {summary: "The standby cluster lags behind its source by 10m 0s"}
       - {eval_time: 45m, alertname: QuorateStandbyBehind}
+  - name: a nearly full quota raises one alert for the cluster
+    interval: 1m
+    input_series:
+      - {series: 'quorate_quotas_nearly_full{job="quorate",instance="1"}', values: "0x9 2x10"}
+      - {series: 'quorate_quotas_nearly_full{job="quorate",instance="2"}', values: "0x9 2x10"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: QuorateQuotaNearlyFull}
+      - eval_time: 16m
+        alertname: QuorateQuotaNearlyFull
+        exp_alerts:
+          - exp_labels: {job: quorate, severity: warning}
+            exp_annotations: {summary: "Subtrees or key prefixes at 90 % of their quota: 2; quorate doctor names them"}

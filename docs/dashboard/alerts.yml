@@ -59,6 +59,11 @@ groups:
         expr: increase(quorate_archive_damaged_total[1h]) > 0 or (quorate_archive_damaged_total > 0 unless quorate_archive_damaged_total offset 1h)
         labels: {severity: warning}
         annotations: {summary: "Files in the backup archive of {{ $labels.instance }} are corrupt or missing"}
+      - alert: QuorateQuotaNearlyFull
+        expr: max by (job) (quorate_quotas_nearly_full) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Subtrees or key prefixes at 90 % of their quota: {{ $value }}; quorate doctor names them"}
       - alert: QuorateCertificateEnds
         expr: quorate_tls_certificate_days < 14
         labels: {severity: warning}

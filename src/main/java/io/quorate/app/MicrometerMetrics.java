@@ -14,6 +14,8 @@ import io.quorate.state.Command;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyOutcome;
+import io.quorate.state.rules.Quota;
+import io.quorate.state.rules.Usage;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,6 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * creates the registry; events until then are not counted. Thread-safe.
  */
 final class MicrometerMetrics implements ServerMetrics, LogMetrics, MeterBinder {
+  private static final double NEARLY_FULL_RATIO = 0.9;
+
   private volatile State state = State.initial(ClusterSettings.DEFAULT);
   private volatile @Nullable Meters meters;
   private volatile LongConsumer fsyncListener = nanos -> {};
@@ -191,6 +196,29 @@ final class MicrometerMetrics implements ServerMetrics, LogMetrics, MeterBinder 
           "Size of all etcd keys and values, including old revisions, in bytes",
           s -> s.keys().currentBytes() + s.keys().historyBytes());
       gauge("quorate.zxid", "Last applied zxid", State::zxid);
+      // No label names a scope, because reading the metrics needs no authentication.
+      gauge(
+          "quorate.quota.used.ratio",
+          "Used share of the fullest quota of a rule",
+          s -> quotaRatios(s).max().orElse(0));
+      gauge(
+          "quorate.quotas.nearly.full",
+          "Subtrees and key prefixes that use at least 90 % of their quota",
+          s -> quotaRatios(s).filter(ratio -> ratio >= NEARLY_FULL_RATIO).count());
+    }
+
+    private static DoubleStream quotaRatios(State state) {
+      return state.rules().withQuota().stream()
+          .mapToDouble(set -> usedRatio(set.quota(), state.quotaUsage().of(set)));
+    }
+
+    private static double usedRatio(Quota quota, Usage usage) {
+      return Math.max(
+          usedRatio(usage.count(), quota.maxCount()), usedRatio(usage.bytes(), quota.maxBytes()));
+    }
+
+    private static double usedRatio(long used, long limit) {
+      return limit == Quota.UNLIMITED ? 0 : (double) used / limit;
     }
 
     private void gauge(

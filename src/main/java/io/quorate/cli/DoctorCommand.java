@@ -14,6 +14,7 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Map;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
@@ -36,6 +37,7 @@ final class DoctorCommand extends CliCommand {
   private static final long MAX_LAG_ENTRIES = 10_000;
   private static final long MAX_CLOCK_SKEW_MS = 2_000;
   private static final double MAX_FSYNC_SECONDS = 0.1;
+  private static final int MAX_QUOTA_PERCENT = 90;
   private static final int MAX_CHILDREN = 100_000;
   private static final int MAX_DATA_BYTES = 512 << 10;
 
@@ -89,6 +91,7 @@ final class DoctorCommand extends CliCommand {
     if (isExposed) {
       runCheck("the permissions of /", this::checkRootPermissions);
     }
+    runCheck("quotas", this::checkQuotas);
     runCheck("large znodes", this::checkLargeZnodes);
     runCheck(
         "etcd keys and leases",
@@ -150,7 +153,8 @@ final class DoctorCommand extends CliCommand {
             "check its disk and network");
       }
     }
-    DoctorHeapCheck.run(cluster.path("members"), this::report);
+    DoctorHeapCheck.run(
+        cluster.path("members"), (finding, remedy) -> report(finding + largestScopes(), remedy));
     if (hasLeader) { // a member without one may not have applied its log
       DoctorUpgradeCheck.run(cluster, this::report);
     } else {
@@ -341,6 +345,39 @@ final class DoctorCommand extends CliCommand {
                     + " that is too short");
           }
         });
+  }
+
+  private void checkQuotas() {
+    Response rules = client().sendUnchecked(Request.of("GET", "/rules"));
+    if (rules.status() == 404) {
+      return; // a release without rules
+    }
+    for (QuotaReport quota : QuotaReport.of(rules.requireSuccess().json().path("rules"))) {
+      if (quota.percent() >= MAX_QUOTA_PERCENT) {
+        report(
+            "%s uses %d %% of its quota (%d of %s %d)"
+                .formatted(
+                    quota.scope(), quota.percent(), quota.used(), quota.field(), quota.limit()),
+            "delete data there, or raise the limit with \"quorate rule\"");
+      }
+    }
+  }
+
+  /** Returns the largest subtrees and prefixes, to append to a finding. */
+  private String largestScopes() {
+    var text = new StringJoiner(", ", "; the largest are ", "").setEmptyValue("");
+    runCheck(
+        "the largest subtrees and prefixes",
+        () -> {
+          for (JsonNode scope :
+              client().send(Request.of("GET", "/activity")).json().path("largest")) {
+            text.add(
+                "%s (about %d MB)"
+                    .formatted(
+                        QuotaReport.scopeOf(scope), scope.path("heapBytes").asLong(0) >> 20));
+          }
+        });
+    return text.toString();
   }
 
   private void checkSlowRequests() {

@@ -24,12 +24,15 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The {@code rule} command. A rule validates, masks or keeps the values of a subtree or prefix. */
+/**
+ * The {@code rule} command. A rule validates, masks, keeps or limits the values of a subtree or
+ * prefix.
+ */
 @Command(
     name = "rule",
     description = {
-      "List, set or remove the rules of a subtree or key prefix: format, schema, secret and kept"
-          + " versions.",
+      "List, set or remove the rules of a subtree or key prefix: format, schema, secret, kept"
+          + " versions and quota.",
       "A rule is identified by its --match. Setting one changes only the given fields, keeps the"
           + " other rules there, and lists the existing values that violate it.",
       "With PATH or --prefix alone, show the rules there. Without either, list all rules."
@@ -39,6 +42,7 @@ import tools.jackson.databind.node.ObjectNode;
       "quorate rule /config/shop --match '**/*.yml' --schema shop.schema.json",
       "quorate rule /config/flags --format json --keep-versions 20",
       "quorate rule --prefix app/credentials/ --secret",
+      "quorate rule /tenants/shop --max-bytes 100MB --max-count 10000",
       "quorate rule /config/shop/application.yml --validate application.yml"
     })
 final class RuleCommand extends CliCommand {
@@ -88,6 +92,21 @@ final class RuleCommand extends CliCommand {
   @Nullable Integer keepVersions;
 
   @Option(
+      names = "--max-bytes",
+      paramLabel = "SIZE",
+      description = "Limit the total size of the znodes or keys there, such as 100MB.")
+  @Nullable String maxBytes;
+
+  @Option(
+      names = "--max-count",
+      paramLabel = "N",
+      description = "Limit the number of znodes or keys there.")
+  @Nullable Long maxCount;
+
+  @Option(names = "--no-quota", description = "Remove the limits that this command does not set.")
+  boolean shouldRemoveQuota;
+
+  @Option(
       names = "--file",
       paramLabel = "FILE",
       description = "Replace all rules there with the JSON in FILE, or - for standard input.")
@@ -113,7 +132,12 @@ final class RuleCommand extends CliCommand {
   @Override
   public Integer call() {
     boolean hasFields =
-        format != null || schemaFile != null || isSecret || isNotSecret || keepVersions != null;
+        format != null
+            || schemaFile != null
+            || isSecret
+            || isNotSecret
+            || keepVersions != null
+            || changesQuota();
     checkOptions(hasFields);
     if (path == null && prefix == null) {
       show(client().send(Request.of("GET", "/rules")).json().path("rules"));
@@ -132,6 +156,10 @@ final class RuleCommand extends CliCommand {
     return Cli.EXIT_OK;
   }
 
+  private boolean changesQuota() {
+    return maxBytes != null || maxCount != null || shouldRemoveQuota;
+  }
+
   private void checkOptions(boolean hasFields) {
     long actions =
         Stream.of(hasFields, rulesFile != null, shouldRemove, valueFile != null)
@@ -144,8 +172,10 @@ final class RuleCommand extends CliCommand {
       error = "--file, --remove, --validate and the fields of a rule are mutually exclusive";
     } else if (match != null && !hasFields && !shouldRemove) {
       error = "--match needs --format, --schema, --secret, --keep-versions or --remove";
+    } else if (match != null && changesQuota()) {
+      error = "a quota covers the whole path or prefix; omit --match";
     } else if (isDryRun && !hasFields && rulesFile == null) {
-      error = "--dry-run needs --format, --schema or --file";
+      error = "--dry-run needs the fields of a rule, or --file";
     } else if (isSecret && isNotSecret) {
       error = "--secret and --no-secret are mutually exclusive";
     }
@@ -209,6 +239,19 @@ final class RuleCommand extends CliCommand {
     if (keepVersions != null) {
       rule.put("keepVersions", keepVersions);
     }
+    // The lowest limit of all rules applies, so a new one replaces them all.
+    if (maxBytes != null || shouldRemoveQuota) {
+      rules.forEach(each -> ((ObjectNode) each).remove("maxBytes"));
+    }
+    if (maxCount != null || shouldRemoveQuota) {
+      rules.forEach(each -> ((ObjectNode) each).remove("maxCount"));
+    }
+    if (maxBytes != null) {
+      rule.put("maxBytes", maxBytes);
+    }
+    if (maxCount != null) {
+      rule.put("maxCount", maxCount);
+    }
     return rules;
   }
 
@@ -252,7 +295,12 @@ final class RuleCommand extends CliCommand {
                   + (unreadable > 0 ? ", " + unreadable + " not readable" : "")
                   + (existing.path("complete").asBoolean(true) ? "" : "; stopped at the limit"));
     }
-    if (isDryRun && invalidCount > 0) {
+    boolean isOverQuota =
+        QuotaReport.of(List.of(response)).stream().anyMatch(quota -> quota.used() > quota.limit());
+    if (isOverQuota) {
+      warn("the existing data exceeds the quota; it stays, but cannot grow");
+    }
+    if (isDryRun && (invalidCount > 0 || isOverQuota)) {
       throw CliException.failed("existing values violate the rules; nothing was changed");
     }
   }
@@ -285,10 +333,7 @@ final class RuleCommand extends CliCommand {
     }
     var rows = new ArrayList<List<String>>();
     for (JsonNode set : ruleSets) {
-      String scope =
-          set.has("path")
-              ? set.path("path").asString("")
-              : "prefix " + (set.has("prefix") ? set.get("prefix") : set.get("prefixBase64"));
+      String scope = QuotaReport.scopeOf(set);
       for (JsonNode rule : set.path("rules")) {
         rows.add(
             List.of(
@@ -301,6 +346,14 @@ final class RuleCommand extends CliCommand {
       }
     }
     printer().table(List.of("SCOPE", "MATCH", "FORMAT", "SCHEMA", "SECRET", "VERSIONS"), rows);
+    List<QuotaReport> quotas = QuotaReport.of(ruleSets);
+    if (!quotas.isEmpty()) {
+      printer().line("");
+      printer()
+          .table(
+              List.of("SCOPE", "QUOTA", "USED", "LIMIT", "USE%"),
+              quotas.stream().map(QuotaReport::row).toList());
+    }
   }
 
   private static JsonNode readJson(String file) {

@@ -161,7 +161,7 @@ public final class Coordinator {
     byte[] encoded = EntryCodec.encodeSubmission(submission);
 
     State admittedIn = state();
-    rejection = admission.checkCapacity(submission.command(), encoded.length, admittedIn);
+    rejection = admission.checkCapacity(submission, encoded.length, admittedIn);
     if (rejection != null) {
       return CompletableFuture.failedFuture(rejection);
     }

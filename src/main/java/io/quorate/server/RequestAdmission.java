@@ -3,8 +3,12 @@ package io.quorate.server;
 import io.quorate.consensus.Replicator;
 import io.quorate.server.NotAppliedException.Reason;
 import io.quorate.server.limit.HeapBudget;
+import io.quorate.server.limit.LargestScopes;
 import io.quorate.state.Command;
 import io.quorate.state.State;
+import io.quorate.state.Submission;
+import io.quorate.state.tree.Identity;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +20,7 @@ final class RequestAdmission {
   private final Replicator replicator;
   private final StallDetector stallDetector;
   private final HeapBudget heapBudget;
+  private final LargestScopes largestScopes = new LargestScopes();
   private volatile @Nullable String divergence;
 
   private volatile boolean quorumLowOnDisk;
@@ -51,7 +56,9 @@ final class RequestAdmission {
   }
 
   /** Checks that the disks and the heaps can hold the command. */
-  @Nullable NotAppliedException checkCapacity(Command command, int encodedBytes, State state) {
+  @Nullable NotAppliedException checkCapacity(
+      Submission submission, int encodedBytes, State state) {
+    Command command = submission.command();
     boolean grows = command.mayGrow();
     Replicator.DiskHeadroom disk = replicator.headroom();
     if (!disk.canAppend()) {
@@ -76,7 +83,12 @@ final class RequestAdmission {
     }
 
     if (grows && !heapBudget.hasCapacityFor(command, encodedBytes, state)) {
-      return new NotAppliedException(Reason.HEAP_FULL, heapBudget.rejectionDetail(state));
+      // The error of a mirror or migration is shown to others than its author.
+      List<Identity> readers =
+          submission.isReplicated() ? List.of() : submission.author().identities();
+      return new NotAppliedException(
+          Reason.HEAP_FULL,
+          heapBudget.rejectionDetail(state) + largestScopes.describe(readers, state));
     }
     if (grows && !heapBudget.hasCapacityWithRetainedData(encodedBytes, state)) {
       return new NotAppliedException(

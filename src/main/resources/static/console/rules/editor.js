@@ -36,10 +36,13 @@ function ruleFields(rule, onRemoved) {
   const match = el('input', { type: 'text', name: 'match', value: rule.match, placeholder: 'everything, or a glob such as **/*.yml', ...PLAIN_TEXT });
   const format = el('select', { name: 'format' }, FORMATS.map(([value, text]) => el('option', { value, selected: value === (rule.format ?? '') }, text)));
   const keepVersions = el('input', { type: 'text', name: 'keepVersions', inputmode: 'numeric', pattern: '\\d*', title: 'A whole number', placeholder: '0', value: rule.keepVersions || '' });
+  const maxBytes = el('input', { type: 'text', name: 'maxBytes', placeholder: 'no limit, or a size such as 100MB', value: rule.maxBytes ?? '', ...PLAIN_TEXT });
+  const maxCount = el('input', { type: 'text', name: 'maxCount', inputmode: 'numeric', pattern: '\\d{0,16}', title: 'A whole number', placeholder: 'no limit', value: rule.maxCount ?? '' });
   const schema = el('textarea', { name: 'schema', rows: rule.schema ? '10' : '3', value: rule.schema, ...PLAIN_TEXT });
   const secret = el('input', { type: 'checkbox', name: 'secret', checked: rule.secret });
   const element = el('div', { class: 'rule-fields', role: 'group', 'aria-label': 'Rule' },
     el('div', { class: 'rule-row' }, field('Match', match), field('Format', format), field('Kept versions', keepVersions)),
+    el('div', { class: 'rule-row' }, field('Size quota', maxBytes), field('Count quota', maxCount)),
     field('JSON Schema (optional)', schema),
     el('div', { class: 'rule-foot' },
       el('label', { class: 'check' }, secret, el('span', {}, 'Secret: mask the values in listings, diffs and queries')),
@@ -53,6 +56,8 @@ function ruleFields(rule, onRemoved) {
     schema: schema.value.trim() || undefined,
     secret: secret.checked,
     keepVersions: Number(keepVersions.value),
+    maxBytes: maxBytes.value.trim() || undefined,
+    maxCount: maxCount.value === '' ? undefined : Number(maxCount.value),
   });
   return element;
 }

@@ -8,6 +8,7 @@ import { toHash } from '../paths.js';
 import { secretBadge } from '../secrets.js';
 import { refusal, table } from '../table.js';
 import { editRules } from './editor.js';
+import { quotaLines } from './quota.js';
 import { reportOf } from './report.js';
 import { nameOf, putRules, readRuleSets, resourceOf, writeIfUnchanged } from './requests.js';
 
@@ -26,7 +27,7 @@ const POLL_MS = 5_000;
 export function rulesPage(client, page) {
   const list = new RuleSetList(client);
   page.append(el('h1', {}, 'Rules'),
-    el('p', { class: 'lead' }, 'Rules validate values, mask secrets and keep old versions, on a subtree or an etcd key prefix. They apply to clients of every protocol.'),
+    el('p', { class: 'lead' }, 'Rules validate values, mask secrets, keep old versions and set quotas, on a subtree or an etcd key prefix. They apply to clients of every protocol.'),
     el('div', { class: 'actions' }, button('Add rules', () => list.edit(null), { id: 'rule-add', class: 'primary' })),
     list.element);
   return every(POLL_MS, () => list.refresh());
@@ -47,11 +48,14 @@ class RuleSetList {
   async refresh() {
     const request = ++this.#requests;
     const sets = await readRuleSets(this.#client).catch((failure) => failure);
-    const state = sets.message ?? JSON.stringify(sets);
+    const state = sets.message ?? JSON.stringify(sets, (name, value) => (name === 'usedBytes' || name === 'usedCount' ? undefined : value));
     if (request === this.#requests && state !== this.#drawn) {
       this.#drawn = state;
       this.element.replaceChildren(...(!Array.isArray(sets) ? [refusal(sets)]
         : sets.length === 0 ? [el('p', { class: 'quiet' }, 'No rules.')] : sets.map((set) => this.#card(set))));
+    }
+    if (request === this.#requests && Array.isArray(sets)) {
+      this.element.querySelectorAll('.rule-quota').forEach((element, i) => element.replaceChildren(...quotaLines(sets[i])));
     }
   }
 
@@ -86,6 +90,7 @@ class RuleSetList {
           set.rules.some(({ format, schema }) => format || schema) && button('Check existing values', check, { class: 'small rule-check' }),
           button('Edit', () => this.edit(set), { class: 'small rule-edit' }),
           button('Delete', () => this.#delete(set), { class: 'small danger rule-delete' }))),
+      el('div', { class: 'rule-quota' }),
       table(['match', 'format', 'schema', 'values', { text: 'kept versions', number: true }], set.rules.map(({ match, format, schema, secret, keepVersions }) => [
         match === undefined ? 'everything' : el('code', {}, match), format ?? 'any', schema ? 'yes' : 'none', secret ? secretBadge() : 'visible', String(keepVersions)])),
       el('div', { 'aria-live': 'polite' }));
@@ -95,7 +100,7 @@ class RuleSetList {
   #delete(set) {
     writeDialog('Delete rules', [
       el('p', {}, el('bdi', { class: 'mono strong' }, nameOf(set))),
-      el('p', {}, 'Unless another rule applies, values are no longer validated, secrets become visible, and kept versions are deleted.')],
+      el('p', {}, 'Unless another rule applies, values are no longer validated, secrets become visible, the quota is removed, and kept versions are deleted.')],
     el('button', { type: 'submit', class: 'danger', id: 'rule-delete-now' }, 'Delete'), async () => {
       await writeIfUnchanged(this.#client, 'DELETE', set);
       notice(`Deleted the rules of ${nameOf(set)}`, 'good');

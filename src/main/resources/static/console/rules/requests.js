@@ -5,9 +5,10 @@ import { prettyJson } from '../value.js';
 
 /**
  * @typedef {import('../client.js').Client} Client
- * @typedef {{match?: string, format?: string, schema?: string, secret: boolean, keepVersions: number}} Rule
+ * @typedef {{match?: string, format?: string, schema?: string, secret: boolean, keepVersions: number,
+ *     maxBytes?: number | string, maxCount?: number}} Rule
  * @typedef {{path?: string, prefix?: string, prefixBase64?: string}} Scope
- * @typedef {Scope & {version: number, rules: Rule[]}} RuleSet
+ * @typedef {Scope & {version: number, rules: Rule[], usedBytes?: number, usedCount?: number}} RuleSet
  * @typedef {{checked: number, complete: boolean, invalidCount: number, ignoredKeywords: string[],
  *     invalid: {path?: string, key?: string, violations: import('./violations.js').Violation[]}[]}} Report
  */

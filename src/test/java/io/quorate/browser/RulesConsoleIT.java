@@ -284,4 +284,25 @@ class RulesConsoleIT extends ConsoleTestBase {
     assertThat(send(post("/query", history)).body()).doesNotContain(MARKER);
     assertThat(get("/znodes/leak/login")).isEqualTo("replaced");
   }
+
+  @Test
+  void quotaIsShownAndEdited() throws Exception {
+    put("/tenant/a", "x".repeat(950));
+    setRule("path=/tenant", "{\"maxBytes\":1024,\"maxCount\":10}");
+    String card = "[data-resource$=tenant] ";
+    open("#rules");
+    awaitText(card + ".rule-quota .bad", "950 bytes of 1.0 KiB (92 %)");
+    put("/tenant/b", "");
+    awaitText(card + ".rule-quota", "3 of 10 znodes");
+    assertAccessible();
+    captureAndCheckLayout("quota");
+
+    click(card + ".rule-edit");
+    type("[name=maxBytes]", "1MB");
+    captureAndCheckLayout("quota-editor");
+    click("#rule-save");
+
+    awaitText(card + ".rule-quota", "of 1.0 MiB");
+    assertThat(get("/rules?path=/tenant")).contains("\"maxBytes\":1048576,\"maxCount\":10");
+  }
 }

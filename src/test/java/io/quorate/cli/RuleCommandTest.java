@@ -79,4 +79,22 @@ class RuleCommandTest extends CliTestBase {
     }
     assertThat(server.http().get("/znodes/shop").status()).isEqualTo(404);
   }
+
+  @Test
+  void quotaIsSetShownDiagnosedAndRemoved() {
+    server.http().put("/znodes/shop/a?parents=true", "x".repeat(512));
+    assertThat(run("rule", "/shop", "--max-count=1", "--dry-run").status()).isEqualTo(1);
+
+    runOk("rule", "/shop", "--max-bytes=1KB", "--max-count=9");
+    runOk("rule", "/shop", "--max-count=2");
+
+    assertThat(runOk("rule").replaceAll(" +", " "))
+        .contains("/shop maxBytes 512 1024 50%", "/shop maxCount 2 2 100%");
+    assertThat(run("doctor").out())
+        .contains("/shop uses 100 % of its quota (2 of maxCount 2)")
+        .doesNotContain("maxBytes");
+    assertThat(runOk("rule", "/shop", "--no-quota", "--max-bytes=2KB"))
+        .contains("2048")
+        .doesNotContain("maxCount");
+  }
 }

@@ -20,7 +20,7 @@ public record HeapUsage(
   /**
    * Heap overhead per key, revision and lease, in addition to the sizes that the key space tracks.
    */
-  private static final long KEY_BYTES = 100;
+  static final long KEY_BYTES = 100;
 
   private static final long LEASED_KEY_EXTRA_BYTES = 100;
   private static final long REVISION_BYTES = 150;

@@ -4,6 +4,7 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZooVector;
 import java.util.Comparator;
 import java.util.function.BiConsumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,12 @@ public final class KeyMap {
       KeyValue key = cursor.next() ? KeyValue.unpack(cursor.value()) : null;
       return key != null && range.isBeforeEnd(key) ? key : null;
     };
+  }
+
+  /** See {@link ZooVector#sample}. */
+  public void sample(int count, ObjLongConsumer<KeyValue> visitor) {
+    records.sample(
+        count, (entry, weight) -> visitor.accept(KeyValue.unpack(entry.value()), weight));
   }
 
   public int count(KeyRange range) {

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -327,6 +328,14 @@ public final class ZnodeTree {
   /** Returns a cursor over the descendants of {@code top}, for incremental traversal. */
   public DescendantCursor descendants(ZPath top) {
     return new DescendantCursor(top);
+  }
+
+  /** See {@link ZooVector#sample}. */
+  public void sample(int count, ObjLongConsumer<ZooVector.Entry<ZPath, Znode>> visitor) {
+    nodes.sample(
+        count,
+        (entry, weight) ->
+            visitor.accept(new ZooVector.Entry<>(ZPath.ofKey(entry.key()), entry.value()), weight));
   }
 
   /** Visits every znode, parents before their children. */

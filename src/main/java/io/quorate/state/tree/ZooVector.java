@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -264,6 +265,38 @@ public final class ZooVector<K, V> {
       sum += count(child(node, between), level - 1, null, null);
     }
     return sum;
+  }
+
+  /**
+   * Visits all entries if there are at most {@code count}, and else at most that many, spread over
+   * the key order. The visitor also gets the number of entries that each stands for. The choice
+   * depends on the map's shape, so it differs between members.
+   */
+  public void sample(int count, ObjLongConsumer<Entry<K, V>> visitor) {
+    sample(root, height, size <= count ? Long.MAX_VALUE / 2 : count, 1, 0, visitor);
+  }
+
+  private void sample(
+      Object[] node,
+      int level,
+      long count,
+      long weight,
+      long seed,
+      ObjLongConsumer<Entry<K, V>> visitor) {
+    int width = node.length / 2;
+    int picks = (int) Math.min(width, count);
+    for (int i = 0; i < picks; i++) {
+      int from = i * width / picks;
+      int stratum = (i + 1) * width / picks - from;
+      // A hashed offset, because a fixed one would be biased by periodic data.
+      long hash = (seed + i + 1) * 0x9e3779b97f4a7c15L;
+      int slot = 2 * (from + (int) ((hash >>> Integer.SIZE) % stratum));
+      if (level == 0) {
+        visitor.accept(entryAt(node, slot), weight * stratum);
+      } else {
+        sample(child(node, slot), level - 1, (count + i) / picks, weight * stratum, hash, visitor);
+      }
+    }
   }
 
   /** Returns the entry with the smallest key, or null if the map is empty. */

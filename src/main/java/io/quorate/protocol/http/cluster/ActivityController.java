@@ -1,23 +1,30 @@
 package io.quorate.protocol.http.cluster;
 
+import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
 import io.quorate.protocol.http.cluster.ClusterSchemas.ActivityDocument;
 import io.quorate.protocol.http.cluster.ClusterSchemas.Busy;
+import io.quorate.protocol.http.cluster.ClusterSchemas.LargeScope;
 import io.quorate.protocol.http.cluster.ClusterSchemas.RecentSpan;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.server.Coordinator;
+import io.quorate.server.limit.LargestScopes;
+import io.quorate.server.limit.LargestScopes.ScopeSize;
 import io.quorate.server.monitoring.ActivityTracker;
 import io.quorate.server.monitoring.ActivityTracker.RequestRate;
 import io.quorate.server.monitoring.ActivityTracker.SlowRequest;
 import io.quorate.server.monitoring.RequestRateHistory;
+import io.quorate.state.rules.RuleScope;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import org.springframework.stereotype.Controller;
 
 /**
- * Serves {@code GET /activity}: this member's busiest paths and clients, slow requests and recent
- * request rates.
+ * Serves {@code GET /activity}: this member's busiest paths and clients, slow requests, recent
+ * request rates and largest data.
  */
 @Controller
 class ActivityController implements ActivityApi {
@@ -25,8 +32,16 @@ class ActivityController implements ActivityApi {
 
   private final OperatorAuthorizer operatorAuthorizer;
   private final ActivityTracker activity;
+  private final HttpAuthenticator httpAuthenticator;
+  private final Coordinator coordinator;
+  private final LargestScopes largestScopes = new LargestScopes();
 
-  ActivityController(OperatorAuthorizer operatorAuthorizer, Coordinator coordinator) {
+  ActivityController(
+      OperatorAuthorizer operatorAuthorizer,
+      HttpAuthenticator httpAuthenticator,
+      Coordinator coordinator) {
+    this.httpAuthenticator = httpAuthenticator;
+    this.coordinator = coordinator;
     this.operatorAuthorizer = operatorAuthorizer;
     this.activity = coordinator.activity();
   }
@@ -35,13 +50,27 @@ class ActivityController implements ActivityApi {
   public Response activity(HttpServletRequest request) {
     operatorAuthorizer.require(request, "views client activity");
     ActivityTracker.Report report = activity.report(MAX_ENTRIES);
+    List<ScopeSize> largest =
+        largestScopes.visibleTo(
+            httpAuthenticator.authenticate(request).identities(), coordinator.state());
     var document =
         new ActivityDocument(
             report.paths().stream().map(ActivityController::rateDocument).toList(),
             report.clients().stream().map(ActivityController::rateDocument).toList(),
             report.slowRequests().stream().map(ActivityController::slowRequestDocument).toList(),
-            report.history().stream().map(ActivityController::spanDocument).toList());
+            report.history().stream().map(ActivityController::spanDocument).toList(),
+            largest.stream().map(ActivityController::scopeDocument).toList());
     return Response.of(200).json(document);
+  }
+
+  private static LargeScope scopeDocument(ScopeSize size) {
+    TextOrBase64 prefix =
+        TextOrBase64.of(size.scope() instanceof RuleScope.KeyPrefix keys ? keys.prefix() : null);
+    return new LargeScope(
+        size.scope() instanceof RuleScope.Subtree subtree ? subtree.path().toString() : null,
+        prefix.text(),
+        prefix.base64(),
+        size.heapBytes());
   }
 
   private static Busy rateDocument(RequestRate rate) {

@@ -30,14 +30,24 @@ final class ClusterSchemas {
               + "\"clients\":[{\"name\":\"10.0.0.7\",\"readsPerSecond\":120.5,\"writesPerSecond\":0.2}],"
               + "\"slow\":[{\"time\":\"2026-12-01T10:00:00Z\",\"tookMs\":210,\"kind\":\"write\",\"path\":"
               + "\"/app/config\",\"client\":\"10.0.0.7\"}],\"hour\":[{\"time\":\"2026-12-01T10:00:00Z\","
-              + "\"readsPerSecond\":120.5,\"writesPerSecond\":0.2,\"writeMs\":1.4,\"slowestWriteMs\":9.8}]}")
+              + "\"readsPerSecond\":120.5,\"writesPerSecond\":0.2,\"writeMs\":1.4,\"slowestWriteMs\":9.8}],"
+              + "\"largest\":[{\"path\":\"/app\",\"heapBytes\":52428800}]}")
   @Schema(name = "Activity")
   record ActivityDocument(
       List<Busy> paths,
       List<Busy> clients,
       List<SlowRequest> slow,
-      @Schema(description = "The last hour in 30 s intervals, oldest first.")
-          List<RecentSpan> hour) {}
+      @Schema(description = "The last hour in 30 s intervals, oldest first.") List<RecentSpan> hour,
+      @Schema(description = "The largest subtrees and key prefixes that the caller may read.")
+          List<LargeScope> largest) {}
+
+  @Schema(name = "LargeScope")
+  record LargeScope(
+      @Nullable String path,
+      @Nullable String prefix,
+      @Nullable String prefixBase64,
+      @Schema(description = "Heap usage of the current data, estimated from a sample.")
+          long heapBytes) {}
 
   @Schema(name = "RecentSpan")
   record RecentSpan(
