@@ -636,7 +636,8 @@ public sealed interface Command {
         case Reap reap -> nonGrowing(FormatLevel.FIRST);
         case SetPolicy set -> growing(FormatLevel.POLICIES);
         case RemovePolicy remove -> nonGrowing(FormatLevel.POLICIES);
-        case SetRules set -> growing(levelOf(set));
+        case SetRules set ->
+            growing(RuleSet.quotaOf(set.rules()).hasLimit() ? FormatLevel.QUOTAS : levelOf(set));
         case RemoveRules remove -> nonGrowing(levelOf(remove));
         case Promote promote -> nonGrowing(FormatLevel.PROMOTION);
         case Purge purge -> nonGrowing(FormatLevel.RULES);

@@ -78,8 +78,7 @@ final class KvWorkload implements Workload {
                 case 0 -> new Command.OfKeys(new KeyCommand.Revoke(lease));
                 case 1 -> new Command.OfKeys(new KeyCommand.Compact(keys.randomPosition()));
                 case 2 -> new Command.PurgeKeys(RANGE);
-                default ->
-                    quota.setRules(node, new Rule(null, null, null, false, random.nextInt(6)));
+                default -> quota.setRules(new Rule(null, null, null, false, random.nextInt(6)));
               });
       case 8 ->
           transact(

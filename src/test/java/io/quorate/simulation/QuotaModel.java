@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.rules.Quota;
@@ -30,8 +29,8 @@ final class QuotaModel {
   }
 
   /** Returns a command that sets {@code rule}, sometimes with a quota near the current usage. */
-  Command setRules(Node node, Rule rule) {
-    if (!requests.oneIn(3) || node.server().coordinator().state().level() < FormatLevel.QUOTAS) {
+  Command setRules(Rule rule) {
+    if (!requests.oneIn(3)) {
       return new Command.SetRules(scope, List.of(rule));
     }
     Usage used = usageOf(sizes);
@@ -69,6 +68,8 @@ final class QuotaModel {
         .isEqualTo(fits ? null : ErrorCode.QUOTAEXCEEDED);
     if (fits) {
       write.accept(sizes);
+    } else {
+      requests.trace.count(RareBranch.QUOTA_EXCEEDED);
     }
     return fits;
   }

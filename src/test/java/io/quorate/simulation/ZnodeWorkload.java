@@ -75,7 +75,7 @@ final class ZnodeWorkload implements Workload {
               author,
               new Command.SetAcl(
                   path(index), requests.oneIn(2) ? OWNER_WRITES : Acl.OPEN, Precondition.NONE));
-      case 1 -> requests.write(node, Author.CLUSTER, randomAdministration(node));
+      case 1 -> requests.write(node, Author.CLUSTER, randomAdministration());
       case 2, 3 ->
           write(
               node,
@@ -100,13 +100,12 @@ final class ZnodeWorkload implements Workload {
     }
   }
 
-  private Command randomAdministration(Node node) {
+  private Command randomAdministration() {
     return switch (requests.random.nextInt(6)) {
       case 0 -> new Command.RemoveRules(SCOPE);
       case 1 -> new Command.PurgeZnodes(ROOT);
       default ->
           quota.setRules(
-              node,
               new Rule(
                   Glob.parse("r*"),
                   requests.oneIn(3) ? null : Rule.Format.JSON,
