@@ -2,6 +2,7 @@ package io.quorate.app;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.quorate.app.jvm.JitDirectives;
 import io.quorate.app.training.TrainingRun;
 import io.quorate.config.MemberConfiguration;
 import java.io.IOException;
@@ -33,6 +34,7 @@ public class Quorate {
       application().run(args); // AOT processing during the build: no member is started
       return;
     }
+    Thread.ofPlatform().name("quorate-jit-directives").daemon().start(JitDirectives::install);
     // Initialize logging before other threads do, which would print SLF4J's warnings, and hide the
     // debug lines of those threads until Spring has configured it.
     if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof Logger root) {
