@@ -1,6 +1,5 @@
 package io.quorate.protocol.http.handler;
 
-import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.ResponseWriter;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
@@ -9,8 +8,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.Map;
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.stereotype.Component;
 
@@ -29,20 +27,20 @@ public final class DirectFilter extends HttpFilter {
 
   private static final long serialVersionUID = 1L;
 
-  private final String route;
-  private final transient Predicate<HttpServletRequest> isOnRoute;
+  private final transient Router router;
   private final transient Map<String, Responder.Handler> handlers;
   private final transient Factory factory;
 
-  private DirectFilter(
-      String route,
-      Predicate<HttpServletRequest> isOnRoute,
-      Map<String, Responder.Handler> handlers,
-      Factory factory) {
-    this.route = route;
-    this.isOnRoute = isOnRoute;
+  private DirectFilter(Router router, Map<String, Responder.Handler> handlers, Factory factory) {
+    this.router = router;
     this.handlers = Map.copyOf(handlers);
     this.factory = factory;
+  }
+
+  /** Selects the requests that a filter serves. */
+  public interface Router {
+    /** Returns the route's pattern, for the metrics; null leaves the request to the dispatcher. */
+    @Nullable String route(HttpServletRequest request);
   }
 
   /** Creates the filter for a resource. */
@@ -64,26 +62,14 @@ public final class DirectFilter extends HttpFilter {
      */
     public FilterRegistrationBean<DirectFilter> create(
         String resource, Map<String, Responder.Handler> handlers) {
-      return register(
-          resource, new DirectFilter(resource + "/**", request -> true, handlers, this));
+      String route = resource + "/**";
+      return create(resource, request -> route, handlers);
     }
 
-    /**
-     * Creates the filter for {@code resource/{id}}.
-     *
-     * @param id matches the IDs to serve, as they are sent; all others go to the dispatcher
-     */
-    public FilterRegistrationBean<DirectFilter> createForId(
-        String resource, String id, Map<String, Responder.Handler> handlers) {
-      Pattern path = Pattern.compile(resource + "/" + id);
-      Predicate<HttpServletRequest> isOnRoute =
-          request -> path.matcher(RequestTarget.rawPath(request)).matches();
-      return register(resource, new DirectFilter(resource + "/{id}", isOnRoute, handlers, this));
-    }
-
-    private static FilterRegistrationBean<DirectFilter> register(
-        String resource, DirectFilter direct) {
-      var filter = new FilterRegistrationBean<>(direct);
+    /** Creates a filter for only some requests of a resource. */
+    public FilterRegistrationBean<DirectFilter> create(
+        String resource, Router router, Map<String, Responder.Handler> handlers) {
+      var filter = new FilterRegistrationBean<>(new DirectFilter(router, handlers, this));
       filter.setName("direct" + resource);
       filter.addUrlPatterns(resource, resource + "/*");
       filter.setOrder(ORDER);
@@ -96,7 +82,8 @@ public final class DirectFilter extends HttpFilter {
       HttpServletRequest request, HttpServletResponse response, FilterChain chain)
       throws IOException, ServletException {
     Responder.Handler handler = handlers.get(request.getMethod());
-    if (handler == null || !isOnRoute.test(request)) {
+    String route = router.route(request);
+    if (handler == null || route == null) {
       chain.doFilter(request, response);
       return;
     }

@@ -5,18 +5,22 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Route;
 import io.quorate.protocol.http.handler.DirectFilter;
 import io.quorate.protocol.http.handler.Responder;
-import java.util.Map;
+import jakarta.servlet.http.HttpServletRequest;
+import java.util.HashMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Serves heartbeats, the most frequent request of a quiet client, without Spring's dispatcher. */
+/** Serves new sessions and heartbeats, which a fleet sends most, without Spring's dispatcher. */
 @Configuration(proxyBeanMethods = false)
 class SessionConfiguration {
   private static final String RESOURCE = "/sessions";
+  private static final Pattern SESSION = Pattern.compile(RESOURCE + "/0x[0-9a-f]+");
 
   @Bean
-  FilterRegistrationBean<DirectFilter> directHeartbeats(
+  FilterRegistrationBean<DirectFilter> directSessions(
       DirectFilter.Factory filterFactory, SessionController sessions) {
     Route route = ApiRoutes.of(SessionApi.class, "keepSessionAlive");
     Responder.Handler keepAlive =
@@ -25,6 +29,16 @@ class SessionConfiguration {
           return sessions.keepAlive(
               request, RequestTarget.rawPath(request).substring(RESOURCE.length() + 1));
         };
-    return filterFactory.createForId(RESOURCE, "0x[0-9a-f]+", Map.of("PUT", keepAlive));
+    var handlers = new HashMap<>(ApiRoutes.handlers(sessions, RESOURCE));
+    handlers.put("PUT", keepAlive);
+    return filterFactory.create(RESOURCE, SessionConfiguration::route, handlers);
+  }
+
+  private static @Nullable String route(HttpServletRequest request) {
+    String path = RequestTarget.rawPath(request);
+    if (request.getMethod().equals("PUT")) {
+      return SESSION.matcher(path).matches() ? RESOURCE + "/{id}" : null;
+    }
+    return path.equals(RESOURCE) ? RESOURCE : null;
   }
 }

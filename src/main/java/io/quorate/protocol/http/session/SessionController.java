@@ -91,8 +91,7 @@ class SessionController implements SessionApi {
   @Override
   public Response keepAlive(HttpServletRequest request, String id) {
     long session = authenticateSession(request, id);
-    await(sessions.keepAlive(session));
-    State state = stateReader.linearizableState();
+    State state = await(sessions.keepAliveAndRead(session));
     if (state.session(session).isEmpty()) {
       throw sessionExpired().atZxid(state.zxid());
     }
