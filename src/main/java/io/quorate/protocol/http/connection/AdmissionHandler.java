@@ -28,7 +28,10 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
   private final Runnable overloadListener;
   private final RequestScheduler scheduler =
       new RequestScheduler(
-          System::nanoTime, Thread.ofVirtual().name("quorate-requests")::start, BATCH_SIZE);
+          System::nanoTime,
+          CarrierQueue::size,
+          Thread.ofVirtual().name("quorate-requests")::start,
+          BATCH_SIZE);
   private final RejectionLog rejectionLog = new RejectionLog();
 
   /** Connections that hold a request with incomplete headers, oldest first. Guarded by itself. */
@@ -117,13 +120,15 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
   /** Waits until the request may start. Otherwise sends a rejection and returns false. */
   private boolean admit(SocketWrapperBase<NioChannel> socket, HttpConnection connection)
       throws IOException {
-    connection.isLate = false;
+
     if (scheduler.isCongested(connection.readyNanos)) {
       RequestPriority priority = priority(socket);
       RequestScheduler.Start start = scheduler.enqueue(connection.readyNanos, priority).join();
       if (start != RequestScheduler.Start.PROMPT) {
         overloadListener.run();
-        connection.isLate = priority != RequestPriority.HEARTBEAT;
+        if (priority != RequestPriority.HEARTBEAT && isDisconnected(socket)) {
+          return false;
+        }
       }
       if (start == RequestScheduler.Start.TIMED_OUT) {
         rejectionLog.log(
@@ -158,6 +163,12 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
     socket.isReadyForRead();
     socket.getSocketBufferHandler().configureReadBufferForRead();
     return RequestPriority.of(socket.getSocketBufferHandler().getReadBuffer());
+  }
+
+  /** Reads past the buffered request. A request that fills the buffer hides the end of input. */
+  private static boolean isDisconnected(SocketWrapperBase<NioChannel> socket) throws IOException {
+    socket.getSocketBufferHandler().configureReadBufferForWrite();
+    return socket.getSocket().read(socket.getSocketBufferHandler().getReadBuffer()) < 0;
   }
 
   private static boolean reject(SocketWrapperBase<NioChannel> socket, Rejection rejection)

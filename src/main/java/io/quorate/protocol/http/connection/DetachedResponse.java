@@ -78,7 +78,13 @@ public final class DetachedResponse extends OutputStream {
   @Override
   public void flush() throws IOException {
     sendUnsent();
-    withSocket(() -> socket.flush(true));
+    withSocket(
+        () -> {
+          socket.flush(true);
+          if (socket.getSocketBufferHandler() instanceof ShrinkableBuffers buffers) {
+            buffers.shrink();
+          }
+        });
   }
 
   @Override
@@ -113,6 +119,10 @@ public final class DetachedResponse extends OutputStream {
   private void sendChunk(byte[] bytes, int offset, int length) throws IOException {
     withSocket(
         () -> {
+          if (length > ShrinkableBuffers.IDLE_WRITE_BYTES
+              && socket.getSocketBufferHandler() instanceof ShrinkableBuffers buffers) {
+            buffers.grow(null);
+          }
           sendFraming(Integer.toHexString(length) + "\r\n");
           socket.write(true, bytes, offset, length);
           sendFraming("\r\n");

@@ -8,8 +8,8 @@ import org.apache.catalina.valves.ValveBase;
 import org.apache.coyote.ActionCode;
 
 /**
- * Drops requests whose client has already disconnected, while the port is near its limit or
- * overloaded. Many clients time out while they wait, and serving them would delay the others.
+ * Drops requests whose client has already disconnected, while the port is near its limit. Many
+ * clients time out while they wait, and serving them would delay the others.
  */
 public final class DisconnectedClientValve extends ValveBase {
   public DisconnectedClientValve() {

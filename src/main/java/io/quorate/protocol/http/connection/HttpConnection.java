@@ -11,9 +11,6 @@ final class HttpConnection {
   /** When Tomcat's poller last found the connection ready. */
   volatile long readyNanos;
 
-  /** Whether the next request has waited so long that its client may have given up. */
-  volatile boolean isLate;
-
   /** The response that owns the connection; null while Tomcat does. */
   volatile @Nullable DetachedResponse detached;
 

@@ -106,14 +106,13 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
    * Called at the start of every request. Throttles the thread, since a client may pipeline many
    * requests.
    *
-   * @return false if the client has disconnected, and the port is near its limit or overloaded
+   * @return false if the client has disconnected, and the port is near its limit
    */
   static boolean onRequestStart(Request request) {
     if (request.getCoyoteRequest().getNote(PROCESSOR_NOTE) instanceof TimedProcessor processor) {
       processor.timeSlice.throttle();
       request.setAttribute(PROCESSOR_ATTRIBUTE, processor);
-      return !(processor.isLate() || processor.protocol.isNearLimit())
-          || !processor.isDisconnected();
+      return !processor.protocol.isNearLimit() || !processor.isDisconnected();
     }
     return true;
   }
@@ -128,6 +127,12 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
             heapBytes / ports, isSSLEnabled(), getMaxHttpRequestHeaderSize(), maxConnections);
     // At its own limit, Tomcat would leave new connections waiting, without a response.
     setMaxConnections(endpoint.budget.maxConnections() + 1);
+    if (!isSSLEnabled()) {
+      endpoint.getSocketProperties().setAppReadBufSize(ShrinkableBuffers.IDLE_READ_BYTES);
+      endpoint.getSocketProperties().setAppWriteBufSize(ShrinkableBuffers.IDLE_WRITE_BYTES);
+      // A reused channel would share its buffers with a request of the closed connection.
+      endpoint.getSocketProperties().setBufferPool(0);
+    }
     super.init();
   }
 
@@ -177,6 +182,9 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
     private final LimitedHttpProtocol protocol;
     private final TimeSlice timeSlice = new TimeSlice();
 
+    /** Full-size socket buffers for the next request. */
+    private @Nullable SocketBufferHandler spareBuffers;
+
     /** The connection whose request headers are incomplete; null between requests. */
     private @Nullable SocketWrapperBase<?> incompleteHeadersSocket;
 
@@ -192,14 +200,20 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
     @Override
     public SocketState service(SocketWrapperBase<?> socket) throws IOException {
       timeSlice.bindToCurrentThread();
+      if (socket.getSocketBufferHandler() instanceof ShrinkableBuffers buffers) {
+        buffers.grow(spareBuffers);
+        spareBuffers = null;
+      }
       SocketState state = super.service(socket);
       if (state == SocketState.UPGRADING && DETACHED.equals(getUpgradeToken())) {
         state = releaseDetached(socket);
-      } else if (state == SocketState.UPGRADING
-          && isWebSocket()
-          && getLeftoverInput() == null
-          && socket.getSocketBufferHandler() instanceof ShrinkableBuffers buffers) {
-        buffers.shrink();
+      }
+      boolean isIdle =
+          state == SocketState.UPGRADING
+              ? isWebSocket() && getLeftoverInput() == null
+              : state != SocketState.LONG;
+      if (isIdle && socket.getSocketBufferHandler() instanceof ShrinkableBuffers buffers) {
+        spareBuffers = buffers.shrink();
       }
       if (state != SocketState.LONG) {
         // Tomcat leaves a reference to this processor in the connection, which would keep all its
@@ -257,11 +271,6 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
 
     private @Nullable HttpConnection connection() {
       return protocol.endpoint.open.get(getSocketWrapper());
-    }
-
-    private boolean isLate() {
-      HttpConnection connection = connection();
-      return connection != null && connection.isLate;
     }
 
     private boolean isDisconnected() {

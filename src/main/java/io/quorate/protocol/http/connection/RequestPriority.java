@@ -3,7 +3,6 @@ package io.quorate.protocol.http.connection;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The order in which an overloaded port serves requests. It is estimated from a request's first
@@ -12,19 +11,12 @@ import java.util.concurrent.TimeUnit;
  */
 enum RequestPriority {
   /** Renews or closes a session. */
-  HEARTBEAT(0),
+  HEARTBEAT,
   /** Continues a session or a watch. A WebSocket may do both. */
-  RESUMPTION(2),
-  OTHER(3);
+  RESUMPTION,
+  OTHER;
 
   private static final int MAX_INSPECTED_BYTES = 1_024;
-
-  /** A request yields to heartbeats that arrive up to this much later. */
-  final long yieldNanos;
-
-  RequestPriority(int yieldSeconds) {
-    this.yieldNanos = TimeUnit.SECONDS.toNanos(yieldSeconds);
-  }
 
   /** Does not consume {@code input}. */
   static RequestPriority of(ByteBuffer input) {

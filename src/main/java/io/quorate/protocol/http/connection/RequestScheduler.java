@@ -12,36 +12,48 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Starts requests by {@link RequestPriority} while the CPUs cannot keep up. Requests then queue
  * here, unparsed and without buffers, and not in the FIFO queue of the virtual threads.
  *
- * <p>One task starts a batch and then waits for a free carrier thread itself, so requests start as
- * fast as the CPUs finish earlier ones. Requests that block do not slow it down. Each connection
+ * <p>One task starts a batch and then waits until the carrier threads have caught up, so responses
+ * and events go ahead of new requests. Requests that block do not slow it down. Each connection
  * queues at most one request. Thread-safe.
  */
 final class RequestScheduler {
   /** Requests are queued once they take this long to start. */
   private static final long CONGESTION_MS = 100;
 
+  /** A request that has waited this long goes last, because its client will soon give up. */
+  private static final long STALE_MS = 1_500;
+
   private static final long MAX_WAIT_MS = 5_000;
+
+  /** Limit on the wait between two batches, so that busy streams cannot starve requests. */
+  private static final long MAX_BATCH_DELAY_MS = 50;
+
+  private static final long POLL_INTERVAL_NANOS = 500_000;
+
+  /** Every 8th request is the oldest that is not stale, whatever its priority. */
+  private static final int FAIR_PERIOD = 8;
 
   /** With fewer waiting requests, a delay is due to a pause of the process and not to overload. */
   private static final int MIN_OVERLOAD_REQUESTS = 32;
 
   private final LongSupplier nanoTime;
+  private final LongSupplier runnableCount;
   private final Executor executor;
   private final int batchSize;
 
   // Guarded by this.
   private final Map<RequestPriority, Deque<Waiter>> queues = new EnumMap<>(RequestPriority.class);
   private int size;
-  private boolean isTurnOfNewest;
+  private final Deque<Waiter> stale = new ArrayDeque<>();
+  private long startCount;
   private boolean draining;
 
-  /** Whether the next request had waited for {@link #CONGESTION_MS} at the last batch. */
+  /** Whether a queued request had waited for {@link #CONGESTION_MS} at the last batch. */
   private volatile boolean congested;
 
   enum Start {
@@ -52,12 +64,15 @@ final class RequestScheduler {
     TIMED_OUT
   }
 
-  private record Waiter(long arrivalNanos, long dueNanos, CompletableFuture<Start> start) {}
+  private record Waiter(long arrivalNanos, CompletableFuture<Start> start) {}
 
   /**
+   * @param runnableCount the number of virtual threads that wait for a carrier thread
    * @param executor must run its tasks on the same carrier threads as the requests
    */
-  RequestScheduler(LongSupplier nanoTime, Executor executor, int batchSize) {
+  RequestScheduler(
+      LongSupplier nanoTime, LongSupplier runnableCount, Executor executor, int batchSize) {
+    this.runnableCount = runnableCount;
     this.nanoTime = nanoTime;
     this.executor = executor;
     this.batchSize = batchSize;
@@ -69,8 +84,7 @@ final class RequestScheduler {
   }
 
   CompletableFuture<Start> enqueue(long arrivalNanos, RequestPriority priority) {
-    var waiter =
-        new Waiter(arrivalNanos, arrivalNanos + priority.yieldNanos, new CompletableFuture<>());
+    var waiter = new Waiter(arrivalNanos, new CompletableFuture<>());
     boolean wasDraining;
     synchronized (this) {
       queues.computeIfAbsent(priority, key -> new ArrayDeque<>()).add(waiter);
@@ -86,7 +100,11 @@ final class RequestScheduler {
 
   private void drain() {
     do {
+      long startNanos = nanoTime.getAsLong();
       LockSupport.parkNanos(1); // resumes when a carrier thread is free
+      while (runnableCount.getAsLong() > batchSize && waitedMs(startNanos) < MAX_BATCH_DELAY_MS) {
+        LockSupport.parkNanos(POLL_INTERVAL_NANOS);
+      }
     } while (startBatch());
   }
 
@@ -96,12 +114,18 @@ final class RequestScheduler {
     boolean isLongQueue;
     synchronized (this) {
       isLongQueue = size >= MIN_OVERLOAD_REQUESTS;
-      Deque<Waiter> next = nextQueue();
-      for (; next != null && batch.size() < batchSize; next = nextQueue()) {
-        batch.add(take(next));
+      for (Deque<Waiter> queue = oldestQueue(); hasWaited(queue, STALE_MS); queue = oldestQueue()) {
+        stale.add(queue.remove());
       }
+      while (hasWaited(stale, MAX_WAIT_MS)) {
+        batch.add(stale.remove());
+      }
+      for (int i = 0; i < batchSize && batch.size() < size; i++) {
+        batch.add(takeNext());
+      }
+      size -= batch.size();
       draining = !batch.isEmpty();
-      congested = next != null && waitedMs(next.element().arrivalNanos) >= CONGESTION_MS;
+      congested = !stale.isEmpty() || hasWaited(oldestQueue(), CONGESTION_MS);
     }
     for (Waiter waiter : batch) {
       waiter.start.complete(isLongQueue ? startAfter(waitedMs(waiter.arrivalNanos)) : Start.PROMPT);
@@ -109,30 +133,33 @@ final class RequestScheduler {
     return !batch.isEmpty();
   }
 
-  /** Returns the queue whose oldest request is due first; null if all are empty. */
-  private @Nullable Deque<Waiter> nextQueue() {
-    Deque<Waiter> next = null;
+  private Waiter takeNext() {
+    if (++startCount % FAIR_PERIOD == 0 && !oldestQueue().isEmpty()) {
+      return oldestQueue().remove();
+    }
     for (Deque<Waiter> queue : queues.values()) {
-      if (!queue.isEmpty()
-          && (next == null || queue.element().dueNanos - next.element().dueNanos < 0)) {
-        next = queue;
+      if (!queue.isEmpty()) {
+        return queue.remove();
       }
     }
-    return next;
+    return stale.removeLast();
   }
 
-  /**
-   * Takes the oldest request or, every second time in a late queue, the newest. In FIFO order
-   * alone, every request would start just before its client gives up, and no response would be of
-   * use.
-   */
-  private Waiter take(Deque<Waiter> queue) {
-    size--;
-    boolean takesNewest = isTurnOfNewest;
-    isTurnOfNewest =
-        !takesNewest
-            && waitedMs(queue.element().arrivalNanos) >= HeartbeatBacklog.OVERLOAD_DELAY_MS;
-    return takesNewest ? queue.removeLast() : queue.removeFirst();
+  /** Returns the queue with the oldest request that is not stale; an empty one if there is none. */
+  private Deque<Waiter> oldestQueue() {
+    Deque<Waiter> oldest = new ArrayDeque<>(0);
+    for (Deque<Waiter> queue : queues.values()) {
+      if (!queue.isEmpty()
+          && (oldest.isEmpty()
+              || queue.element().arrivalNanos - oldest.element().arrivalNanos < 0)) {
+        oldest = queue;
+      }
+    }
+    return oldest;
+  }
+
+  private boolean hasWaited(Deque<Waiter> queue, long ms) {
+    return !queue.isEmpty() && waitedMs(queue.element().arrivalNanos) >= ms;
   }
 
   private static Start startAfter(long waitedMs) {

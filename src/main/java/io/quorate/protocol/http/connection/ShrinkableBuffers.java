@@ -2,39 +2,62 @@ package io.quorate.protocol.http.connection;
 
 import java.nio.ByteBuffer;
 import org.apache.tomcat.util.net.SocketBufferHandler;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The buffers of a plaintext socket. They shrink when it becomes a WebSocket, which has buffers of
- * its own. Tomcat's class can only grow, so this one delegates to an instance that it replaces.
+ * The buffers of a plaintext socket. They are small, except during a request or a large write.
+ * Tomcat's class can only grow, so this one delegates to an instance that it replaces.
  */
 final class ShrinkableBuffers extends SocketBufferHandler {
-  private static final int SHRUNK_READ_BYTES = 1_024;
-  private static final int SHRUNK_WRITE_BYTES = 256;
+  static final int IDLE_READ_BYTES = 1_024;
+  static final int IDLE_WRITE_BYTES = 512;
+  private static final int FULL_BYTES = 8_192;
 
-  private final int readBytes;
-  private final int writeBytes;
+  private final SocketBufferHandler idle;
   private volatile SocketBufferHandler buffers;
 
-  ShrinkableBuffers(SocketBufferHandler buffers) {
+  ShrinkableBuffers(SocketBufferHandler idle) {
     super(0, 0, false);
-    this.buffers = buffers;
-    this.readBytes = buffers.getReadBuffer().capacity();
-    this.writeBytes = buffers.getWriteBuffer().capacity();
+    this.idle = idle;
+    this.buffers = idle;
   }
 
-  /** Has no effect unless both buffers are empty. No other thread may be using the socket. */
-  void shrink() {
-    if (isReadBufferEmpty() && isWriteBufferEmpty()) {
-      buffers = new SocketBufferHandler(SHRUNK_READ_BYTES, SHRUNK_WRITE_BYTES, false);
+  /**
+   * Moves the buffered bytes to full-size buffers. The caller must hold the socket's lock.
+   *
+   * @param spare a result of {@link #shrink} to reuse
+   */
+  void grow(@Nullable SocketBufferHandler spare) {
+    if (buffers != idle) {
+      return;
     }
+    SocketBufferHandler full =
+        spare != null ? spare : new SocketBufferHandler(FULL_BYTES, FULL_BYTES, false);
+    full.reset();
+    idle.configureReadBufferForRead();
+    idle.configureWriteBufferForRead();
+    full.getReadBuffer().put(idle.getReadBuffer());
+    full.getWriteBuffer().put(idle.getWriteBuffer());
+    idle.reset();
+    buffers = full;
   }
 
-  /** Tomcat calls this before it reuses the buffers for another connection. */
+  /**
+   * Has no effect unless both buffers are empty. The caller must hold the socket's lock.
+   *
+   * @return the full-size buffers, if they were released
+   */
+  @Nullable SocketBufferHandler shrink() {
+    SocketBufferHandler full = buffers;
+    if (full == idle || !isReadBufferEmpty() || !isWriteBufferEmpty()) {
+      return null;
+    }
+    buffers = idle;
+    return full;
+  }
+
   @Override
   public void reset() {
-    if (getReadBuffer().capacity() < readBytes) {
-      buffers = new SocketBufferHandler(readBytes, writeBytes, false);
-    }
     buffers.reset();
   }
 
@@ -90,6 +113,7 @@ final class ShrinkableBuffers extends SocketBufferHandler {
 
   @Override
   public void expand(int bytes) {
+    grow(null);
     buffers.expand(bytes);
   }
 

@@ -10,14 +10,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class RequestSchedulerTest {
   private long nowMs;
+  private LongSupplier runnableCount = () -> 0;
   private final Queue<Runnable> tasks = new ArrayDeque<>();
-  private final RequestScheduler scheduler = new RequestScheduler(this::nanos, tasks::add, 4);
+  private final RequestScheduler scheduler =
+      new RequestScheduler(this::nanos, () -> this.runnableCount.getAsLong(), tasks::add, 4);
   private final List<String> started = new ArrayList<>();
 
   @Test
@@ -37,24 +41,57 @@ class RequestSchedulerTest {
   @Test
   void heartbeatsDoNotStarveOtherRequests() {
     enqueue("snapshot", RequestPriority.OTHER);
-    nowMs += 3_001;
-    enqueue("heartbeat", RequestPriority.HEARTBEAT);
+    nowMs++;
+    for (int i = 0; i < 20; i++) {
+      enqueue("heartbeat", RequestPriority.HEARTBEAT);
+    }
 
     tasks.remove().run();
 
-    assertThat(started).containsExactly("snapshot", "heartbeat");
+    assertThat(started.indexOf("snapshot")).isEqualTo(7);
   }
 
   @Test
-  void lateQueueAlternatesBetweenOldestAndNewest() {
+  void staleRequestsStartLastAndNewestFirst() {
     for (String name : List.of("a", "b", "c", "d")) {
       enqueue(name, RequestPriority.OTHER);
+      nowMs += 500;
     }
-    nowMs += 500;
 
     tasks.remove().run();
 
-    assertThat(started).containsExactly("a", "d", "b", "c");
+    assertThat(started).containsExactly("c", "d", "b", "a");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"20, 20", "1000, 50"})
+  void requestsWaitForBusyCarriersUpToTheLimit(long busyMs, long expectedStartMs) {
+    runnableCount = () -> ++nowMs < busyMs ? 100 : 0;
+    var startMs = scheduler.enqueue(nanos(), RequestPriority.OTHER).thenApply(start -> nowMs);
+
+    tasks.remove().run();
+
+    assertThat(startMs).isCompletedWithValue(expectedStartMs);
+  }
+
+  /** Fails if a later JDK hides its scheduler, which would silently disable the backpressure. */
+  @Test
+  void virtualThreadsWithoutCarrierAreCounted() {
+    var isDone = new AtomicBoolean();
+    try {
+      for (int i = 0; i < 1_000; i++) {
+        Thread.startVirtualThread(
+            () -> {
+              while (!isDone.get()) {
+                Thread.onSpinWait();
+              }
+            });
+      }
+
+      assertThat(CarrierQueue.size()).isGreaterThan(500);
+    } finally {
+      isDone.set(true);
+    }
   }
 
   @ParameterizedTest

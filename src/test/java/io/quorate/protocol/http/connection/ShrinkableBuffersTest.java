@@ -4,27 +4,39 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.apache.tomcat.util.net.SocketBufferHandler;
 import org.junit.jupiter.api.Test;
 
 class ShrinkableBuffersTest {
   private final ShrinkableBuffers buffers =
-      new ShrinkableBuffers(new SocketBufferHandler(8_192, 8_192, false));
+      new ShrinkableBuffers(new SocketBufferHandler(1_024, 512, false));
 
   @Test
-  void nextConnectionGetsTheFullSize() {
-    buffers.shrink();
-    assertThat(buffers.getReadBuffer().capacity()).isEqualTo(1_024);
+  void growingKeepsBufferedBytes() {
+    buffers.getReadBuffer().put((byte) 1);
+    buffers.getWriteBuffer().put((byte) 2);
 
-    buffers.reset();
+    buffers.grow(null);
 
+    assertThat(buffers.getReadBuffer().flip()).isEqualTo(ByteBuffer.wrap(new byte[] {1}));
+    assertThat(buffers.getWriteBuffer().flip()).isEqualTo(ByteBuffer.wrap(new byte[] {2}));
     assertThat(buffers.getReadBuffer().capacity()).isEqualTo(8_192);
-    assertThat(buffers.getWriteBuffer().capacity()).isEqualTo(8_192);
+  }
+
+  @Test
+  void fullSizeBuffersAreReleasedOnlyOnce() {
+    buffers.grow(null);
+
+    assertThat(buffers.shrink()).isNotNull();
+    assertThat(buffers.shrink()).isNull();
+    assertThat(buffers.getReadBuffer().capacity()).isEqualTo(1_024);
   }
 
   @Test
   void bufferedInputIsKept() {
+    buffers.grow(null);
     buffers.getReadBuffer().put((byte) 1);
 
     buffers.shrink();
