@@ -30,6 +30,9 @@ final class IdleMemoryReleaser {
   /** The member counts as idle after this long without a GC. */
   private static final long IDLE_MS = 30_000;
 
+  private static final long AFTER_OVERLOAD_MS = 5_000;
+  private static final long POLL_INTERVAL_MS = 1_000;
+
   /** Minimum heap growth since the last shrink that justifies another one. */
   private static final long MIN_GROWTH_BYTES = 128L << 20;
 
@@ -54,7 +57,7 @@ final class IdleMemoryReleaser {
         gc.shrinkWithFullGc();
       }
       if (gc.canShrinkConcurrently()) {
-        shrinkWhenIdle(gc);
+        shrinkAfterLoad(gc);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -63,17 +66,32 @@ final class IdleMemoryReleaser {
     }
   }
 
-  private static void shrinkWhenIdle(GcControl gc) throws JMException, InterruptedException {
+  private void shrinkAfterLoad(GcControl gc) throws JMException, InterruptedException {
     Runtime runtime = Runtime.getRuntime();
     long shrunkBytes = 0;
     while (true) {
       long before = gc.collectionCount();
-      TimeUnit.MILLISECONDS.sleep(IDLE_MS);
-      if (gc.collectionCount() == before
+      if ((awaitEndOfOverload() || gc.collectionCount() == before)
           && runtime.totalMemory() - shrunkBytes >= MIN_GROWTH_BYTES) {
         gc.shrinkConcurrently();
         shrunkBytes = runtime.totalMemory();
       }
     }
+  }
+
+  /**
+   * A fleet's heartbeats keep a member from being idle, but need far less heap than its reconnects.
+   *
+   * @return false if there is no overload for {@link #IDLE_MS}
+   */
+  private boolean awaitEndOfOverload() throws InterruptedException {
+    boolean wasOverloaded = false;
+    for (long calmMs = 0; calmMs < (wasOverloaded ? AFTER_OVERLOAD_MS : IDLE_MS); ) {
+      TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
+      boolean isOverloaded = server.coordinator().heartbeatBacklog().existsLocally();
+      wasOverloaded |= isOverloaded;
+      calmMs = isOverloaded ? 0 : calmMs + POLL_INTERVAL_MS;
+    }
+    return wasOverloaded;
   }
 }
