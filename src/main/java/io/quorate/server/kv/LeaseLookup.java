@@ -6,6 +6,7 @@ import io.quorate.server.Coordinator;
 import io.quorate.server.Failures;
 import io.quorate.server.NotAppliedException;
 import io.quorate.server.NotAppliedException.Reason;
+import io.quorate.server.expiry.HeartbeatBatching;
 import io.quorate.server.kv.KvStore.LeaseTtl;
 import io.quorate.server.kv.KvStore.Revisioned;
 import io.quorate.server.kv.LeaseRpcBatcher.LeaseResponse;
@@ -29,14 +30,6 @@ import java.util.function.Function;
  */
 final class LeaseLookup {
   private static final long RETRY_DELAY_MS = 20;
-
-  /**
-   * From this number of leases on, a request waits for others. Each would otherwise get its own RPC
-   * and quorum rounds, as long as those are fast.
-   */
-  private static final int MIN_LEASES_TO_BATCH = 500;
-
-  private static final long BATCH_DELAY_MS = 20;
 
   private final Coordinator coordinator;
   private final Clock clock;
@@ -109,9 +102,10 @@ final class LeaseLookup {
   }
 
   private Executor sender() {
-    return coordinator.state().keys().leases().size() >= MIN_LEASES_TO_BATCH
-        ? coordinator.environment().delayedExecutor(BATCH_DELAY_MS, TimeUnit.MILLISECONDS)
-        : Runnable::run;
+    long delayMs = HeartbeatBatching.delayMs(coordinator.state().keys().leases().size());
+    return delayMs == 0
+        ? Runnable::run
+        : coordinator.environment().delayedExecutor(delayMs, TimeUnit.MILLISECONDS);
   }
 
   private static boolean isRetryable(Throwable failure) {

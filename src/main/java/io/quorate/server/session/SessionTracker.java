@@ -7,6 +7,7 @@ import io.quorate.server.ExpiryTracker;
 import io.quorate.server.NotAppliedException;
 import io.quorate.server.expiry.ExpiryQueue;
 import io.quorate.server.expiry.HeartbeatBacklog;
+import io.quorate.server.expiry.HeartbeatBatching;
 import io.quorate.state.Command;
 import io.quorate.state.Session;
 import io.quorate.state.State;
@@ -43,12 +44,6 @@ public final class SessionTracker {
   private static final int CONFIRM_TIMEOUT_DIVISOR = 3;
 
   private static final int MAX_SESSIONS_PER_REPORT = 100_000;
-
-  /**
-   * From this number of sessions on, keep-alives wait for the next call of {@link #tick}. Each
-   * would otherwise get its own RPC and quorum round, as long as those are fast.
-   */
-  static final int MIN_SESSIONS_TO_BATCH = 500;
 
   private static final long PRUNE_INTERVAL_MS = 5_000;
 
@@ -254,8 +249,11 @@ public final class SessionTracker {
    */
   private Runnable prepareNextReport(boolean leading) {
     long now = clock.monotonicMs();
-    if (reportInFlight
-        || (pendingKeepAlives.isEmpty() && now - lastReportMs < reportIntervalMs())) {
+    long intervalMs =
+        pendingKeepAlives.isEmpty()
+            ? reportIntervalMs()
+            : Math.min(reportIntervalMs(), batchDelayMs());
+    if (reportInFlight || now - lastReportMs < intervalMs) {
       return () -> {};
     }
     reportInFlight = true;
@@ -267,9 +265,13 @@ public final class SessionTracker {
   }
 
   private Runnable prepareReportBetweenTicks() {
-    return coordinator.state().sessions().size() >= MIN_SESSIONS_TO_BATCH
+    return batchDelayMs() > 0
         ? () -> {}
         : prepareNextReport(coordinator.replicator().leadership().localLeader());
+  }
+
+  private long batchDelayMs() {
+    return HeartbeatBatching.delayMs(coordinator.state().sessions().size());
   }
 
   private long reportIntervalMs() {

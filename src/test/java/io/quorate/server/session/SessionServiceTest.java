@@ -3,6 +3,7 @@ package io.quorate.server.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.server.Clock;
+import io.quorate.server.expiry.HeartbeatBatching;
 import io.quorate.state.Command;
 import io.quorate.state.tree.ZPath;
 import io.quorate.testing.TestServer;
@@ -43,7 +44,7 @@ class SessionServiceTest {
     try (var member = TestServer.start()) {
       member.pauseClock();
       var opened =
-          IntStream.range(0, SessionTracker.MIN_SESSIONS_TO_BATCH)
+          IntStream.range(0, HeartbeatBatching.MIN_ENTRIES)
               .mapToObj(i -> member.sessions().open(10_000))
               .toList();
       var ids = opened.stream().map(session -> get(session).id()).toList();
