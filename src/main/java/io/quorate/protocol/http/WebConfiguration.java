@@ -10,6 +10,7 @@ import io.quorate.protocol.http.handler.Responder;
 import io.quorate.server.Coordinator;
 import io.quorate.server.expiry.HeartbeatBacklog;
 import io.quorate.server.limit.ConnectionLimiter;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.catalina.Engine;
 import org.apache.catalina.connector.Connector;
@@ -81,7 +82,10 @@ class WebConfiguration implements WebMvcConfigurer {
       ObjectProvider<AdmissionControl> admissionControl, ObjectProvider<Coordinator> coordinator) {
     return tomcat -> {
       tomcat.setProtocol(LimitedHttpProtocol.class.getName());
-      tomcat.addEngineValves(new DisconnectedClientValve(), new RawResponseValve());
+      var valves = new ArrayList<>(tomcat.getEngineValves());
+      valves.addFirst(new DisconnectedClientValve()); // sees the headers as the client sent them
+      valves.add(new RawResponseValve());
+      tomcat.setEngineValves(valves);
       // Each WebSocket has three buffers of this size; Tomcat reads the property once.
       System.setProperty("org.apache.tomcat.websocket.DEFAULT_BUFFER_SIZE", SOCKET_BUFFER_BYTES);
       tomcat.addContextCustomizers(

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.connection.LimitedHttpProtocol;
+import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.testing.Prerequisite;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -19,6 +20,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Many clients, each with a session and an event stream, on a port that they fill. */
 class FleetTest {
@@ -87,6 +90,66 @@ class FleetTest {
       }
     }
     await().until(() -> server.member.coordinator().state().sessions().size() == CLIENTS / 2);
+  }
+
+  @Test
+  void longPollsWaitWithoutRequestBuffers() throws IOException {
+    List<Connection> polls = openPolls("/znodes/polled", 150);
+    await().until(() -> port().requestCount() <= 64);
+
+    server.http().put("/znodes/polled/child", ""); // wakes the polls in vain
+    server.http().put("/znodes/polled", "new");
+
+    for (Connection poll : polls) {
+      RawResponse changed = poll.receive();
+      assertThat(changed.text()).isEqualTo("new");
+      assertThat(changed.header("Preference-Applied")).isEqualTo("wait=60");
+      assertThat(poll.call("GET /znodes/polled", "", "").text()).isEqualTo("new");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/znodes/busy?view=children", "/locks/busy", "/rules"})
+  void parkedPollEndsAtItsDeadlineOrWithClientInput(String target) throws IOException {
+    openPolls("/znodes/busy", 64);
+    String etag = server.http().get(target).header("ETag");
+    String headers = "If-None-Match: " + etag + "\r\nPrefer: wait=";
+    var poll = new Connection("127.0.0.1");
+
+    long startNanos = System.nanoTime();
+    assertThat(poll.call("GET " + target, headers + "1\r\n", "").status()).isEqualTo(304);
+    assertThat(System.nanoTime() - startNanos).isGreaterThanOrEqualTo(1_000_000_000L);
+
+    awaitPolls(64);
+    poll.send("GET " + target, headers + "60\r\n", "");
+    awaitPolls(65);
+    await().until(() -> port().requestCount() == 64);
+    poll.send("GET /znodes/busy", "", "");
+    assertThat(RawResponse.read(poll.in, true).status()).isEqualTo(304);
+    assertThat(poll.receive().text()).isEqualTo("old");
+
+    poll.send("GET " + target, headers + "60\r\n", "");
+    awaitPolls(65);
+    poll.socket.close();
+    awaitPolls(64);
+    server.http().put("/znodes/busy", "new");
+  }
+
+  private List<Connection> openPolls(String target, int count) throws IOException {
+    String etag = server.http().put(target, "old").header("ETag");
+    var polls = new ArrayList<Connection>();
+    for (int i = 0; i < count; i++) {
+      polls.add(new Connection("127.0.0.1"));
+      polls
+          .getLast()
+          .send("GET " + target, "If-None-Match: " + etag + "\r\nPrefer: wait=60\r\n", "");
+    }
+    awaitPolls(count);
+    return polls;
+  }
+
+  private static void awaitPolls(int count) {
+    await().until(() -> server.bean(LongPoll.class).waitingCount() == count);
   }
 
   @Test
@@ -176,6 +239,10 @@ class FleetTest {
 
     RawResponse call(String line, String headers, String body) throws IOException {
       send(line, headers, body);
+      return receive();
+    }
+
+    RawResponse receive() throws IOException {
       RawResponse head = RawResponse.read(in, true);
       int length = head.has("Content-Length") ? Integer.parseInt(head.header("Content-Length")) : 0;
       return new RawResponse(head.status(), head.headers(), in.readNBytes(length));

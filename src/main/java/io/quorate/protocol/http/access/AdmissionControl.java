@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.access;
 
+import io.quorate.protocol.http.connection.ParkedRequest;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
@@ -68,7 +69,7 @@ public final class AdmissionControl {
     boolean isExempt =
         method.equals("DELETE")
             || method.equals("PUT") && RequestTarget.rawPath(request).startsWith("/sessions/");
-    if (isExempt) {
+    if (isExempt || ParkedRequest.isResumed(request)) {
       return;
     }
     String client = HttpCaller.client(request);

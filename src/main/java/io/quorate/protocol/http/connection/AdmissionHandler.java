@@ -122,7 +122,8 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
       throws IOException {
 
     if (scheduler.isCongested(connection.readyNanos)) {
-      RequestPriority priority = priority(socket);
+      RequestPriority priority =
+          connection.parked != null ? RequestPriority.RESUMPTION : priority(socket);
       RequestScheduler.Start start = scheduler.enqueue(connection.readyNanos, priority).join();
       if (start != RequestScheduler.Start.PROMPT) {
         overloadListener.run();

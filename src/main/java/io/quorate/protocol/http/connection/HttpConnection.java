@@ -14,6 +14,9 @@ final class HttpConnection {
   /** The response that owns the connection; null while Tomcat does. */
   volatile @Nullable DetachedResponse detached;
 
+  /** The request that the next socket event resumes. */
+  volatile @Nullable ParkedRequest parked;
+
   private final ConnectionBudget budget;
   private final AtomicBoolean hasRequest = new AtomicBoolean();
 
@@ -39,6 +42,10 @@ final class HttpConnection {
   void onClosed() {
     endRequest();
     budget.removeConnection(client);
+    ParkedRequest request = parked;
+    if (request != null) {
+      request.onClosed();
+    }
     DetachedResponse response = detached;
     if (response != null) {
       response.onEndOfInput();

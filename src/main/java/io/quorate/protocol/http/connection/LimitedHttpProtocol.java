@@ -98,6 +98,18 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
         : () -> false;
   }
 
+  /**
+   * Parks a request, whose response is discarded from then on.
+   *
+   * @return null if the request must wait on its thread
+   */
+  static @Nullable ParkedRequest park(
+      HttpServletRequest request, long deadlineNanos, Runnable endListener) {
+    return request.getAttribute(PROCESSOR_ATTRIBUTE) instanceof TimedProcessor processor
+        ? processor.park(deadlineNanos, endListener)
+        : null;
+  }
+
   private boolean isNearLimit() {
     return endpoint.budget.isNearLimit();
   }
@@ -112,6 +124,11 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
     if (request.getCoyoteRequest().getNote(PROCESSOR_NOTE) instanceof TimedProcessor processor) {
       processor.timeSlice.throttle();
       request.setAttribute(PROCESSOR_ATTRIBUTE, processor);
+      processor.head = ParkedRequest.encodeHead(request.getCoyoteRequest());
+      if (processor.resumed != null) {
+        request.setAttribute(ParkedRequest.ATTRIBUTE, processor.resumed);
+        processor.resumed = null;
+      }
       return !processor.protocol.isNearLimit() || !processor.isDisconnected();
     }
     return true;
@@ -182,6 +199,12 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
     private final LimitedHttpProtocol protocol;
     private final TimeSlice timeSlice = new TimeSlice();
 
+    /** The request line and headers of the current request, if it can be parked. */
+    private byte @Nullable [] head;
+
+    /** The parked request that is being parsed again. */
+    private @Nullable ParkedRequest resumed;
+
     /** Full-size socket buffers for the next request. */
     private @Nullable SocketBufferHandler spareBuffers;
 
@@ -203,6 +226,12 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       if (socket.getSocketBufferHandler() instanceof ShrinkableBuffers buffers) {
         buffers.grow(spareBuffers);
         spareBuffers = null;
+      }
+      HttpConnection connection = protocol.endpoint.open.get(socket);
+      resumed = connection == null ? null : connection.parked;
+      if (connection != null && resumed != null) {
+        connection.parked = null;
+        resumed.resume();
       }
       SocketState state = super.service(socket);
       if (state == SocketState.UPGRADING && DETACHED.equals(getUpgradeToken())) {
@@ -252,6 +281,22 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       connection.detached = detached;
       action(ActionCode.UPGRADE, DETACHED);
       return Optional.of(detached);
+    }
+
+    private @Nullable ParkedRequest park(long deadlineNanos, Runnable endListener) {
+      HttpConnection connection = connection();
+      SocketWrapperBase<?> socket = getSocketWrapper();
+      boolean isPipelined =
+          getLeftoverInput() != null || !socket.getSocketBufferHandler().isReadBufferEmpty();
+      if (connection == null || head == null || isPipelined) {
+        return null;
+      }
+      var parked = new ParkedRequest(socket, head, deadlineNanos, endListener);
+      connection.parked = parked;
+      response.setStatus(ParkedRequest.STATUS);
+      response.setCommitted(true); // so that Tomcat sends no headers
+      action(ActionCode.UPGRADE, DETACHED);
+      return parked;
     }
 
     /** Makes Tomcat treat the connection as idle, so that it recycles this processor. */

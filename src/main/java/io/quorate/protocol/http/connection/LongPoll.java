@@ -31,8 +31,9 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.stereotype.Component;
 
 /**
- * Implements long polling: parks a request's thread until its response changes or the wait times
- * out. Thread-safe. Stopping it wakes all waiting requests.
+ * Implements long polling: holds a request until its response changes or the wait times out. A few
+ * requests wait on their threads, which wakes them fastest; the others wait as a {@link
+ * ParkedRequest}. Thread-safe. Stopping it wakes all waiting requests.
  */
 @Component
 public final class LongPoll implements SmartLifecycle {
@@ -43,6 +44,9 @@ public final class LongPoll implements SmartLifecycle {
    * and a disconnect is detected only when the response is written.
    */
   private static final int MAX_WAIT_NEAR_LIMIT_SECONDS = 2;
+
+  /** Further requests are parked. */
+  private static final int MAX_WAITING_THREADS = 64;
 
   private static final long POLL_INTERVAL_MS = 20;
 
@@ -113,6 +117,9 @@ public final class LongPoll implements SmartLifecycle {
     /** The zxid to wait for before the next check. Written under the watch table's lock. */
     private volatile long zxid;
 
+    /** Replaces the semaphore once the request is parked. */
+    private volatile @Nullable ParkedRequest parked;
+
     /**
      * @param maxDepth events at deeper paths are ignored
      * @param onEvent called on the apply thread when the watch fires
@@ -120,6 +127,21 @@ public final class LongPoll implements SmartLifecycle {
     Waiter(long maxDepth, Consumer<Waiter> onEvent) {
       this.maxDepth = maxDepth;
       this.onEvent = onEvent;
+    }
+
+    void wake() {
+      wakeup.release();
+      ParkedRequest request = parked;
+      if (request != null) {
+        request.wake();
+      }
+    }
+
+    void onParked(ParkedRequest request) {
+      parked = request;
+      if (wakeup.availablePermits() > 0) {
+        request.wake();
+      }
     }
 
     @Override
@@ -162,20 +184,38 @@ public final class LongPoll implements SmartLifecycle {
    * @param depth the condition depends on the znodes up to this many levels below {@code path}, on
    *     their ACLs unless it is 0, and on policies and rules
    * @return the matching state, or the latest state after {@code seconds}
+   * @throws ParkedRequest.ParkedException if the handler will be called again for this request
    */
-  public State awaitState(ZPath path, int depth, Predicate<State> condition, int seconds) {
-    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+  public State awaitState(
+      HttpServletRequest request, ZPath path, int depth, Predicate<State> condition, int seconds) {
+    long deadlineNanos =
+        request.getAttribute(ParkedRequest.ATTRIBUTE) instanceof ParkedRequest resumed
+            ? resumed.deadlineNanos()
+            : System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     var waiter = new Waiter((long) path.depth() + depth, this::enqueueWakeup);
     WatchTable.Subscription subscription = watch(path, depth, waiter);
     waiters.add(waiter);
+    boolean shouldPark = waiters.size() > MAX_WAITING_THREADS;
     if (path.isWithin(QUOTAS) || depth > 1 && QUOTAS.isWithin(path)) {
       quotaWaiters.add(waiter);
     }
     if (pollScheduled.compareAndSet(false, true)) {
       pollExecutor.execute(this::pollSilentChanges);
     }
+    Runnable unsubscribe =
+        () -> {
+          subscription.cancel();
+          quotaWaiters.remove(waiter);
+          waiters.remove(waiter);
+        };
+    boolean isParked = false;
     try {
       State result = poll(waiter, condition, deadlineNanos);
+      isParked =
+          result == null && shouldPark && tryPark(request, waiter, deadlineNanos, unsubscribe);
+      if (isParked) {
+        throw new ParkedRequest.ParkedException();
+      }
       while (result == null) {
         waiter.wakeup.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         waiter.wakeup.drainPermits();
@@ -189,10 +229,40 @@ public final class LongPoll implements SmartLifecycle {
     } catch (InterruptedException e) {
       throw RequestThread.interrupted();
     } finally {
-      subscription.cancel();
-      quotaWaiters.remove(waiter);
-      waiters.remove(waiter);
+      if (!isParked) {
+        unsubscribe.run();
+      }
     }
+  }
+
+  private boolean tryPark(
+      HttpServletRequest request, Waiter waiter, long deadlineNanos, Runnable unsubscribe) {
+    var timedOut = new CompletableFuture<Boolean>();
+    ParkedRequest parked =
+        LimitedHttpProtocol.park(request, deadlineNanos, () -> timedOut.complete(false));
+    if (parked == null) {
+      return false;
+    }
+    timedOut
+        .completeOnTimeout(true, deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
+        .thenAccept(
+            isTimeout -> {
+              if (isTimeout) {
+                parked.wake();
+                executor.execute(unsubscribe); // the timer thread must not wait for the watch table
+              } else {
+                unsubscribe.run();
+              }
+            });
+    if (ParkedRequest.isResumed(request)) {
+      // It was woken in vain. Pausing 1 ms per waiting request limits the rate of such requests.
+      long pauseNanos = Math.min(MAX_PAUSE_NANOS, TimeUnit.MILLISECONDS.toNanos(waiters.size()));
+      CompletableFuture.delayedExecutor(pauseNanos, TimeUnit.NANOSECONDS, executor)
+          .execute(() -> waiter.onParked(parked));
+    } else {
+      waiter.onParked(parked);
+    }
+    return true;
   }
 
   private static void pauseAfterCheck(long startNanos, long deadlineNanos)
@@ -254,7 +324,7 @@ public final class LongPoll implements SmartLifecycle {
     int woken = 0;
     do {
       for (Waiter next = wakeQueue.poll(); next != null; next = wakeQueue.poll()) {
-        next.wakeup.release();
+        next.wake();
         if (++woken % WAKE_BATCH_SIZE == 0) {
           LockSupport.parkNanos(1); // resumes when a carrier thread is free
         }
@@ -300,7 +370,7 @@ public final class LongPoll implements SmartLifecycle {
   }
 
   private void wakeAll() {
-    waiters.forEach(waiter -> waiter.wakeup.release());
+    waiters.forEach(Waiter::wake);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.handler;
 
 import io.quorate.protocol.http.access.AdmissionControl;
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ParkedRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.Response;
@@ -42,6 +43,8 @@ public final class Responder {
       }
       response = handler.handle(request);
       admissionControl.auditSuccess(request);
+    } catch (ParkedRequest.ParkedException parked) {
+      return Response.of(ParkedRequest.STATUS);
     } catch (Throwable failure) {
       response = errorResponse(request, failure);
     } finally {

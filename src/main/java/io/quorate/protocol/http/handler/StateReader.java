@@ -2,6 +2,7 @@ package io.quorate.protocol.http.handler;
 
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
+import io.quorate.protocol.http.connection.ParkedRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
@@ -38,6 +39,12 @@ public final class StateReader {
    */
   public State state(HttpServletRequest request, RequestTarget target) {
     Consistency consistency = consistency(request, target);
+    if (ParkedRequest.isResumed(request)) {
+      request.setAttribute(
+          REPORT_STALENESS_ATTRIBUTE,
+          consistency instanceof Consistency.Linearizable ? null : true);
+      return await(coordinator.read(Consistency.LOCAL));
+    }
     if (consistency instanceof Consistency.Linearizable) {
       sessionTokens.sessionOf(request);
       return await(coordinator.read(consistency));

@@ -347,7 +347,8 @@ final class LockRequests {
         state ->
             !mayRead(caller, path, state)
                 || !ConditionalHeaders.isCached(request, view.apply(state).etag);
-    State state = longPoll.awaitState(path, LongPoll.ANY_DEPTH, shouldRespond, seconds.get());
+    State state =
+        longPoll.awaitState(request, path, LongPoll.ANY_DEPTH, shouldRespond, seconds.get());
     return respond(request, caller, path, state, view)
         .header("Preference-Applied", "wait=" + seconds.get());
   }

@@ -226,7 +226,7 @@ class RuleController implements RuleApi {
                 || !ConditionalHeaders.isCached(
                     request, etag(scope, visibleSets(scope, caller, state), state));
     // The ACL of any znode can decide whether the caller sees a rule.
-    State state = longPoll.awaitState(ZPath.ROOT, LongPoll.ANY_DEPTH, hasChanged, seconds);
+    State state = longPoll.awaitState(request, ZPath.ROOT, LongPoll.ANY_DEPTH, hasChanged, seconds);
     return readRules(request, scope, caller, state).header("Preference-Applied", "wait=" + seconds);
   }
 

@@ -81,7 +81,7 @@ final class ZnodeReads {
       return response;
     }
     State state =
-        longPoll.awaitState(read.path, read.watchDepth(), read::hasChanged, seconds.get());
+        longPoll.awaitState(request, read.path, read.watchDepth(), read::hasChanged, seconds.get());
     return read.respondAfterWait(state).header("Preference-Applied", "wait=" + seconds.get());
   }
 
