@@ -1,5 +1,6 @@
 package io.quorate.app;
 
+import io.quorate.protocol.http.connection.CarrierQueue;
 import java.lang.management.ManagementFactory;
 import javax.management.Attribute;
 import javax.management.InstanceNotFoundException;
@@ -21,6 +22,7 @@ final class CarrierThreadMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(CarrierThreadMonitor.class);
   private static final long STALL_TIMEOUT_NANOS = 400_000_000L;
   private static final int CARRIER_INCREMENT = 8;
+  private static final int MIN_OVERLOAD_THREADS = 32;
 
   /** Each carrier is an operating system thread. */
   private static final int MAX_CARRIERS = 256;
@@ -30,6 +32,8 @@ final class CarrierThreadMonitor {
 
   /** The scheduler's original parallelism; 0 while it is unchanged. */
   private int originalParallelism;
+
+  private long cpuNanos;
 
   /**
    * Starts a new probe (a virtual thread) once the previous one has run, and adds carriers if it is
@@ -43,7 +47,7 @@ final class CarrierThreadMonitor {
       }
       probeRan = false;
       startProbe(nowNanos);
-    } else if (nowNanos - probeStartedNanos > STALL_TIMEOUT_NANOS) {
+    } else if (nowNanos - probeStartedNanos > STALL_TIMEOUT_NANOS && !isOverloaded()) {
       int previous = setParallelism(0);
       if (previous > 0 && previous < MAX_CARRIERS) {
         originalParallelism = originalParallelism == 0 ? previous : originalParallelism;
@@ -56,6 +60,16 @@ final class CarrierThreadMonitor {
             CARRIER_INCREMENT);
       }
     }
+  }
+
+  /**
+   * Whether the carriers are working through a long queue. More of them would only take the CPUs
+   * from Raft and the JIT compiler.
+   */
+  private boolean isOverloaded() {
+    long previousNanos = cpuNanos;
+    cpuNanos = CarrierQueue.cpuNanos();
+    return cpuNanos != previousNanos && CarrierQueue.size() >= MIN_OVERLOAD_THREADS;
   }
 
   private void startProbe(long nowNanos) {

@@ -1,32 +1,47 @@
 package io.quorate.protocol.http.connection;
 
+import java.lang.management.ManagementFactory;
+import java.util.Arrays;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The virtual threads that are ready to run and wait for a carrier thread. Java 21 has no API for
- * them, so the scheduler is found through a carrier. First used on a virtual thread. Thread-safe.
+ * them, so the scheduler is found through a carrier. Thread-safe.
  */
-final class CarrierQueue {
-  private static final @Nullable ForkJoinPool SCHEDULER = findScheduler();
+public final class CarrierQueue {
+  private static volatile @Nullable ForkJoinPool scheduler;
 
   private CarrierQueue() {}
 
-  /** Returns an estimate; 0 if virtual threads are not in use. */
-  static long size() {
-    return SCHEDULER == null
-        ? 0
-        : SCHEDULER.getQueuedSubmissionCount() + SCHEDULER.getQueuedTaskCount();
+  /** Returns an estimate; 0 until a virtual thread has been started. */
+  public static long size() {
+    ForkJoinPool pool = scheduler;
+    if (pool == null) {
+      pool = carriers().map(ForkJoinWorkerThread::getPool).findAny().orElse(null);
+      scheduler = pool;
+    }
+    return pool == null ? 0 : pool.getQueuedSubmissionCount() + pool.getQueuedTaskCount();
   }
 
-  private static @Nullable ForkJoinPool findScheduler() {
-    for (Thread thread : Thread.getAllStackTraces().keySet()) {
-      if (thread instanceof ForkJoinWorkerThread worker
-          && worker.getClass().getSimpleName().equals("CarrierThread")) {
-        return worker.getPool();
-      }
+  /** Returns the CPU time of the present carrier threads. */
+  public static long cpuNanos() {
+    return carriers()
+        .mapToLong(Thread::threadId)
+        .map(ManagementFactory.getThreadMXBean()::getThreadCpuTime)
+        .sum();
+  }
+
+  private static Stream<ForkJoinWorkerThread> carriers() {
+    ThreadGroup root = Thread.currentThread().getThreadGroup();
+    while (root.getParent() != null) {
+      root = root.getParent();
     }
-    return null;
+    var threads = new Thread[2 * root.activeCount()];
+    return Arrays.stream(threads, 0, root.enumerate(threads))
+        .filter(thread -> thread.getClass().getName().equals("jdk.internal.misc.CarrierThread"))
+        .map(ForkJoinWorkerThread.class::cast);
   }
 }

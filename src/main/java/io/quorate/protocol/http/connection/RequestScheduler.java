@@ -25,15 +25,18 @@ final class RequestScheduler {
   /** Requests are queued once they take this long to start. */
   private static final long CONGESTION_MS = 100;
 
+  /** Requests are also queued while this many batches of threads wait for a carrier. */
+  private static final long CONGESTION_BATCHES = 16;
+
   /** A request that has waited this long goes last, because its client will soon give up. */
   private static final long STALE_MS = 1_500;
 
   private static final long MAX_WAIT_MS = 5_000;
 
   /** Limit on the wait between two batches, so that busy streams cannot starve requests. */
-  private static final long MAX_BATCH_DELAY_MS = 50;
+  private static final long MAX_BATCH_DELAY_MS = 200;
 
-  private static final long POLL_INTERVAL_NANOS = 500_000;
+  private static final long POLL_INTERVAL_NANOS = 1_000_000;
 
   /** Every 8th request is the oldest that is not stale, whatever its priority. */
   private static final int FAIR_PERIOD = 8;
@@ -80,7 +83,9 @@ final class RequestScheduler {
 
   /** Returns whether a request must be passed to {@link #enqueue}. */
   boolean isCongested(long arrivalNanos) {
-    return congested || waitedMs(arrivalNanos) >= CONGESTION_MS;
+    return congested
+        || waitedMs(arrivalNanos) >= CONGESTION_MS
+        || runnableCount.getAsLong() > CONGESTION_BATCHES * batchSize;
   }
 
   CompletableFuture<Start> enqueue(long arrivalNanos, RequestPriority priority) {

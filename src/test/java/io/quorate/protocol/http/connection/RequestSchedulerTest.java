@@ -64,7 +64,7 @@ class RequestSchedulerTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"20, 20", "1000, 50"})
+  @CsvSource({"20, 20", "1000, 200"})
   void requestsWaitForBusyCarriersUpToTheLimit(long busyMs, long expectedStartMs) {
     runnableCount = () -> ++nowMs < busyMs ? 100 : 0;
     var startMs = scheduler.enqueue(nanos(), RequestPriority.OTHER).thenApply(start -> nowMs);
