@@ -215,7 +215,7 @@ final class Subscriptions {
     active.values().forEach(subscription -> streamSyncs.add(subscription.stream.whenCaughtUp()));
     CompletableFuture<Void> synced =
         CompletableFuture.allOf(streamSyncs.toArray(CompletableFuture[]::new));
-    synced.whenCompleteAsync((done, failure) -> onSyncComplete(), executor);
+    synced.whenComplete((done, failure) -> onSyncComplete());
     return synced;
   }
 
@@ -230,7 +230,7 @@ final class Subscriptions {
         return;
       }
     }
-    startSync().whenComplete((done, failure) -> batched.complete(null));
+    executor.execute(() -> startSync().whenComplete((done, failure) -> batched.complete(null)));
   }
 
   /** Closes every stream, and prevents subscriptions that are still being opened from starting. */

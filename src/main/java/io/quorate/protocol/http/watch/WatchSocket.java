@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -82,6 +83,11 @@ final class WatchSocket implements SocketResource.Socket {
 
   /** The session ID that the latest attach resolved to; 0 for none. */
   private volatile CompletableFuture<Long> attachedSession = CompletableFuture.completedFuture(0L);
+
+  /**
+   * A message since the last ping interval was a heartbeat, and makes the next ping unnecessary.
+   */
+  private final AtomicBoolean hasReceivedMessage = new AtomicBoolean();
 
   private volatile boolean closed;
 
@@ -231,6 +237,7 @@ final class WatchSocket implements SocketResource.Socket {
   }
 
   private void onText(String text) {
+    hasReceivedMessage.set(true);
     onHeartbeat();
     if (!acquirePermit()) {
       return;
@@ -317,7 +324,7 @@ final class WatchSocket implements SocketResource.Socket {
     subscriptions
         .sync()
         .thenCompose(synced -> heartbeat)
-        .whenCompleteAsync(
+        .whenComplete(
             (acknowledged, failure) -> {
               if (failure != null) {
                 sendError(id, failure);
@@ -330,8 +337,7 @@ final class WatchSocket implements SocketResource.Socket {
               var pong = SocketMessages.of(id, "pong");
               pong.put("zxid", Json.hex(zxid));
               writer.respond(pong);
-            },
-            executor);
+            });
   }
 
   /**
@@ -371,9 +377,9 @@ final class WatchSocket implements SocketResource.Socket {
   }
 
   /**
-   * Pings the client 4 times per session timeout while the socket is open; each pong is a session
-   * heartbeat. A member that is partitioned from the leader closes the socket, so that the client
-   * can fail over before its session expires.
+   * Pings a quiet client 4 times per session timeout while the socket is open; each pong is a
+   * session heartbeat. A member that is partitioned from the leader closes the socket, so that the
+   * client can fail over before its session expires.
    */
   private void keepAlive(long session, int timeoutMs) {
     String sessionToken = token;
@@ -386,7 +392,9 @@ final class WatchSocket implements SocketResource.Socket {
           && sessionToken != null
           && sessionToken.equals(token)
           && !stopSignal.await(Math.max(50, timeoutMs / 4), TimeUnit.MILLISECONDS)) {
-        writer.write(PingMessage::new);
+        if (!hasReceivedMessage.getAndSet(false)) {
+          writer.write(PingMessage::new);
+        }
         if (sessionToken.equals(token)
             && !sessionTokens.canConfirmAlive(session)
             && !checkWithQuorum(sessionToken)) {

@@ -70,6 +70,12 @@ public final class ZnodeWatchStream {
 
   private Phase phase = Phase.NEW;
 
+  /**
+   * Whether the next batch has only the changes since the stream opened, and so need not queue
+   * behind streams that catch up.
+   */
+  private boolean isAtStart;
+
   /** The memory that the next step waits for; -1 if it waits for none. */
   private long awaitedBytes = -1;
 
@@ -170,6 +176,7 @@ public final class ZnodeWatchStream {
     this.cursor = newCursor(after);
     this.initial = initial;
     this.startZxid = start.zxid();
+    this.isAtStart = spec.since == null;
     this.access = new AccessMonitor(path, reader.identities, start.policies());
     this.hidesAclEvents = spec.scope == Scope.SUBTREE;
     // A resumed cache learns from a bookmark that it has caught up.
@@ -455,11 +462,17 @@ public final class ZnodeWatchStream {
   }
 
   private Optional<HistoryCursor.Batch> readBatch(long untilZxid) {
-    HISTORY_READ_LIMITER.acquire();
+    boolean isLimited = !isAtStart;
+    isAtStart = false;
+    if (isLimited) {
+      HISTORY_READ_LIMITER.acquire();
+    }
     try {
       return cursor.next(watches.dispatchedState(), untilZxid, MAX_BATCH_EVENTS, MAX_BATCH_BYTES);
     } finally {
-      HISTORY_READ_LIMITER.release();
+      if (isLimited) {
+        HISTORY_READ_LIMITER.release();
+      }
     }
   }
 
