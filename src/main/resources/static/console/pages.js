@@ -9,11 +9,12 @@ import { migrationPage } from './migration.js';
 import { overviewPage } from './overview.js';
 import { queryPage } from './query.js';
 import { rulesPage } from './rules/page.js';
+import { servicesPage } from './services.js';
 import { sessionsPage } from './sessions.js';
 
 const PAGES = {
   overview: overviewPage, query: queryPage, locks: locksPage, activity: activityPage, sessions: sessionsPage, cluster: membersPage,
-  migration: migrationPage, etcd: keysPage, rules: rulesPage,
+  migration: migrationPage, etcd: keysPage, rules: rulesPage, services: servicesPage,
 };
 
 /** One page at a time. A page is a function that fills an element and returns what ends it. */

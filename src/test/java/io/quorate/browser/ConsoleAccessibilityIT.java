@@ -33,6 +33,7 @@ class ConsoleAccessibilityIT extends ConsoleTestBase {
         "/",
         "/shop/limits",
         "etcd",
+        "services",
         "locks",
         "query",
         "activity",

@@ -3,6 +3,7 @@ package io.quorate.browser;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.http.HttpRequest;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests the console's pages other than the tree, and its subtree operations, in a real browser. */
@@ -198,6 +199,32 @@ class ConsolePagesIT extends ConsoleTestBase {
     browser.await("document.querySelector('#node').dataset.path === '/bakery-2'");
     assertThat(send(request("/bakery-2/bread/rye").GET()).body()).isEqualTo("dark");
     assertThat(send(request("/bakery/bread/rye").GET()).body()).isEqualTo("dark");
+  }
+
+  @Test
+  void serviceInstanceIsDrainedAndEnabled() throws Exception {
+    String body = "{\"port\":8080,\"metadata\":{\"zone\":\"eu-1\",\"version\":\"<b>2</b>\"}}";
+    for (String instance : List.of("mail/mail-1", "web/web-1", "web/web%232")) {
+      send(
+          HttpRequest.newBuilder(member.uri("/services/" + instance))
+              .PUT(HttpRequest.BodyPublishers.ofString(body)));
+    }
+    HttpRequest.Builder lookup = HttpRequest.newBuilder(member.uri("/services/web"));
+    open("#services");
+
+    browser.click("#service-list [data-focus-key=web]");
+    browser.click("[aria-label='Drain web#2']");
+
+    browser.await("document.querySelector(\"[aria-label='Enable web#2']\")");
+    assertThat(send(lookup).body()).contains("web-1").doesNotContain("web#2");
+    assertThat(browser.text("document.querySelector('#service-instances').textContent"))
+        .contains("127.0.0.1:8080", "version=<b>2</b>", "drained");
+    captureAndCheckLayout("services");
+
+    browser.click("[aria-label='Enable web#2']");
+
+    browser.await("document.querySelector(\"[aria-label='Drain web#2']\")");
+    assertThat(send(lookup).body()).contains("web#2");
   }
 
   @Test
