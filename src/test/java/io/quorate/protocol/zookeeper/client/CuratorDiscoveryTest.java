@@ -1,0 +1,141 @@
+package io.quorate.protocol.zookeeper.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.quorate.protocol.http.WebServer;
+import io.quorate.protocol.zookeeper.ZooKeeperPort;
+import io.quorate.protocol.zookeeper.ZooKeeperPortRig;
+import io.quorate.testing.Waits;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.retry.RetryOneTime;
+import org.apache.curator.x.discovery.ServiceDiscovery;
+import org.apache.curator.x.discovery.ServiceDiscoveryBuilder;
+import org.apache.curator.x.discovery.ServiceInstance;
+import org.apache.curator.x.discovery.ServiceProvider;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.cloud.zookeeper.discovery.ZookeeperInstance;
+
+/** Shares instances between {@code /services} and Curator, with and without Spring's payload. */
+class CuratorDiscoveryTest {
+  private static final String INSTANCE =
+      "{\"address\":\"fd00::7\",\"port\":443,\"secure\":true,\"metadata\":{\"zone\":\"a\"}}";
+
+  private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+
+  @AfterEach
+  void stop() throws Exception {
+    for (AutoCloseable resource : resources) {
+      resource.close();
+    }
+  }
+
+  @Test
+  void springInstancesAndDrainsAreVisibleInBothDirections() throws Exception {
+    WebServer server = closeLater(WebServer.start());
+    var discovery = discovery(server, "/services", ZookeeperInstance.class);
+    var payload = new ZookeeperInstance("application", "shop", Map.of("zone", "b"));
+
+    server.http().put("/services/shop/http", INSTANCE);
+    discovery.registerService(instance(payload));
+
+    assertThat(discovery.queryForInstance("shop", "http").buildUriSpec())
+        .isEqualTo("https://[fd00::7]:443");
+    assertThat(server.http().get("/services/shop").json().findValuesAsString("zone"))
+        .containsExactly("b", "a");
+
+    drainAll(server, discovery);
+
+    assertThat(discovery.queryForInstances("shop"))
+        .extracting(instance -> instance.getPayload().metadata())
+        .containsExactlyInAnyOrder(
+            Map.of("zone", "a", "instance_status", "OUT_OF_SERVICE"),
+            Map.of("zone", "b", "instance_status", "OUT_OF_SERVICE"));
+    for (String status : List.of("UP", "OUT_OF_SERVICE")) {
+      payload = new ZookeeperInstance("application", "shop", Map.of("instance_status", status));
+      discovery.updateService(instance(payload));
+      assertThat(server.http().get("/services/shop/curator").json().path("enabled").asBoolean())
+          .isEqualTo(status.equals("UP"));
+    }
+  }
+
+  @Test
+  void curatorFormatWorksWithAnyPayloadClassAndADrainKeepsThePayload() throws Exception {
+    WebServer server =
+        closeLater(
+            WebServer.start(
+                WebServer.SETTINGS,
+                "--quorate.services.format=curator",
+                "--quorate.services.path=/a/b"));
+    var discovery = discovery(server, "/a/b", String.class);
+    server.http().put("/services/shop/http", INSTANCE);
+    discovery.registerService(instance("details"));
+
+    drainAll(server, discovery);
+
+    assertThat(discovery.queryForInstance("shop", "curator").getPayload()).isEqualTo("details");
+    assertThat(server.http().get("/services/shop?all=true").text())
+        .contains("\"zone\":\"a\"", "10.0.0.8");
+  }
+
+  private void drainAll(WebServer server, ServiceDiscovery<?> discovery) throws Exception {
+    ServiceProvider<?> provider =
+        closeLater(discovery.serviceProviderBuilder().serviceName("shop").build());
+    provider.start();
+    await().until(() -> provider.getAllInstances().size() == 2);
+    for (String id : List.of("http", "curator")) {
+      server
+          .http()
+          .send(
+              "PATCH",
+              "/services/shop/" + id,
+              "{\"enabled\":false}".getBytes(StandardCharsets.UTF_8));
+    }
+    await().until(() -> provider.getAllInstances().isEmpty());
+  }
+
+  private static <T> ServiceInstance<T> instance(T payload) throws Exception {
+    return ServiceInstance.<T>builder()
+        .name("shop")
+        .id("curator")
+        .address("10.0.0.8")
+        .port(80)
+        .payload(payload)
+        .build();
+  }
+
+  private <T> ServiceDiscovery<T> discovery(WebServer server, String base, Class<T> payloadClass)
+      throws Exception {
+    ZooKeeperPort port =
+        closeLater(
+            ZooKeeperPortRig.serve(
+                server.member,
+                0,
+                Waits.TIMEOUT,
+                ZooKeeperPortRig.SUPER_DIGEST,
+                Optional.empty(),
+                Optional.empty()));
+    CuratorFramework client =
+        closeLater(
+            CuratorFrameworkFactory.newClient("127.0.0.1:" + port.port(), new RetryOneTime(100)));
+    client.start();
+    var discovery =
+        closeLater(
+            ServiceDiscoveryBuilder.builder(payloadClass).client(client).basePath(base).build());
+    discovery.start();
+    return discovery;
+  }
+
+  private <T extends AutoCloseable> T closeLater(T resource) {
+    resources.push(resource);
+    return resource;
+  }
+}
