@@ -97,6 +97,7 @@ class ArchitectureTest {
           "migration.zookeeper",
           "server.recipes",
           "query",
+          "protocol.dns",
           "protocol.zookeeper",
           "protocol.etcd",
           "migration.etcd",
@@ -318,6 +319,7 @@ class ArchitectureTest {
     // Netty pipeline under Vert.x, for example to coalesce packets.
     assertConfined(
         "io.netty..",
+        "io.quorate.protocol.dns",
         "io.quorate.server.discovery", // parses IP addresses without resolving names
         "io.quorate.protocol.zookeeper..",
         "io.quorate.consensus.transport..",

@@ -43,7 +43,7 @@ public final class ConfigKeys {
           "quorate.listen",
           "127.0.0.1",
           localAddress(),
-          "Bind address of the HTTP, ZooKeeper and etcd client ports. `server.address` overrides it"
+          "Bind address of the HTTP, ZooKeeper, etcd and DNS ports. `server.address` overrides it"
               + " for HTTP only. `management.server.port` binds to the HTTP address unless"
               + " `management.server.address` is set");
 
@@ -224,6 +224,24 @@ public final class ConfigKeys {
           choice(ServicesConfiguration.Format.class),
           "JSON that `PUT /services` stores. `spring`: with the payload of Spring Cloud ZooKeeper."
               + " `curator`: without a payload, for Curator applications that lack Spring's class");
+
+  static final ConfigKey<Integer> DNS_PORT =
+      define(
+          "quorate.dns.port",
+          "-1",
+          number(-1, 65_535),
+          "UDP and TCP port for [DNS lookups](../using/services.md#dns) of services, such as 8600."
+              + " It has no TLS or authentication. `0`: any free port. `-1`: disabled");
+
+  static final ConfigKey<String> DNS_DOMAIN =
+      define(
+          "quorate.dns.domain",
+          "quorate",
+          ValueFormats.matching(
+              Pattern.compile("(?=.{1,128}$)[\\w-]{1,63}(\\.[\\w-]{1,63})*\\.?"),
+              "a domain name",
+              "a domain name of at most 128 characters, such as quorate.internal"),
+          "DNS zone in which a service is `NAME.service.DOMAIN`");
 
   static final ConfigKey<Optional<String>> SUPER_DIGEST =
       define(
