@@ -61,6 +61,10 @@ compat_http() {
   fi
 }
 
+compat_dns_port() { # of a member that was started with --quorate.dns.port
+  sed -n 's/.*Listening for DNS queries: port=\([0-9]*\).*/\1/p' "$COMPAT_HOME/$1.log" | tail -n 1
+}
+
 compat_certificates() {
   "$JAVA_HOME/bin/java" -jar "$COMPAT_JAR" certificates "$CERTIFICATES" \
     --member 127.0.0.1,localhost --client client >&2 # ZooKeeper's Java client asks for the address's name
