@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [simulation, mutants, faults, soak, crashes, hostile, migration, etcd, fresh-machine]
+        suite: [simulation, mutants, faults, soak, crashes, hostile, migration, etcd, services, fresh-machine]
     steps:
       - uses: actions/checkout@v5
         with:
