@@ -276,7 +276,7 @@ test('a watch still closes its connection after a GC', async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
   t.after(() => server.close().closeAllConnections());
   await once(server, 'listening');
-  const q = await connect(`127.0.0.1:${server.address().port}`, { check: false });
+  const q = await connect(`127.0.0.1:${server.address().port}`, { check: false, socket: false });
   const watch = q.watch('/a', { since: '0x1' });
   const first = watch.next();
   const [, response] = await once(server, 'request');
