@@ -124,7 +124,7 @@ final class QuotaTracker {
       String limit =
           isCountViolated() ? "maxCount " + quota.maxCount() : "maxBytes " + quota.maxBytes();
       String detail =
-          "quota exceeded: "
+          Quota.RULE_REJECTION_PREFIX
               + set.scope()
               + " has "
               + limit

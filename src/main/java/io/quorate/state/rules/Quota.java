@@ -7,6 +7,9 @@ public record Quota(long maxCount, long maxBytes) {
   public static final long UNLIMITED = Long.MAX_VALUE;
   public static final Quota NONE = new Quota(UNLIMITED, UNLIMITED);
 
+  /** Starts the detail of a rejection by a rule's quota, but not by one of ZooKeeper's. */
+  public static final String RULE_REJECTION_PREFIX = "quota exceeded: ";
+
   /** The system znodes, which count against no quota. */
   static final ZPath EXEMPT_SUBTREE = ZPath.of("/zookeeper");
 

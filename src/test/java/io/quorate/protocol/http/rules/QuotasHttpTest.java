@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import io.quorate.protocol.http.WebServer;
 import io.quorate.protocol.http.WebServerTestBase;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -111,5 +113,33 @@ class QuotasHttpTest extends WebServerTestBase {
       }
     }
     assertThat(setRules("path=/zookeeper/a", "{'maxCount':1}").status()).isEqualTo(400);
+  }
+
+  @Test
+  void transactionGets409ForAZooKeeperQuotaAnd507ForARule() {
+    try (WebServer own = WebServer.start()) {
+      RawHttpClient client = own.http().as("admin:secret").with("Content-Type", "application/json");
+      client.send(
+          "PATCH", "/cluster/settings", "{\"enforceQuota\":true}".getBytes(StandardCharsets.UTF_8));
+      client.put("/znodes/zookeeper/quota/zk/zookeeper_limits?parents=true", "byteHardLimit=1");
+      client.put("/znodes/zookeeper/quota/zk/zookeeper_stats", "");
+      client.put("/rules?path=/rule", "{\"maxBytes\":1}");
+      String create = "{\"then\":[{\"create\":\"%s\",\"data\":\"12\"}]}";
+
+      for (int attempt = 0; attempt < 2; attempt++) { // the second one is replayed
+        RawResponse response =
+            own.http()
+                .with("Content-Type", "application/json")
+                .with("Idempotency-Key", "a")
+                .post("/txn", create.formatted("/zk"));
+        assertThat(response.status()).isEqualTo(409);
+        assertThat(response.code()).isEqualTo("QUOTAEXCEEDED");
+        assertExceeded(
+            own.http()
+                .with("Content-Type", "application/json")
+                .with("Idempotency-Key", "b")
+                .post("/txn", create.formatted("/rule")));
+      }
+    }
   }
 }
