@@ -12,7 +12,6 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.security.auth.SecretMask;
-import io.quorate.server.discovery.InstanceCodec;
 import io.quorate.server.discovery.ServiceCatalog;
 import io.quorate.server.discovery.ServiceInstance;
 import io.quorate.state.Precondition;
@@ -104,11 +103,11 @@ class ServiceController implements ServiceApi {
 
   private static LockRequests.View<?> instanceView(State state, ZPath path) {
     Znode node = state.find(path);
-    ServiceInstance instance =
-        node == null ? null : InstanceCodec.decode(path.name(), node).orElse(null);
-    return node == null || instance == null
+    return node == null
         ? LockRequests.View.of("", ConditionalHeaders.ABSENT_ETAG)
-        : LockRequests.View.of(ServiceSchemas.Instance.of(instance), Precondition.Etags.data(node));
+        : LockRequests.View.of(
+            ServiceSchemas.Instance.of(ServiceWrites.decode(path, node)),
+            Precondition.Etags.data(node));
   }
 
   private static Predicate<ServiceInstance> filter(HttpServletRequest request) {

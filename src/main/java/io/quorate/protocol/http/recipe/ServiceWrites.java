@@ -289,9 +289,13 @@ final class ServiceWrites {
                         + " or register it with PUT /services"));
   }
 
-  private static ServiceInstance decode(ZPath path, Znode node) {
+  static ServiceInstance decode(ZPath path, Znode node) {
     return InstanceCodec.decode(path.name(), node)
-        .orElseThrow(() -> conflict(path, "is not an instance; register it with PUT /services"));
+        .orElseThrow(
+            () ->
+                conflict(
+                    path,
+                    "holds neither valid instance JSON nor host:port; replace it with PUT /services"));
   }
 
   private static Problem conflict(ZPath path, String reason) {

@@ -170,6 +170,7 @@ class ServicesHttpTest extends WebServerTestBase {
     assertThat(service.path("unreadable").asInt()).isEqualTo(values.size() - 2);
     send(409, http(), "PATCH /services/mixed/0", DRAIN);
     send(409, http(), "PATCH /services/mixed/2", DRAIN);
+    send(409, http(), "GET /services/mixed/2", "");
   }
 
   @Test
