@@ -2,7 +2,6 @@ package io.quorate.server.session;
 
 import io.quorate.security.auth.SessionSecret;
 import io.quorate.server.Clock;
-import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.MigrationGate;
 import io.quorate.server.SubmitOptions;
@@ -275,11 +274,6 @@ public final class SessionService {
   /** See {@link SessionTracker#keepAlive}. */
   public CompletableFuture<Void> keepAlive(long id) {
     return tracker.keepAlive(id);
-  }
-
-  /** A {@link #keepAlive} and then a linearizable read, which all of one report share. */
-  public CompletableFuture<State> keepAliveAndRead(long id) {
-    return keepAlive(id).thenCompose(done -> coordinator.read(Consistency.LINEARIZABLE));
   }
 
   /** See {@link SessionTracker#canConfirmAlive}. */

@@ -129,7 +129,7 @@ public final class SessionTokens {
   public CompletableFuture<Iterable<ZPath>> renew(long id) {
     return sessions
         .keepAlive(id)
-        .thenComposeAsync(renewed -> coordinator.read(Consistency.LINEARIZABLE), executor)
+        .thenCompose(renewed -> coordinator.read(Consistency.LINEARIZABLE))
         .thenApply(
             state -> {
               if (state.session(id).isEmpty()) {

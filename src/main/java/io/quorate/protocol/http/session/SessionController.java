@@ -90,11 +90,7 @@ class SessionController implements SessionApi {
 
   @Override
   public Response keepAlive(HttpServletRequest request, String id) {
-    long session = authenticateSession(request, id);
-    State state = await(sessions.keepAliveAndRead(session));
-    if (state.session(session).isEmpty()) {
-      throw sessionExpired().atZxid(state.zxid());
-    }
+    await(sessionTokens.renew(authenticateSession(request, id)));
     return Response.of(204);
   }
 
