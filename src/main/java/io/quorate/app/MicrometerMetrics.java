@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.quorate.consensus.Replicator.Leadership;
 import io.quorate.consensus.wal.LogMetrics;
+import io.quorate.server.monitoring.CommandNames;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
@@ -244,7 +245,7 @@ final class MicrometerMetrics implements ServerMetrics, LogMetrics, MeterBinder 
               r ->
                   Counter.builder("quorate.operations")
                       .description("Commands processed by the state machine, by kind and outcome")
-                      .tag("kind", command.getClass().getSimpleName())
+                      .tag("kind", CommandNames.of(command))
                       .tag("outcome", r)
                       .register(registry))
           .increment();
@@ -253,7 +254,7 @@ final class MicrometerMetrics implements ServerMetrics, LogMetrics, MeterBinder 
     private Timer latencyTimer(Class<?> kind) {
       return Timer.builder("quorate.write")
           .description("Write latency, from accepting a write to its result")
-          .tag("kind", kind.getSimpleName())
+          .tag("kind", CommandNames.ofKind(kind))
           .publishPercentileHistogram()
           .minimumExpectedValue(Duration.ofNanos(100_000))
           .maximumExpectedValue(Duration.ofSeconds(10))

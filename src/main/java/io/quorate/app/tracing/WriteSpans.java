@@ -6,6 +6,7 @@ import io.micrometer.tracing.Span;
 import io.micrometer.tracing.Tracer;
 import io.quorate.server.Failures;
 import io.quorate.server.NotAppliedException;
+import io.quorate.server.monitoring.CommandNames;
 import io.quorate.server.tracing.WriteTrace;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
@@ -39,7 +40,7 @@ final class WriteSpans implements WriteTrace {
     if (!MicrometerTracer.isSampled(started.write)) {
       return WriteTrace.NONE;
     }
-    started.write.tag("quorate.kind", command.getClass().getSimpleName());
+    started.write.tag("quorate.kind", CommandNames.of(command));
     return started;
   }
 

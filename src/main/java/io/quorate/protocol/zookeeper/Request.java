@@ -114,24 +114,26 @@ sealed interface Request {
 
   /** Records the outcome of a read in the audit log. */
   default void audit(AuditLog auditLog, List<Identity> caller, long sessionId, int error) {
-    ZPath path =
+    // The operations are published names, which stay when a record is renamed.
+    record AuditedRead(String operation, @Nullable ZPath path) {}
+    AuditedRead read =
         switch (this) {
-          case Exists exists -> exists.path;
-          case GetData get -> get.path;
-          case GetChildren get -> get.path;
-          case GetAcl get -> get.path;
-          case CountBelow count -> count.path;
-          case AddWatch add -> add.path;
-          case HopelessDelete delete -> delete.parent;
+          case Exists exists -> new AuditedRead("Exists", exists.path);
+          case GetData get -> new AuditedRead("GetData", get.path);
+          case GetChildren get -> new AuditedRead("GetChildren", get.path);
+          case GetAcl get -> new AuditedRead("GetAcl", get.path);
+          case CountBelow count -> new AuditedRead("CountBelow", count.path);
+          case AddWatch add -> new AuditedRead("AddWatch", add.path);
+          case HopelessDelete delete -> new AuditedRead("HopelessDelete", delete.parent);
           default -> null;
         };
-    if (path != null) {
+    if (read != null && read.path != null) {
       auditLog.logRequest(
           AuditLog.Protocol.ZOOKEEPER,
           caller,
           sessionId,
-          getClass().getSimpleName(),
-          path.toString(),
+          read.operation,
+          read.path.toString(),
           error == 0 ? "OK" : ErrorCode.nameOf(error));
     }
   }

@@ -276,7 +276,7 @@ public final class AuditLog {
 
     void writeCommand(Command command, @Nullable Outcome outcome) {
       write(
-          command.getClass().getSimpleName(),
+          CommandNames.of(command),
           outcome instanceof Outcome.Created created ? created.path().toString() : path(command));
     }
 
