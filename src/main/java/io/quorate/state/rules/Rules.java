@@ -39,6 +39,7 @@ public final class Rules {
   private final int bytes;
   private final long digest;
   private final long validationVersion;
+  private final long globStates;
   private final boolean hasSecrets;
   private final boolean keepsVersions;
 
@@ -68,6 +69,7 @@ public final class Rules {
     bytes = byteCount;
     digest = hashSum;
     validationVersion = validationVersion(entries);
+    globStates = entries.stream().mapToLong(Entry::globStates).sum();
     hasSecrets = secrets;
     keepsVersions = versions;
   }
@@ -104,6 +106,11 @@ public final class Rules {
   /** The encoded size of all rule sets. */
   public int sizeBytes() {
     return bytes;
+  }
+
+  /** The total size of the patterns' automata, each state of which is an int. */
+  public long globStates() {
+    return globStates;
   }
 
   /** A hash for the consistency check; 0 if there has never been a rule. */

@@ -12,9 +12,6 @@ import org.jspecify.annotations.Nullable;
  * instance, whose heap size is counted once. {@link Acl#OPEN} is not tracked. Immutable.
  */
 final class SharedAcls {
-  /** Estimated heap overhead of an ACL entry, excluding the characters of its scheme and ID. */
-  private static final int ENTRY_BYTES = 100;
-
   private static final Comparator<Key> ORDER =
       (a, b) ->
           a.hash == b.hash ? compare(a.acl.entries(), b.acl.entries()) : a.hash < b.hash ? -1 : 1;
@@ -80,14 +77,11 @@ final class SharedAcls {
     @Nullable Shared before = entries.get(key);
     int refCount = delta + (before == null ? 0 : before.refCount);
     if (refCount == 0) {
-      return before == null ? this : new SharedAcls(entries.remove(key), bytes - heapBytes(acl));
+      return before == null ? this : new SharedAcls(entries.remove(key), bytes - HeapBytes.of(acl));
     }
     Shared after = new Shared(before == null ? acl : before.acl, refCount);
-    return new SharedAcls(entries.put(key, after), before == null ? bytes + heapBytes(acl) : bytes);
-  }
-
-  private static long heapBytes(Acl acl) {
-    return 2L * acl.chars() + (long) ENTRY_BYTES * acl.entries().size();
+    return new SharedAcls(
+        entries.put(key, after), before == null ? bytes + HeapBytes.of(acl) : bytes);
   }
 
   /**

@@ -144,13 +144,13 @@ public final class ZnodeTree {
       if (change.before != null) {
         sum.remove(change.key, change.before);
         weight -= weight(change.key, change.before);
-        newPadding = newPadding.minus(RegionPadding.of(change.before.dataLength()));
+        newPadding = newPadding.minus(paddingOf(change.key, change.before));
         aclCounter.add(change.before.acl(), -1);
       }
       if (change.after != null) {
         sum.add(change.key, change.after);
         weight += weight(change.key, change.after);
-        newPadding = newPadding.plus(RegionPadding.of(change.after.dataLength()));
+        newPadding = newPadding.plus(paddingOf(change.key, change.after));
         aclCounter.add(change.after.acl(), 1);
       } else if (change.before != null) {
         removals.add(change);
@@ -194,6 +194,11 @@ public final class ZnodeTree {
       positions[i] = changes.get(i).position;
     }
     return nodes.putAll(pairs, positions);
+  }
+
+  private static RegionPadding paddingOf(byte[] key, Znode node) {
+    return RegionPadding.of(node.dataLength())
+        .plus(RegionPadding.ofOverhead(HeapBytes.ofIndexedPaths(key, node)));
   }
 
   private static int weight(byte[] key, Znode node) {
@@ -451,7 +456,7 @@ public final class ZnodeTree {
       nodes.append(key, node);
       sum.add(key, node);
       weightBytes += weight(key, node);
-      padding = padding.plus(RegionPadding.of(node.dataLength()));
+      padding = padding.plus(paddingOf(key, node));
       acls.add(node.acl(), 1);
       return this;
     }
