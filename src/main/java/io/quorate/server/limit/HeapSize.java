@@ -2,11 +2,13 @@ package io.quorate.server.limit;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.ManagementFactory;
+import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The heap of a member.
  *
- * @param regionBytes the size of a G1 region; 0 with another collector
+ * @param regionBytes the size of a region of G1 or Shenandoah; 0 with another collector
  */
 public record HeapSize(long maxBytes, int regionBytes) {
   /**
@@ -20,18 +22,37 @@ public record HeapSize(long maxBytes, int regionBytes) {
 
   private static final long RECOMMENDATION_STEP_BYTES = 16L << 20;
 
+  private static final int SHENANDOAH_REGION_COUNT = 2_048;
+  private static final int MIN_SHENANDOAH_REGION_BYTES = 256 << 10;
+  private static final int MAX_SHENANDOAH_REGION_BYTES = 32 << 20;
+
   /** Returns the heap of this JVM, in whole megabytes. */
   public static HeapSize ofThisJvm() {
-    return new HeapSize(Runtime.getRuntime().maxMemory() >> 20 << 20, g1RegionBytes());
+    long maxBytes = Runtime.getRuntime().maxMemory();
+    return new HeapSize(maxBytes >> 20 << 20, regionBytes(maxBytes, HeapSize::vmOption));
   }
 
-  private static int g1RegionBytes() {
+  /** Shenandoah does not report the region size that it has chosen, so this repeats its choice. */
+  static int regionBytes(long maxBytes, Function<String, Optional<String>> vmOptions) {
+    if (!vmOptions.apply("UseShenandoahGC").map(Boolean::parseBoolean).orElse(false)) {
+      return vmOptions.apply("G1HeapRegionSize").map(Integer::parseInt).orElse(0);
+    }
+    long bytes =
+        vmOptions
+            .apply("ShenandoahRegionSize")
+            .map(Long::parseLong)
+            .filter(size -> size > 0)
+            .orElse(maxBytes / SHENANDOAH_REGION_COUNT);
+    return Integer.highestOneBit(
+        Math.clamp(bytes, MIN_SHENANDOAH_REGION_BYTES, MAX_SHENANDOAH_REGION_BYTES));
+  }
+
+  private static Optional<String> vmOption(String name) {
     try {
-      HotSpotDiagnosticMXBean vm =
-          ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-      return vm == null ? 0 : Integer.parseInt(vm.getVMOption("G1HeapRegionSize").getValue());
+      return Optional.ofNullable(ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class))
+          .map(vm -> vm.getVMOption(name).getValue());
     } catch (IllegalArgumentException noSuchOption) {
-      return 0;
+      return Optional.empty();
     }
   }
 

@@ -44,6 +44,17 @@ class KnownHeapsTest {
     assertThat(follower.knownHeaps().heapOf(3)).contains(LARGE);
   }
 
+  @Test
+  void everyRegionSizeReachesTheLeader() {
+    for (int regionBytes = 256 << 10; regionBytes <= 32 << 20; regionBytes *= 2) {
+      var heap = new HeapSize(1 << 30, regionBytes);
+
+      report(3, heap);
+
+      assertThat(leader.knownHeaps().heapOf(3)).contains(heap);
+    }
+  }
+
   private byte[] report(int id, HeapSize heap) {
     MemberStatusTable member = newTable();
     member.setHeap(id, heap, false);
