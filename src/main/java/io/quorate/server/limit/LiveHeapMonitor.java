@@ -10,30 +10,50 @@ import org.slf4j.LoggerFactory;
  * Detects that the heap is almost full of live objects, in case the estimate of {@link HeapUsage}
  * is too low.
  *
- * <p>Only a full GC tells live objects from garbage, and it pauses the member. One is therefore
- * forced only after usage has stayed high through several collections. Confined to the tick thread.
+ * <p>The heap is exhausted when its usage has stayed high through several collections. No full GC
+ * is forced, because on any thread it would pause a large member for longer than an election
+ * timeout. A member that rejects writes allocates too little for further collections, so this class
+ * then allocates garbage, and the GC frees deleted data in its normal cycles.
+ *
+ * <p>Confined to the tick thread.
  */
 public final class LiveHeapMonitor {
   private static final int MAX_LIVE_PERCENT = 90;
 
-  static final int COLLECTIONS_BEFORE_CHECK = 8;
-  static final long MIN_CHECK_INTERVAL_MS = 5_000;
+  static final int COLLECTIONS_UNTIL_EXHAUSTED = 8;
 
-  /** Forced collections take at most 1/20 of the time. */
+  /** The limits on the time from a collection until garbage is allocated for the next one. */
+  static final long MIN_DELAY_MS = 1_000;
+
+  private static final long MAX_DELAY_MS = 60_000;
+
+  /** Within those limits, the collections that this class causes take 1/20 of the time. */
   private static final int PAUSE_FACTOR = 20;
+
+  /** Fills the free 10 % of the heap in 50 ticks. */
+  private static final int GARBAGE_HEAP_DIVISOR = 500;
 
   private static final long NOT_HIGH = -1;
   private static final Logger LOG = LoggerFactory.getLogger(LiveHeapMonitor.class);
 
   private final Jvm jvm;
-  private final long maxLiveBytes;
+  private final HeapSize heap;
   private final LongSupplier clockMs;
-  private long collectionsWhenHigh = NOT_HIGH;
-  private long nextCheckMs = Long.MIN_VALUE;
-  private boolean exhausted;
+  private long lastCollectionCount = NOT_HIGH;
+
+  /** Collections between two polls count as one, because the usage between them is unknown. */
+  private long collectionsWhileHigh;
+
+  private long lastPollMs;
+  private long nextGarbageMs;
 
   /** The heap of the running JVM. Tests override it. */
   public static class Jvm {
+    private static final int CHUNK_BYTES = 4 << 10;
+
+    /** Keeps the JIT from removing the allocations. */
+    private volatile byte[] garbage = new byte[0];
+
     protected long usedBytes() {
       return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
     }
@@ -44,41 +64,47 @@ public final class LiveHeapMonitor {
           .sum();
     }
 
-    void collect() {
-      System.gc();
+    void allocateGarbage(long bytes) {
+      for (long allocated = 0; allocated < bytes; allocated += garbage.length) {
+        garbage = new byte[CHUNK_BYTES];
+      }
     }
   }
 
   public LiveHeapMonitor(HeapSize heap, LongSupplier clockMs, Jvm jvm) {
     this.jvm = jvm;
+    this.heap = heap;
     this.clockMs = clockMs;
-    maxLiveBytes = heap.percent(MAX_LIVE_PERCENT);
   }
 
   /** Samples the heap, and returns whether it is exhausted. Called on every tick. */
   public boolean poll() {
-    if (jvm.usedBytes() < maxLiveBytes) {
-      collectionsWhenHigh = NOT_HIGH;
-      exhausted = false;
-    } else if (collectionsWhenHigh == NOT_HIGH) {
-      collectionsWhenHigh = jvm.collectionCount();
-    } else if (clockMs.getAsLong() >= nextCheckMs
-        && (exhausted || jvm.collectionCount() - collectionsWhenHigh >= COLLECTIONS_BEFORE_CHECK)) {
-      check();
+    if (jvm.usedBytes() < heap.percent(MAX_LIVE_PERCENT)) {
+      lastCollectionCount = NOT_HIGH;
+      collectionsWhileHigh = 0;
+      return false;
     }
-    return exhausted;
+    long nowMs = clockMs.getAsLong();
+    long collectionCount = jvm.collectionCount();
+    if (lastCollectionCount != NOT_HIGH && collectionCount != lastCollectionCount) {
+      onCollectionWhileHigh(nowMs);
+    }
+    lastCollectionCount = collectionCount;
+    lastPollMs = nowMs;
+    boolean isExhausted = collectionsWhileHigh >= COLLECTIONS_UNTIL_EXHAUSTED;
+    if (isExhausted && nowMs >= nextGarbageMs) {
+      jvm.allocateGarbage(heap.maxBytes() / GARBAGE_HEAP_DIVISOR);
+    }
+    return isExhausted;
   }
 
-  private void check() {
-    long startMs = clockMs.getAsLong();
-    jvm.collect();
-    long liveBytes = jvm.usedBytes();
-    nextCheckMs =
-        startMs + Math.max(MIN_CHECK_INTERVAL_MS, PAUSE_FACTOR * (clockMs.getAsLong() - startMs));
-    if (!exhausted && liveBytes >= maxLiveBytes) {
+  private void onCollectionWhileHigh(long nowMs) {
+    nextGarbageMs =
+        nowMs + Math.clamp(PAUSE_FACTOR * (nowMs - lastPollMs), MIN_DELAY_MS, MAX_DELAY_MS);
+    if (++collectionsWhileHigh == COLLECTIONS_UNTIL_EXHAUSTED) {
       LOG.warn(
-          "The heap is almost full after a GC: liveBytes={}. Delete data or raise -Xmx", liveBytes);
+          "The heap is almost full after a GC: liveBytes={}. Delete data or raise -Xmx",
+          jvm.usedBytes());
     }
-    exhausted = liveBytes >= maxLiveBytes;
   }
 }

@@ -26,31 +26,69 @@ class LiveHeapMonitorTest {
             }
 
             @Override
-            void collect() {
-              usedBytes = liveBytes;
+            void allocateGarbage(long bytes) {
+              collect();
             }
           });
 
   @Test
   void garbageDoesNotExhaustTheHeap() {
     liveBytes = 50;
-    monitor.poll();
-    assertThat(monitor.poll()).isFalse();
-    assertThat(usedBytes).as("no forced GC yet").isEqualTo(95);
 
-    collections += LiveHeapMonitor.COLLECTIONS_BEFORE_CHECK;
+    for (int i = 0; i < 2 * LiveHeapMonitor.COLLECTIONS_UNTIL_EXHAUSTED; i++) {
+      usedBytes = 95;
+      assertThat(monitor.poll()).isFalse();
+      collect();
+      assertThat(monitor.poll()).isFalse();
+    }
+  }
+
+  @Test
+  void collectionsBetweenTwoPollsDoNotExhaustTheHeap() {
+    monitor.poll();
+
+    collections += 100;
+
     assertThat(monitor.poll()).isFalse();
   }
 
   @Test
-  void exhaustedHeapRecoversAfterADeleteWithoutFurtherAllocation() {
-    monitor.poll();
-    collections += LiveHeapMonitor.COLLECTIONS_BEFORE_CHECK;
-    assertThat(monitor.poll()).isTrue();
+  void exhaustedHeapRecoversAfterADeleteWithoutFurtherRequests() {
+    exhaust();
 
     liveBytes = 50;
-    assertThat(monitor.poll()).isTrue();
-    nowMs += LiveHeapMonitor.MIN_CHECK_INTERVAL_MS;
+    nowMs += LiveHeapMonitor.MIN_DELAY_MS;
+    monitor.poll();
+
     assertThat(monitor.poll()).isFalse();
+  }
+
+  @Test
+  void longPauseDelaysTheNextCollection() {
+    exhaust();
+    collect();
+    nowMs += 2_000;
+    monitor.poll();
+    long before = collections;
+
+    nowMs += 39_999;
+    monitor.poll();
+    assertThat(collections).isEqualTo(before);
+    nowMs++;
+    monitor.poll();
+    assertThat(collections).isEqualTo(before + 1);
+  }
+
+  private void exhaust() {
+    for (int i = 0; i < LiveHeapMonitor.COLLECTIONS_UNTIL_EXHAUSTED; i++) {
+      assertThat(monitor.poll()).isFalse();
+      collect();
+    }
+    assertThat(monitor.poll()).isTrue();
+  }
+
+  private void collect() {
+    collections++;
+    usedBytes = liveBytes;
   }
 }
