@@ -4,6 +4,7 @@ import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.Txn;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,11 @@ public final class CommandTraversal {
   /** Returns the alternative lists of znode operations; none for a simple command. */
   public static List<List<Command.Op>> branches(Command command) {
     return partsOf(command).branches;
+  }
+
+  /** Returns the leaf that is in none of the {@link #branches}; for a simple command, itself. */
+  static Optional<Command> outsideBranches(Command command) {
+    return Optional.ofNullable(partsOf(command).rest);
   }
 
   /** Returns the command inside any number of {@link Command.Guarded}. */

@@ -1,9 +1,12 @@
 package io.quorate.state;
 
+import io.quorate.state.tree.HeapBytes;
+import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.ZooVector;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.ToLongFunction;
 
 /**
  * Caches the results of requests by idempotency key, so that a retry gets the original result.
@@ -21,6 +24,7 @@ public final class IdempotencyCache {
           ZooVector.empty(Comparator.<Long>naturalOrder()),
           ZooVector.empty(Comparator.<String>naturalOrder()),
           0,
+          0,
           0);
 
   /** Maximum weight of a cached result, in bytes. */
@@ -34,18 +38,21 @@ public final class IdempotencyCache {
   private final ZooVector<String, Usage> byScope;
   private final long nextOrdinal;
   private final long weightBytes;
+  private final long heapBytes;
 
   private IdempotencyCache(
       ZooVector<String, CachedResult> byKey,
       ZooVector<Long, CachedResult> byAge,
       ZooVector<String, Usage> byScope,
       long nextOrdinal,
-      long weightBytes) {
+      long weightBytes,
+      long heapBytes) {
     this.byKey = byKey;
     this.byAge = byAge;
     this.byScope = byScope;
     this.nextOrdinal = nextOrdinal;
     this.weightBytes = weightBytes;
+    this.heapBytes = heapBytes;
   }
 
   /** The key count and total weight of one scope. */
@@ -60,22 +67,31 @@ public final class IdempotencyCache {
   /**
    * Returns an upper bound on the weight of {@code command}'s result. The bound is known before
    * apply, so a request whose result could be too large to cache is rejected without side effects.
+   * Fenced writes and the cluster's own compound commands are exempt. Apply depends on these
+   * numbers.
    */
   public static long maxResultBytes(Command command) {
-    return switch (command) {
-      case Command.Op op -> 80 + 2L * op.path().toString().length();
-      case Command.Multi multi -> maxResultBytes(multi.ops());
-      case Command.Transaction transaction ->
-          Math.max(maxResultBytes(transaction.then()), maxResultBytes(transaction.otherwise()));
-      case Command.Joint joint -> maxResultBytes(joint.znodes()) + 80;
-      default -> 80;
-    };
+    if (command instanceof Command.Guarded
+        || command instanceof Command.KeySteps
+        || command instanceof Command.Promote) {
+      return 80;
+    }
+    long bytes = 0;
+    for (List<Command.Op> branch : CommandTraversal.branches(command)) {
+      bytes = Math.max(bytes, maxResultBytes(branch));
+    }
+    return bytes
+        + CommandTraversal.outsideBranches(command).map(IdempotencyCache::maxLeafBytes).orElse(0L);
+  }
+
+  private static long maxLeafBytes(Command leaf) {
+    return leaf instanceof Command.Op op ? 80 + 2L * op.path().toString().length() : 80;
   }
 
   private static long maxResultBytes(List<Command.Op> ops) {
     long sum = 40;
     for (Command.Op op : ops) {
-      sum += 80 + maxResultBytes(op);
+      sum += 80 + maxLeafBytes(op);
     }
     return sum;
   }
@@ -93,32 +109,40 @@ public final class IdempotencyCache {
           + key.scope().length()
           + key.key().length()
           + key.fingerprint().length()
-          + weightBytes(result.outcome());
+          + weightBytes(result.outcome(), path -> path.toString().length());
+    }
+
+    /** Unlike the weight, this counts the objects of paths and the copy of the key in the index. */
+    long heapBytes() {
+      return 400
+          + 2L * (key.scope().length() + key.key().length())
+          + key.fingerprint().length()
+          + weightBytes(result.outcome(), HeapBytes::of);
     }
 
     /**
      * Includes the path, which can be 1 MB long and which a rejection quotes. A rejection's detail
      * counts too, so its length must be the same in all builds: see {@code CachedResults}.
      */
-    private static long weightBytes(Outcome outcome) {
+    private static long weightBytes(Outcome outcome, ToLongFunction<ZPath> pathBytes) {
       return switch (outcome) {
         case Outcome.Rejected rejected ->
             rejected.detail().length()
-                + (rejected.path() == null ? 0 : rejected.path().toString().length());
-        case Outcome.Created created -> 80 + created.path().toString().length();
-        case Outcome.Updated updated -> 80 + updated.path().toString().length();
-        case Outcome.Deleted deleted -> deleted.path().toString().length();
-        case Outcome.Checked checked -> checked.path().toString().length();
-        case Outcome.Found found -> 80 + found.path().toString().length();
+                + (rejected.path() == null ? 0 : pathBytes.applyAsLong(rejected.path()));
+        case Outcome.Created created -> 80 + pathBytes.applyAsLong(created.path());
+        case Outcome.Updated updated -> 80 + pathBytes.applyAsLong(updated.path());
+        case Outcome.Deleted deleted -> pathBytes.applyAsLong(deleted.path());
+        case Outcome.Checked checked -> pathBytes.applyAsLong(checked.path());
+        case Outcome.Found found -> 80 + pathBytes.applyAsLong(found.path());
         case Outcome.MultiResult several -> {
           long sum = 0;
           for (Outcome result : several.results()) {
-            sum += 80 + weightBytes(result);
+            sum += 80 + weightBytes(result, pathBytes);
           }
           yield sum;
         }
-        case Outcome.MultiRejected rejected -> 40 + weightBytes(rejected.rejection());
-        case Outcome.Counted counted -> counted.path().toString().length();
+        case Outcome.MultiRejected rejected -> 40 + weightBytes(rejected.rejection(), pathBytes);
+        case Outcome.Counted counted -> pathBytes.applyAsLong(counted.path());
         case Outcome.SessionAttached session -> 0;
         case Outcome.OfKeys keys -> 0;
         case Outcome.Done done -> 0;
@@ -132,6 +156,11 @@ public final class IdempotencyCache {
 
   public long weightBytes() {
     return weightBytes;
+  }
+
+  /** Estimates the heap that the entries occupy. Apply depends only on their weight. */
+  public long heapBytes() {
+    return heapBytes;
   }
 
   /** All entries, oldest first. */
@@ -206,7 +235,8 @@ public final class IdempotencyCache {
         byAge.put(cached.ordinal(), cached),
         byScope.put(scope, usage(scope).plus(1, cached.weightBytes())),
         cached.ordinal() + 1,
-        weightBytes + cached.weightBytes());
+        weightBytes + cached.weightBytes(),
+        heapBytes + cached.heapBytes());
   }
 
   private IdempotencyCache without(CachedResult cached) {
@@ -217,7 +247,8 @@ public final class IdempotencyCache {
         byAge.remove(cached.ordinal()),
         remaining.count == 0 ? byScope.remove(scope) : byScope.put(scope, remaining),
         nextOrdinal,
-        weightBytes - cached.weightBytes());
+        weightBytes - cached.weightBytes(),
+        heapBytes - cached.heapBytes());
   }
 
   private static String cacheKey(Submission.IdempotencyKey key) {

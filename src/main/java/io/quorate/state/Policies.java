@@ -1,6 +1,7 @@
 package io.quorate.state;
 
 import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.HeapBytes;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ public final class Policies {
   private final int[] parentIndex;
 
   private final int chars;
+  private final int grantCount;
 
   /** The permissions granted on the subtree at {@code path}. */
   public record Policy(ZPath path, Acl grants) {
@@ -47,6 +49,7 @@ public final class Policies {
       sum += policies[i].chars();
     }
     chars = sum;
+    grantCount = sorted.stream().mapToInt(policy -> policy.grants.entries().size()).sum();
   }
 
   /**
@@ -65,6 +68,11 @@ public final class Policies {
 
   public boolean isEmpty() {
     return policies.length == 0;
+  }
+
+  /** Estimates the heap that the policies occupy. A path is held as text and as a key. */
+  public long heapBytes() {
+    return 3L * chars + (long) HeapBytes.ACL_ENTRY_BYTES * (2 * policies.length + grantCount);
   }
 
   /** Returns all policies in pre-order. */

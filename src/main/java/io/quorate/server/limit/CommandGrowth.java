@@ -30,7 +30,7 @@ final class CommandGrowth {
   private static final int SHORT_ACL_ENTRIES = 2;
 
   /** Heap overhead of starting to keep the versions of one znode or key. */
-  private static final long TIMELINE_BYTES = 650;
+  static final long TIMELINE_BYTES = 650;
 
   /** More values than the work budget lets one command visit. */
   private static final int MAX_SCANNED_VALUES = 1 << 20;
@@ -38,22 +38,24 @@ final class CommandGrowth {
   /** More timelines than the work budget lets one command start. */
   private static final int MAX_NEW_TIMELINES = 1 << 18;
 
+  /** Covers an ordinary write of one value, which then needs no reservation. */
+  static final int UNCHARGED_OVERHEAD_BYTES = 2 << 10;
+
   private CommandGrowth() {}
 
-  /**
-   * Returns the growth that depends on the data set and not on the size of the command. It is 0 for
-   * most commands.
-   */
+  /** Returns the growth beyond the size of the command in the log. It is 0 for most commands. */
   static long impliedBytes(Command command, State state, HeapSize heap) {
     long bytes = 0;
+    long overheadBytes = 0;
     for (Command leaf : CommandTraversal.leaves(command)) {
+      overheadBytes += ObjectOverhead.bytesOf(leaf, state);
       if (leaf instanceof Command.OfKeys(KeyCommand.Transact(Txn txn))) {
         bytes += keptBytes(txn, state, heap);
       } else if (leaf instanceof Command.SetRules set) {
         bytes += TIMELINE_BYTES * newTimelines(set, state);
       }
     }
-    return bytes;
+    return bytes + Math.max(0, overheadBytes - UNCHARGED_OVERHEAD_BYTES);
   }
 
   /** A put with etcd's {@code ignore_value} adds the current value to the history. */

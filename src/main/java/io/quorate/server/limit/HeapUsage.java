@@ -8,7 +8,7 @@ import io.quorate.state.tree.RegionPadding;
 /**
  * A high estimate of the heap that a state occupies on one member, by consumer. Computed in O(1).
  *
- * @param dataBytes znodes, keys, sessions, leases, rules and cached results
+ * @param dataBytes znodes, keys, sessions, leases, rules, policies and cached results
  */
 public record HeapUsage(
     HeapSize heap, long dataBytes, long znodeHistoryBytes, long keyHistoryBytes, long keptBytes) {
@@ -16,6 +16,9 @@ public record HeapUsage(
   static final long ZNODE_BYTES = 250;
 
   static final long SESSION_BYTES = 500;
+
+  /** Heap overhead of a rule with its scope, or with the alternatives of its pattern. */
+  private static final long RULE_BYTES = 500;
 
   /**
    * Heap overhead per key, revision and lease, in addition to the sizes that the key space tracks.
@@ -43,7 +46,10 @@ public record HeapUsage(
             + state.tree().weightBytes()
             + state.tree().padding().bytes(region)
             + state.tree().size() * ZNODE_BYTES
-            + state.idempotencyCache().weightBytes()
+            + state.idempotencyCache().heapBytes()
+            + state.policies().heapBytes()
+            + state.rules().count() * RULE_BYTES
+            + state.rules().globStates() * Integer.BYTES
             + 3L * state.rules().sizeBytes()
             + state.sessions().size() * SESSION_BYTES
             + currentBytes(state.keys(), heap),

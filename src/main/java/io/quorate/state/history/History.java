@@ -38,8 +38,6 @@ public final class History {
   /** Larger entries are not retained, which keeps the length of an entry within an int. */
   private static final long MAX_ENTRY_BYTES = 512L << 20;
 
-  private static final long TOMBSTONE_BYTES = 200;
-
   /** All segments except the last, oldest first. */
   private final Segment[] sealed;
 
@@ -130,7 +128,7 @@ public final class History {
    * @param regionBytes see {@code RegionPadding.bytes}
    */
   public long heapBytes(int regionBytes) {
-    return footprint.heapBytes(regionBytes) + tombstones.size() * TOMBSTONE_BYTES;
+    return footprint.heapBytes(regionBytes) + tombstones.heapBytes();
   }
 
   /** Returns this history with {@code entry} appended, trimmed to {@code limits}. */

@@ -1,9 +1,12 @@
 package io.quorate.state.history;
 
 import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.HeapBytes;
 import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
 import io.quorate.state.tree.ZooVector;
 import java.util.Comparator;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,14 +17,31 @@ final class Tombstones {
   static final Tombstones NONE =
       new Tombstones(
           ZooVector.empty(Comparator.<Key>naturalOrder()),
-          ZooVector.empty(Comparator.<EventPosition>naturalOrder()));
+          ZooVector.empty(Comparator.<EventPosition>naturalOrder()),
+          0,
+          Acl.OPEN);
+
+  /** Heap overhead of a tombstone, without its path and ACL. */
+  private static final long TOMBSTONE_BYTES = 128;
 
   private final ZooVector<Key, Tombstone> byPath;
   private final ZooVector<EventPosition, ZPath> byAge;
+  private final long heapBytes;
 
-  private Tombstones(ZooVector<Key, Tombstone> byPath, ZooVector<EventPosition, ZPath> byAge) {
+  /**
+   * The ACL of the newest tombstone. Consecutive tombstones share an equal ACL, and count it once.
+   */
+  private final Acl newestAcl;
+
+  private Tombstones(
+      ZooVector<Key, Tombstone> byPath,
+      ZooVector<EventPosition, ZPath> byAge,
+      long heapBytes,
+      Acl newestAcl) {
     this.byPath = byPath;
     this.byAge = byAge;
+    this.heapBytes = heapBytes;
+    this.newestAcl = newestAcl;
   }
 
   private record Key(ZPath path, EventPosition deletedAt) implements Comparable<Key> {
@@ -32,10 +52,11 @@ final class Tombstones {
     }
   }
 
-  private record Tombstone(long czxid, Acl acl) {}
+  private record Tombstone(long czxid, Acl acl, long heapBytes) {}
 
-  int size() {
-    return byPath.size();
+  /** Omits at most one ACL, whose first tombstone was dropped. */
+  long heapBytes() {
+    return heapBytes;
   }
 
   /** Adds tombstones for the znodes that {@code entry} deleted. */
@@ -45,18 +66,22 @@ final class Tombstones {
       Change change = entry.changes().get(i);
       if (change.before() != null && change.after() == null && change.before().acl() != Acl.OPEN) {
         updated =
-            updated.with(
-                change.path(),
-                new EventPosition(entry.zxid(), 2 * i),
-                new Tombstone(change.before().czxid(), change.before().acl()));
+            updated.with(change.path(), new EventPosition(entry.zxid(), 2 * i), change.before());
       }
     }
     return updated;
   }
 
-  private Tombstones with(ZPath path, EventPosition deletedAt, Tombstone tombstone) {
+  private Tombstones with(ZPath path, EventPosition deletedAt, Znode node) {
+    boolean sharesAcl = newestAcl.equals(node.acl());
+    Acl acl = sharesAcl ? newestAcl : node.acl();
+    long bytes = TOMBSTONE_BYTES + HeapBytes.of(path) + (sharesAcl ? 0 : HeapBytes.of(acl));
+    var tombstone = new Tombstone(node.czxid(), acl, bytes);
     return new Tombstones(
-        byPath.put(new Key(path, deletedAt), tombstone), byAge.put(deletedAt, path));
+        byPath.put(new Key(path, deletedAt), tombstone),
+        byAge.put(deletedAt, path),
+        heapBytes + bytes,
+        acl);
   }
 
   /** Drops the tombstones of znodes deleted at or before {@code zxid}. */
@@ -65,10 +90,13 @@ final class Tombstones {
     for (var oldest = remaining.byAge.first();
         oldest != null && oldest.key().zxid() <= zxid;
         oldest = remaining.byAge.first()) {
+      var key = new Key(oldest.value(), oldest.key());
       remaining =
           new Tombstones(
-              remaining.byPath.remove(new Key(oldest.value(), oldest.key())),
-              remaining.byAge.remove(oldest.key()));
+              remaining.byPath.remove(key),
+              remaining.byAge.remove(oldest.key()),
+              remaining.heapBytes - Objects.requireNonNull(byPath.get(key)).heapBytes,
+              newestAcl);
     }
     return remaining;
   }

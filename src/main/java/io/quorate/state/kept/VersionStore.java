@@ -4,7 +4,9 @@ import io.quorate.state.history.ChangedBy;
 import io.quorate.state.kept.KeptVersion.Kind;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Hash64;
+import io.quorate.state.tree.HeapBytes;
 import io.quorate.state.tree.RegionPadding;
+import io.quorate.state.tree.Znode;
 import io.quorate.state.tree.ZooVector;
 import java.util.Comparator;
 import java.util.List;
@@ -238,6 +240,10 @@ public final class VersionStore<V> {
       for (KeptVersion<V> version : timeline.versions()) {
         V value = version.value();
         sum = sum.plus(RegionPadding.of(value == null ? 0 : type.sizeBytes().applyAsLong(value)));
+        if (value instanceof Znode node && node.acl().entries().size() > 1) {
+          // The version may be the only user of its ACL. The weight covers one entry.
+          sum = sum.plus(RegionPadding.ofOverhead(HeapBytes.of(node.acl())));
+        }
       }
     }
     return sum;

@@ -13,9 +13,11 @@ import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
+import io.quorate.state.mvcc.Txn;
 import io.quorate.state.tree.ZPath;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class IdempotencyCacheTest {
@@ -134,6 +136,38 @@ class IdempotencyCacheTest {
             Outcome.Rejected.class,
             rejected -> assertThat(rejected.code()).isEqualTo(ErrorCode.TOOLARGE));
     assertThat(applied.state().idempotencyCache().size()).isZero();
+  }
+
+  @Test
+  void resultLimitsEqualThoseOfReleasedBuilds() {
+    Command.Op read = new Command.Read(ZPath.of("/abcd"));
+    var transaction = new Command.Transaction(List.of(), List.of(read), List.of(read, read));
+
+    Map<Command, Integer> released =
+        Map.of(
+            read,
+            90,
+            new Command.Reap(read.path()),
+            80,
+            new Command.Multi(List.of()),
+            40,
+            new Command.Multi(List.of(read)),
+            210,
+            transaction,
+            380,
+            new Command.Joint(transaction, Txn.of()),
+            460,
+            new Command.Guarded(List.of(), transaction),
+            80,
+            new Command.KeySteps(List.of(read), List.of()),
+            80,
+            new Command.Promote(1, read),
+            80);
+
+    assertThat(released)
+        .allSatisfy(
+            (command, bytes) ->
+                assertThat(IdempotencyCache.maxResultBytes(command)).isEqualTo((long) bytes));
   }
 
   @Test
