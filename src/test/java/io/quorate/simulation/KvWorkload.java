@@ -15,6 +15,7 @@ import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeyValue;
 import io.quorate.state.mvcc.RangeQuery;
 import io.quorate.state.mvcc.Txn;
+import io.quorate.state.mvcc.TxnResult;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Bytes;
@@ -35,6 +36,8 @@ final class KvWorkload implements Workload {
   static final Bytes PREFIX = Bytes.utf8("k/");
   static final KeyRange RANGE = KeyRange.ofPrefix(PREFIX);
   static final String LEASED = "k/leased";
+
+  private static final int MIN_SHARED_VALUE_BYTES = 600;
 
   private final Requests requests;
   private final Registers keys;
@@ -58,7 +61,7 @@ final class KvWorkload implements Workload {
     Random random = requests.random;
     long lease = Math.max(1, lastLease - random.nextInt(3));
     int index = random.nextInt(Registers.COUNT);
-    switch (random.nextInt(16)) {
+    switch (random.nextInt(18)) {
       case 0, 1 -> {
         long id = ++lastLease;
         long sentMs = requests.trace.nowMs();
@@ -93,6 +96,10 @@ final class KvWorkload implements Workload {
             node,
             new Txn(List.of(unchanged), List.of(put(index, 0), put(index + 1, 0)), List.of()));
       }
+      case 11 -> keepValue(node, index, requests.oneIn(2) ? lease : 0);
+      case 12 ->
+          transact(
+              node, Txn.of(put(index, 0), new Txn.Range(RangeQuery.of(RANGE)), put(index + 1, 0)));
       default -> transact(node, Txn.of(put(index, requests.oneIn(4) ? lease : 0)));
     }
   }
@@ -102,12 +109,25 @@ final class KvWorkload implements Workload {
   }
 
   /** Leased keys have names of their own, because a restore leaves them out. */
+  private static Bytes key(int index, long lease) {
+    return lease == 0 ? key(index) : Bytes.utf8(LEASED + index);
+  }
+
   private Txn.Op put(int index, long lease) {
     return new Txn.Put(
-        lease == 0 ? key(index) : Bytes.utf8(LEASED + index),
+        key(index, lease),
         Optional.of(keys.newValue("")),
         OptionalLong.of(lease),
         Txn.Previous.OMIT);
+  }
+
+  /** Sets a key's lease with etcd's {@code ignore_value}, several times at once. */
+  private void keepValue(Node node, int index, long lease) {
+    Bytes key = key(index, lease);
+    var put = new Txn.Put(key, Optional.empty(), OptionalLong.of(lease), Txn.Previous.INCLUDE);
+    for (int count = 1 + requests.random.nextInt(4); count > 0; count--) {
+      transact(node, Txn.of(put, new Txn.Range(RangeQuery.of(KeyRange.of(key)))));
+    }
   }
 
   private Txn.Operand modRevisionOf(Bytes key) {
@@ -155,13 +175,16 @@ final class KvWorkload implements Workload {
           assertThat(range.revision())
               .as("revision of a linearizable range")
               .isGreaterThanOrEqualTo(applied);
-          var values = new TreeMap<String, String>();
-          range
-              .result()
-              .keys()
-              .forEach(key -> values.put(Registers.text(key.key()), Registers.text(key.value())));
-          assertThat(values).as("range").isEqualTo(keys.at(past == 0 ? range.revision() : past));
+          assertThat(valuesOf(range.result()))
+              .as("range")
+              .isEqualTo(keys.at(past == 0 ? range.revision() : past));
         });
+  }
+
+  private static Map<String, String> valuesOf(TxnResult.RangeResult range) {
+    var values = new TreeMap<String, String>();
+    range.keys().forEach(key -> values.put(Registers.text(key.key()), Registers.text(key.value())));
+    return values;
   }
 
   @Override
@@ -183,7 +206,7 @@ final class KvWorkload implements Workload {
                     compare -> compare.operand().equals(modRevisionOf(compare.range().from())));
         if (holds
             && quota.admit(sizes -> txn.success().forEach(op -> resize(op, sizes)), outcome)) {
-          txn.success().forEach(this::apply);
+          applyAndCheck(txn.success(), outcome);
         }
         if (outcome instanceof Outcome.OfKeys(long revision, KeyOutcome.Transacted done)) {
           assertThat(done.result().succeeded())
@@ -204,7 +227,9 @@ final class KvWorkload implements Workload {
     if (op instanceof Txn.DeleteRange delete) {
       sizes.keySet().removeIf(name -> delete.range().contains(Bytes.utf8(name)));
     } else if (op instanceof Txn.Put put && isValidLease(put.lease().orElseThrow())) {
-      sizes.put(Registers.text(put.key()), put.key().size() + put.value().orElseThrow().size());
+      put.value()
+          .ifPresent(
+              value -> sizes.put(Registers.text(put.key()), put.key().size() + value.size()));
     }
   }
 
@@ -212,12 +237,51 @@ final class KvWorkload implements Workload {
     return lease == 0 || leases.contains(lease);
   }
 
+  private void applyAndCheck(List<Txn.Op> ops, Outcome outcome) {
+    for (int i = 0; i < ops.size(); i++) {
+      if (!(ops.get(i) instanceof Txn.Range(RangeQuery query))) {
+        apply(ops.get(i));
+      } else if (outcome instanceof Outcome.OfKeys applied
+          && applied.outcome() instanceof KeyOutcome.Transacted(TxnResult result)) {
+        if (query.range().isSingleKey()) {
+          checkKeptValue(result);
+        } else {
+          checkListing(result, i);
+        }
+      }
+    }
+  }
+
+  /** The simulation has no real heap, so it checks the causes of high memory usage in apply. */
+  private void checkKeptValue(TxnResult result) {
+    KeyValue before = ((TxnResult.PutResult) result.results().getFirst()).previous().orElseThrow();
+    KeyValue after = ((TxnResult.RangeResult) result.results().getLast()).keys().getFirst();
+    assertThat(after.value()).as("kept value").isEqualTo(before.value());
+    if (before.valueBytes() >= MIN_SHARED_VALUE_BYTES) {
+      requests.trace.count(RareBranch.LARGE_VALUE_KEPT);
+      assertThat(arrayOf(after) == arrayOf(before)).as("versions share a kept value").isTrue();
+    }
+  }
+
+  private static byte[] arrayOf(KeyValue key) {
+    return key.readValue((array, from, length) -> array);
+  }
+
+  private void checkListing(TxnResult result, int index) {
+    assertThat(result.isDeferred()).as("apply leaves a listing unread").isTrue();
+    assertThat(valuesOf((TxnResult.RangeResult) result.results().get(index)))
+        .as("listing within a transaction")
+        .isEqualTo(keys.current);
+  }
+
   private void apply(Txn.Op op) {
     if (op instanceof Txn.Put put) {
       long lease = put.lease().orElseThrow();
-      if (isValidLease(lease)) {
-        String name = Registers.text(put.key());
-        keys.put(name, put.value().orElseThrow());
+      String name = Registers.text(put.key());
+      Optional<Bytes> value =
+          put.value().or(() -> Optional.ofNullable(keys.current.get(name)).map(Bytes::utf8));
+      if (value.isPresent() && isValidLease(lease)) {
+        keys.put(name, value.get());
         leaseByKey.put(name, lease);
         modRevisions.put(name, keys.position() + 1);
       }

@@ -10,12 +10,14 @@ import io.quorate.consensus.microraft.Simulation.SimThread;
 import io.quorate.server.Coordinator;
 import io.quorate.server.IndeterminateException;
 import io.quorate.server.NotAppliedException;
+import io.quorate.server.QuorateServer;
 import io.quorate.server.StallDetector;
 import io.quorate.server.WriteResult;
 import io.quorate.server.limit.HeapSize;
 import io.quorate.server.limit.HeapTooSmallException;
 import io.quorate.server.limit.HeapUsage;
 import io.quorate.simulation.Clients;
+import io.quorate.simulation.RareBranch;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
 import io.quorate.state.FormatLevel;
@@ -24,6 +26,7 @@ import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
+import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.RevisionRetention;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
@@ -231,6 +234,8 @@ final class ServerScenario implements ServerSetup {
         new MinorityFaultCheck(simulation, simulation.members.subList(0, voterCount))
             .runWithRandomFaults();
         recover();
+      } else if (oneIn(3)) {
+        checkSuspendedTimeouts();
       }
       return clients.acknowledgedWrites();
     } finally {
@@ -383,6 +388,39 @@ final class ServerScenario implements ServerSetup {
     recover();
   }
 
+  /** A session and a lease must outlive a member's overload or startup, and expire afterwards. */
+  private void checkSuspendedTimeouts() {
+    SimMember member = simulation.member(1 + random.nextInt(voterCount));
+    long id = Long.MAX_VALUE;
+    int timeoutMs = settings.maxSessionTimeoutMs();
+    var open = new Command.OpenSession(id, Bytes.EMPTY, timeoutMs, member.id);
+    var grant = new Command.OfKeys(new KeyCommand.Grant(id, timeoutMs / 1_000));
+    if (submit(member, open) != null || submit(member, grant) != null) {
+      return; // the request timeout can be shorter than the latency
+    }
+    boolean isStarting = oneIn(2);
+    simulation.trace.add("member " + member.id + " has a backlog, starting=" + isStarting);
+    simulation.trace.count(
+        isStarting ? RareBranch.SUSPENDED_BY_STARTUP : RareBranch.SUSPENDED_BY_OVERLOAD);
+    if (isStarting) {
+      member.kill();
+      member.start();
+      serverOf(member).sessions().deferExpiryUntilHttpOpens();
+    }
+    for (int elapsedMs = 0; elapsedMs < 3 * timeoutMs; elapsedMs += 1_000) {
+      if (!isStarting) {
+        coordinatorOf(member).heartbeatBacklog().onOverload();
+      }
+      simulation.runFor(1_000);
+    }
+
+    assertThat(clients.unfinished())
+        .as("timeouts after a backlog")
+        .contains("expiry of session " + id, "expiry of lease " + id);
+    serverOf(member).sessions().tracker().onHttpOpened();
+    await("the timeouts resume", 30_000, () -> clients.unfinished().isEmpty());
+  }
+
   /** Waits for a write, and returns its failure or null. */
   private @Nullable Throwable submit(SimMember member, Command command) {
     SimThread thread = member.running().thread;
@@ -433,8 +471,12 @@ final class ServerScenario implements ServerSetup {
         .filter(Objects::nonNull);
   }
 
+  private static QuorateServer serverOf(SimMember member) {
+    return Objects.requireNonNull(member.running().server).server();
+  }
+
   private static Coordinator coordinatorOf(SimMember member) {
-    return Objects.requireNonNull(member.running().server).server().coordinator();
+    return serverOf(member).coordinator();
   }
 
   private static State stateOf(SimMember member) {
