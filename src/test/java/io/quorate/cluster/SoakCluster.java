@@ -153,10 +153,14 @@ final class SoakCluster implements AutoCloseable {
                 && send(id, "POST", "/v3/kv/range", "{\"key\":\"AA==\"}").statusCode() == 200);
   }
 
-  /** Sends a request. Paths below {@code /v3} go to the etcd port. */
-  HttpResponse<String> send(int id, String method, String path, String body)
+  /**
+   * Sends a request, with pairs of header names and values. Paths below {@code /v3} go to the etcd
+   * port.
+   */
+  HttpResponse<String> send(int id, String method, String path, String body, String... headers)
       throws IOException, InterruptedException {
-    return http.send(request(id, method, path, body), HttpResponse.BodyHandlers.ofString());
+    return http.send(
+        request(id, method, path, body, headers), HttpResponse.BodyHandlers.ofString());
   }
 
   /** Starts a request whose response is streamed. */
@@ -165,9 +169,10 @@ final class SoakCluster implements AutoCloseable {
     return http.send(request(id, method, path, body), HttpResponse.BodyHandlers.ofInputStream());
   }
 
-  private HttpRequest request(int id, String method, String path, String body) {
+  private HttpRequest request(int id, String method, String path, String body, String... headers) {
     int port = port(id, path.startsWith("/v3/") ? Port.ETCD : Port.HTTP);
-    return HttpRequest.newBuilder(URI.create("http://" + HOST + ":" + port + path))
+    var request = HttpRequest.newBuilder(URI.create("http://" + HOST + ":" + port + path));
+    return (headers.length == 0 ? request : request.headers(headers))
         .timeout(REQUEST_TIMEOUT)
         .header("Content-Type", body.startsWith("{") ? "application/json" : "text/plain")
         .method(method, HttpRequest.BodyPublishers.ofString(body))

@@ -127,7 +127,7 @@ final class SoakDataSet {
     return true;
   }
 
-  private static String requireSuccess(HttpResponse<String> response) throws IOException {
+  static String requireSuccess(HttpResponse<String> response) throws IOException {
     if (response.statusCode() / 100 != 2) {
       throw new IOException(response + ": " + response.body());
     }
@@ -246,7 +246,7 @@ final class SoakDataSet {
     return unit.repeat(valueBytes / unit.length() + 1).substring(0, valueBytes);
   }
 
-  private static String base64(String text) {
+  static String base64(String text) {
     return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
   }
 

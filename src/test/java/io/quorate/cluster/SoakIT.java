@@ -27,9 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Keeps 3 members at their heap budget. Each round fills the cluster until it rejects writes,
- * injects a fault, verifies the data, takes a backup and deletes much of the data. Run it with
- * {@code tools/soak}.
+ * Keeps 3 members at their heap budget. Each round fills the cluster until it rejects writes, sends
+ * the {@link SoakRequests}, injects a fault, verifies the data, takes a backup and deletes much of
+ * the data. Run it with {@code tools/soak}.
  *
  * <p>Member 1 runs throughout, so that its leaks add up.
  */
@@ -71,12 +71,13 @@ class SoakIT {
     try (var cluster = new SoakCluster(directory, HEAP_MEGABYTES)) {
       SoakCluster.IDS.forEach(cluster::start);
       SoakCluster.IDS.forEach(cluster::awaitCaughtUp);
+      var requests = new SoakRequests(cluster);
       writeFirstDataSets(cluster);
 
       var faults = new ArrayList<>(List.of(Fault.values()));
       Collections.shuffle(faults, random);
       do {
-        runRound(cluster, faults.getFirst());
+        runRound(cluster, requests, faults.getFirst());
         Collections.rotate(faults, 1);
       } while (elapsedSeconds() < SECONDS);
 
@@ -97,8 +98,10 @@ class SoakIT {
     dataSets.add(large);
   }
 
-  private void runRound(SoakCluster cluster, Fault fault) throws Exception {
+  private void runRound(SoakCluster cluster, SoakRequests requests, Fault fault) throws Exception {
+    log("lease attachments by status: " + requests.attachLeases());
     fill(cluster);
+    requests.updateInPlace(anyMember());
     for (InputStream watch : watches) {
       watch.close();
     }
@@ -107,6 +110,8 @@ class SoakIT {
             + (sizeBytes(dataSets) >> 20)
             + " MB of values: "
             + resources.sample(cluster, 1));
+    log("lease attachments by status: " + requests.attachLeases());
+    log("listings by status: " + requests.putAndList());
 
     int victim = 2 + random.nextInt(2);
     log(fault + " of member " + victim);
