@@ -301,6 +301,9 @@ final class FaultInjector {
   }
 
   private void checkReadIndex(SimMember.SimProcess process) {
+    if (!process.thread.alive) {
+      return; // a sole voter responds without its thread, so even after a simulated crash
+    }
     long committed =
         simulation.members.stream()
             .filter(SimMember::isUp)
