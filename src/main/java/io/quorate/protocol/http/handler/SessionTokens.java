@@ -135,7 +135,7 @@ public final class SessionTokens {
               if (state.session(id).isEmpty()) {
                 throw sessionExpired().atZxid(state.zxid());
               }
-              return state.ephemeralsOf(id);
+              return () -> state.ephemeralsOf(id).iterator(); // not listed on the Raft thread
             });
   }
 
