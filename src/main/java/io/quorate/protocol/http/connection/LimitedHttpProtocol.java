@@ -128,6 +128,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       if (processor.resumed != null) {
         request.setAttribute(ParkedRequest.ATTRIBUTE, processor.resumed);
         processor.resumed = null;
+        processor.disableReadTimeout();
       }
       return !processor.protocol.isNearLimit() || !processor.isDisconnected();
     }
@@ -308,6 +309,11 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       }
       socket.setReadTimeout(-1);
       return SocketState.OPEN;
+    }
+
+    /** The poller still watches the socket of a resumed request. Tomcat restores the timeout. */
+    private void disableReadTimeout() {
+      getSocketWrapper().setReadTimeout(-1);
     }
 
     private boolean isWebSocket() {

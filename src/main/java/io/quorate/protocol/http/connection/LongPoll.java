@@ -195,7 +195,7 @@ public final class LongPoll implements SmartLifecycle {
     var waiter = new Waiter((long) path.depth() + depth, this::enqueueWakeup);
     WatchTable.Subscription subscription = watch(path, depth, waiter);
     waiters.add(waiter);
-    boolean shouldPark = waiters.size() > MAX_WAITING_THREADS;
+    boolean shouldPark = ParkedRequest.isResumed(request) || waiters.size() > MAX_WAITING_THREADS;
     if (path.isWithin(QUOTAS) || depth > 1 && QUOTAS.isWithin(path)) {
       quotaWaiters.add(waiter);
     }

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.apache.coyote.Request;
 import org.apache.tomcat.util.http.MimeHeaders;
+import org.apache.tomcat.util.net.NioEndpoint.NioSocketWrapper;
 import org.apache.tomcat.util.net.SocketEvent;
 import org.apache.tomcat.util.net.SocketWrapperBase;
 import org.jspecify.annotations.Nullable;
@@ -98,6 +99,9 @@ public final class ParkedRequest {
   void resume() {
     isResumed = true;
     endListener.run();
+    if (socket instanceof NioSocketWrapper nio) {
+      nio.updateLastRead(); // the wait must not count as idle time
+    }
     socket.unRead(ByteBuffer.wrap(head));
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.connection;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,7 +9,9 @@ import io.quorate.protocol.http.WebServer;
 import io.quorate.security.logging.RejectionLogCapture;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Waits;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -192,6 +195,53 @@ class LimitedHttpProtocolTest {
               });
 
       assertThat(http.getConnectionCount()).isEqualTo(2); // the acceptor counts ahead
+    } finally {
+      tomcat.stop();
+      tomcat.destroy();
+    }
+  }
+
+  /** Tomcat's poller still watches the connection of a resumed request, once per second. */
+  @Test
+  void resumedRequestOutlastsTheReadTimeout() throws Exception {
+    var http = new LimitedHttpProtocol();
+    http.setKeepAliveTimeout(-1);
+    http.setConnectionTimeout(-1);
+    http.setDisableUploadTimeout(false);
+    http.setConnectionUploadTimeout(1_000);
+    var connector = new Connector(http);
+    connector.setPort(0);
+    var tomcat = new Tomcat();
+    tomcat.setConnector(connector);
+    tomcat.setBaseDir(directory.toString());
+    tomcat.getEngine().getPipeline().addValve(new DisconnectedClientValve());
+    tomcat
+        .getEngine()
+        .getPipeline()
+        .addValve(
+            new ValveBase() {
+              @Override
+              public void invoke(Request request, Response response) {
+                if (ParkedRequest.isResumed(request)) {
+                  RequestThread.sleep(2_500);
+                } else if (request.getHeader("Prefer") != null) {
+                  requireNonNull(LimitedHttpProtocol.park(request, 0, () -> {})).wake();
+                }
+              }
+            });
+    tomcat.addContext("", null);
+    tomcat.start();
+    try (var client = new Socket("127.0.0.1", connector.getLocalPort())) {
+      var in = new BufferedReader(new InputStreamReader(client.getInputStream(), "US-ASCII"));
+      for (String header : List.of("Prefer: wait=60", "Accept: */*")) {
+        client
+            .getOutputStream()
+            .write(
+                ("GET / HTTP/1.1\r\nHost: localhost\r\n" + header + "\r\n\r\n")
+                    .getBytes("US-ASCII"));
+
+        assertThat(in.lines().takeWhile(line -> !line.isEmpty())).startsWith("HTTP/1.1 200 ");
+      }
     } finally {
       tomcat.stop();
       tomcat.destroy();
