@@ -149,6 +149,7 @@ public final class InstanceCodec {
 
   private static Bytes serialize(ObjectNode json, boolean enabled) {
     json.put("enabled", enabled);
+    int drainBytes = "false".length() - "true".length();
     var owner = (ObjectNode) metadataOwner(json);
     if (SPRING_PAYLOAD.equals(owner.path("@class").asString(""))
         || owner.path("metadata").has(STATUS)) {
@@ -157,7 +158,10 @@ public final class InstanceCodec {
               ? existing
               : owner.putObject("metadata");
       metadata.put(STATUS, enabled ? "UP" : "OUT_OF_SERVICE");
+      drainBytes += "OUT_OF_SERVICE".length() - "UP".length();
     }
-    return Bytes.wrap(JSON.writeValueAsBytes(json));
+    // Trailing spaces keep a drain from growing the znode, which a full quota or heap would reject.
+    String padding = " ".repeat(enabled ? drainBytes : 0);
+    return Bytes.wrap((JSON.writeValueAsString(json) + padding).getBytes(StandardCharsets.UTF_8));
   }
 }

@@ -52,6 +52,20 @@ class ServicesHttpTest extends WebServerTestBase {
   }
 
   @Test
+  void fullQuotaAllowsADrainAndLeavesNoSessionOfARejectedInstance() {
+    send(201, http(), "PUT /services/full/a", PORT);
+    http().put("/rules?path=/services/full", json("{'rules':[{'maxBytes':1}]}"));
+    Coordinator coordinator = server.bean(Coordinator.class);
+    int sessionCount = coordinator.state().sessions().size();
+
+    send(507, http(), "PUT /services/full/b", WITH_TTL);
+    send(200, http(), "PATCH /services/full/a", DRAIN);
+    send(200, http(), "PATCH /services/full/a", "{'enabled':true}");
+
+    await().until(() -> coordinator.state().sessions().size() == sessionCount);
+  }
+
+  @Test
   void replacedInstanceCannotAffectItsSuccessor() {
     RawResponse predecessor = send(201, http(), "PUT /services/restart/a", WITH_TTL);
     send(200, owner(predecessor), "PATCH /services/restart/a", DRAIN);
