@@ -25,9 +25,10 @@ import java.util.stream.Stream;
  * after the instance is gone. Immutable.
  */
 final class ServiceZone {
+  private static final String SRV_SUFFIX = "._tcp.service.";
   private static final Pattern ADDRESS = Pattern.compile("([0-9a-f]{8}|[0-9a-f]{32})\\.addr\\.");
   private static final Pattern SERVICE = Pattern.compile("([\\w.-]+)\\.service\\.");
-  private static final Pattern SRV_SERVICE = Pattern.compile("_([\\w-]+)\\._tcp\\.service\\.");
+  private static final Pattern SRV_SERVICE = Pattern.compile("_([\\w.-]+)\\._tcp\\.service\\.");
 
   /** NXDOMAIN for one of these would deny all names below it. Source: RFC 8020. */
   private static final Set<String> EMPTY_NON_TERMINALS =
@@ -69,25 +70,37 @@ final class ServiceZone {
               type, Stream.of(ResourceRecord.address(HexFormat.of().parseHex(address.group(1))))));
     }
     Matcher srv = SRV_SERVICE.matcher(relative);
+    if (!srv.matches() && relative.endsWith(SRV_SUFFIX)) { // such as eu._tcp, above _db.eu._tcp
+      String suffix = "." + relative.substring(0, relative.length() - SRV_SUFFIX.length());
+      return catalog.children(base).stream()
+          .filter(path -> path.name().toLowerCase(Locale.ROOT).endsWith(suffix))
+          .findAny()
+          .map(path -> Stream.empty());
+    }
     Matcher service = srv.matches() ? srv : SERVICE.matcher(relative);
     return service.matches() ? lookUpService(service.group(1), type) : Optional.empty();
   }
 
-  /** Of several services that differ only in case, the last in sort order is used. */
+  /** Of several services that differ only in case, the last one with instances is used. */
   private Optional<Stream<ResourceRecord>> lookUpService(String name, DnsRecordType type) {
     // The name in lower case sorts last, and needs no scan.
-    if (!name.startsWith(".") && catalog.isVisible(base.child(name))) {
+    if (!name.startsWith(".") && hasInstances(base.child(name))) {
       return Optional.of(records(base.child(name), type));
     }
-    boolean hasNamesBelow = false;
+    boolean exists = false;
     for (ZPath service : catalog.children(base).reversed()) {
       String candidate = service.name().toLowerCase(Locale.ROOT);
-      if (candidate.equals(name) && catalog.isVisible(service)) {
+      if (candidate.equals(name) && hasInstances(service)) {
         return Optional.of(records(service, type));
       }
-      hasNamesBelow |= candidate.endsWith("." + name);
+      exists |=
+          candidate.equals(name) ? catalog.isVisible(service) : candidate.endsWith("." + name);
     }
-    return hasNamesBelow ? Optional.of(Stream.empty()) : Optional.empty();
+    return exists ? Optional.of(Stream.empty()) : Optional.empty();
+  }
+
+  private boolean hasInstances(ZPath service) {
+    return catalog.isVisible(service) && instances(service).findAny().isPresent();
   }
 
   private Stream<ResourceRecord> records(ZPath service, DnsRecordType type) {

@@ -70,6 +70,7 @@ class DnsServerTest extends WebServerTestBase {
     register("Shop/c", "fd00::7", 82);
     register("Shop/d", "web.example.com", 83);
     register("db.eu/a", "db.example.com", 5432);
+    http().put("/znodes/services/shop", ""); // must not hide Shop
     register("secret/a", "10.0.0.1", 1);
     register("denied/a", "10.0.0.1", 1);
     http().put("/services/drained/a", "{\"port\":1,\"enabled\":false}");
@@ -115,6 +116,8 @@ class DnsServerTest extends WebServerTestBase {
             "1 1 83 web.example.com.");
     assertThat(resolve("0a000007.addr.quorate", "A")).containsExactly("10.0.0.7");
     assertThat(resolve(ipv6, "AAAA")).containsExactly("fd00::7");
+    assertThat(resolve("_db.eu._tcp.service.quorate", "SRV"))
+        .containsExactly("1 1 5432 db.example.com.");
     assertThat(resolve("db.eu.service.quorate", "CNAME")).containsExactly("db.example.com.");
     assertThat(overUdp(query("shop.service.quorate", "SRV", 0)).additionals).isEqualTo(2);
   }
@@ -122,6 +125,8 @@ class DnsServerTest extends WebServerTestBase {
   @ParameterizedTest
   @CsvSource({
     "unknown.service.quorate, A, 3, 1",
+    "eu._tcp.service.quorate, A, 0, 1",
+    "us._tcp.service.quorate, A, 3, 1",
     "denied.service.quorate, A, 3, 1",
     "a/b.service.quorate, A, 3, 1",
     "drained.service.quorate, A, 0, 1",
