@@ -135,6 +135,20 @@ class FleetTest {
     server.http().put("/znodes/busy", "new");
   }
 
+  @Test
+  void parkedPollsGetAResponseAtShutdown() throws IOException {
+    List<Connection> polls = openPolls("/znodes/last", 100);
+    try {
+      stop();
+
+      for (Connection poll : polls) {
+        assertThat(RawResponse.read(poll.in, true).status()).isEqualTo(304);
+      }
+    } finally {
+      start();
+    }
+  }
+
   private List<Connection> openPolls(String target, int count) throws IOException {
     String etag = server.http().put(target, "old").header("ETag");
     var polls = new ArrayList<Connection>();

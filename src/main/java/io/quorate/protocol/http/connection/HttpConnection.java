@@ -44,7 +44,7 @@ final class HttpConnection {
     budget.removeConnection(client);
     ParkedRequest request = parked;
     if (request != null) {
-      request.onClosed();
+      request.onEnded();
     }
     DetachedResponse response = detached;
     if (response != null) {

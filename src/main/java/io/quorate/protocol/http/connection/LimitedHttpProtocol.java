@@ -127,6 +127,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       processor.head = ParkedRequest.encodeHead(request.getCoyoteRequest());
       if (processor.resumed != null) {
         request.setAttribute(ParkedRequest.ATTRIBUTE, processor.resumed);
+        processor.resumed.onEnded();
         processor.resumed = null;
         processor.disableReadTimeout();
       }

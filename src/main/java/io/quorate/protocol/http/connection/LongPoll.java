@@ -64,6 +64,8 @@ public final class LongPoll implements SmartLifecycle {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(POLL_INTERVAL_MS);
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  private static final long STOP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
   /** Number of requests that are woken before the waking thread pauses. */
   private static final int WAKE_BATCH_SIZE = 64;
 
@@ -362,11 +364,15 @@ public final class LongPoll implements SmartLifecycle {
     running = true;
   }
 
-  /** Runs before the web server waits for in-flight requests. */
+  /** Runs before the web server waits for in-flight requests, which parked ones are not. */
   @Override
   public void stop() {
     running = false;
     wakeAll();
+    long startNanos = System.nanoTime();
+    while (!waiters.isEmpty() && System.nanoTime() - startNanos < STOP_TIMEOUT_NANOS) {
+      LockSupport.parkNanos(MIN_PAUSE_NANOS);
+    }
   }
 
   private void wakeAll() {

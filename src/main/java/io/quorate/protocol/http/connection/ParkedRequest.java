@@ -43,7 +43,7 @@ public final class ParkedRequest {
   }
 
   /**
-   * @param endListener called when the request resumes or its connection closes
+   * @param endListener see {@link #onEnded}
    */
   ParkedRequest(
       SocketWrapperBase<?> socket, byte[] head, long deadlineNanos, Runnable endListener) {
@@ -98,14 +98,14 @@ public final class ParkedRequest {
   /** The caller must hold the socket's lock, and then parse the request. */
   void resume() {
     isResumed = true;
-    endListener.run();
     if (socket instanceof NioSocketWrapper nio) {
       nio.updateLastRead(); // the wait must not count as idle time
     }
     socket.unRead(ByteBuffer.wrap(head));
   }
 
-  void onClosed() {
+  /** Called once the resumed request has started, or its connection has closed. */
+  void onEnded() {
     endListener.run();
   }
 }
