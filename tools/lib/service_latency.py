@@ -12,6 +12,7 @@ import struct
 import sys
 import time
 from dataclasses import dataclass, field
+from typing import cast
 
 HOST = "127.0.0.1"
 WARM_UP_CHANGES = 200
@@ -29,8 +30,8 @@ class Member(asyncio.DatagramProtocol):
     # The service and its number of instances, for each completed long poll.
     updates: asyncio.Queue[tuple[str, int]] = field(default_factory=asyncio.Queue)
 
-    def connection_made(self, transport: asyncio.DatagramTransport) -> None:
-        self.transport = transport
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self.transport = cast(asyncio.DatagramTransport, transport)
 
     def datagram_received(self, data: bytes, _: object) -> None:
         self.datagrams.put_nowait(data)
@@ -118,7 +119,7 @@ async def measure(members: list[Member], services: list[str], size: int, changes
 
 async def main() -> None:
     instance_count, service_count, changes = map(int, sys.argv[1:4])
-    members = [Member(*map(int, ports.split(":"))) for ports in sys.argv[4:]]
+    members = [Member(int(http), int(dns)) for http, dns in (ports.split(":") for ports in sys.argv[4:])]
     services = [f"service-{index}" for index in range(service_count)]
     size = instance_count // service_count
     if not 1 <= size <= 90:

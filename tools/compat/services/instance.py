@@ -28,7 +28,7 @@ def put(target: str, body: bytes, headers: dict[str, str]) -> bytes:
         for member in MEMBERS:
             try:
                 with urlopen(Request(member + target, body, headers, method="PUT"), timeout=3) as response:
-                    return response.read()
+                    return bytes(response.read())
             except (OSError, HTTPException):
                 time.sleep(0.1)
 
