@@ -281,6 +281,10 @@ final class FaultInjector {
     List<SimMember> side = Stream.of(leader.member(), companion).distinct().toList();
     long pauseNanos = random.nextLong(1_500 * MS, 4_000 * MS);
     separate(side);
+    if (companion == learner) {
+      rejectConnections(leader.member(), companion);
+      return;
+    }
     for (SimMember member : side) {
       ifUp(
           member,
@@ -288,6 +292,21 @@ final class FaultInjector {
             process.pause(pauseNanos);
             timer.schedule(() -> checkReadIndex(process), pauseNanos - 1);
           });
+    }
+  }
+
+  /**
+   * A firewall that rejects connections looks like an exit of the leader. The others then elect a
+   * successor long before it steps down, and its companion keeps reading meanwhile.
+   */
+  private void rejectConnections(SimMember leader, SimMember companion) {
+    for (SimMember member : simulation.members) {
+      if (member != leader && member != companion) {
+        ifUp(member, peer -> peer.thread.schedule(() -> peer.onPeerExit(leader.id), 50 * MS));
+      }
+    }
+    for (long ms = 100; ms <= 1_000; ms += 100) {
+      timer.schedule(() -> ifUp(companion, this::checkReadIndex), ms * MS);
     }
   }
 
