@@ -197,8 +197,12 @@ final class MirrorService {
   }
 
   MirrorStatus status() {
-    if (Mirror.id(coordinator.state()) == 0) {
-      requireMirror(linearizableState()); // this member may lag behind the start of the mirror
+    try {
+      linearizableState(); // this member, or the leader, may not have applied a start or a resync
+    } catch (NotAppliedException noQuorum) {
+      if (Mirror.id(coordinator.state()) == 0) {
+        throw noQuorum;
+      }
     }
     JsonNode status = leaderStatus();
     State state = coordinator.state();

@@ -20,6 +20,11 @@ class MirrorSimulationTest {
   }
 
   @Test
+  void laggingMemberReportsNoProblemFromBeforeAResync() {
+    new MirrorSimulationRunner().run(1798701014298L, MirrorSimulationRunner.STEPS);
+  }
+
+  @Test
   void seedGivesTheSameTraceAgain() {
     var first = new MirrorSimulationRunner();
     var second = new MirrorSimulationRunner();
