@@ -185,8 +185,10 @@ final class MirrorSimulation {
       case 18 -> raiseStandbyLevel(FormatLevel.NEWEST);
       default -> {}
     }
-    write(random.nextInt(30));
-    runFor(random.nextInt(1_000));
+    if (!isBeyondGuarantees) {
+      write(random.nextInt(30));
+      runFor(random.nextInt(1_000));
+    }
   }
 
   private void injectFaults() {
@@ -246,12 +248,12 @@ final class MirrorSimulation {
     replaceSource("rolled back", null, history.fork());
     source.mount(volumes);
     source.heal();
-    await(
-        "the standby notices the rollback",
-        () -> {
-          isBeyondGuarantees = history.latest().zxid() >= before.zxid();
-          return isBeyondGuarantees || mirror().origin().isRolledBack();
-        });
+    // Checked after every slice: a burst of expiries can pass the standby's zxid at any moment.
+    BooleanSupplier isDecided =
+        () -> history.latest().zxid() >= before.zxid() || mirror().origin().isRolledBack();
+    runFor(LIVENESS_TIMEOUT_MS, isDecided);
+    assertThat(isDecided.getAsBoolean()).as("the standby notices the rollback").isTrue();
+    trace.add("the rolled back source is at zxid 0x%x".formatted(history.latest().zxid()));
     isBeyondGuarantees = !mirror().origin().isRolledBack();
     if (!isBeyondGuarantees) {
       reached.add(Branch.ROLLBACK_DETECTED);
