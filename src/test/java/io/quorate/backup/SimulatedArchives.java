@@ -296,10 +296,17 @@ public final class SimulatedArchives {
     requestFailureRate = 0;
     archivers.removeIf(
         archiver -> !archiver.isAlive.getAsBoolean() || !archiver.hasAppliedEntries());
-    for (int round = 0; round < 12; round++) { // beyond every backoff and backup interval
+    // 12 rounds outlast every backoff and backup interval. Verification reads 1 file per round, so
+    // it may find old damage late. That ends the span, and the next backup has 4 more rounds.
+    for (int roundsLeft = 12; roundsLeft > 0; roundsLeft--) {
+      long damagedBefore = damagedFileCount();
       skippedMs += Duration.ofMinutes(20).toMillis();
       for (int job = 0; job < 4; job++) {
         archivers.forEach(archiver -> archive(archiver, true));
+      }
+      if (damagedFileCount() > damagedBefore) {
+        assertThat(isDamaged).as("damage was injected").isTrue();
+        roundsLeft = Math.max(roundsLeft, 5);
       }
     }
     for (SimulatedArchiver archiver : archivers) {
@@ -313,6 +320,10 @@ public final class SimulatedArchives {
     if (!archivers.isEmpty()) {
       checkRestores();
     }
+  }
+
+  private long damagedFileCount() {
+    return archivers.stream().mapToLong(archiver -> archiver.status.damagedFiles()).sum();
   }
 
   /** Looks at the objects themselves, including those that listings hide. */
