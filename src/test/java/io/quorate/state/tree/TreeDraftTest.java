@@ -93,7 +93,7 @@ class TreeDraftTest {
             .map(Znode::acl)
             .distinct()
             .filter(acl -> !acl.equals(Acl.OPEN))
-            .mapToLong(acl -> 100L * acl.entries().size() + 2L * acl.chars())
+            .mapToLong(acl -> 64 + 120L * acl.entries().size() + 2L * acl.chars())
             .sum();
     assertThat(tree.weightBytes()).isEqualTo(weight + aclBytes);
   }
