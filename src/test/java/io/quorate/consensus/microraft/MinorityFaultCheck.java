@@ -150,7 +150,7 @@ final class MinorityFaultCheck {
           simulation.await(
               "member " + member.id + " has replaced its corrupt checkpoint",
               MAX_OUTAGE_MS,
-              () -> disk.list().stream().noneMatch(rotten::contains));
+              () -> !disk.hasRottenFile());
           simulation.trace.count(RareBranch.CORRUPT_CHECKPOINT_REPLACED);
         });
   }

@@ -58,6 +58,7 @@ final class SimDisk implements Disk {
   }
 
   private static final class Inode {
+    boolean isRotten;
     byte[] current = new byte[0];
     byte[] durable = new byte[0];
     final List<long[]> dirty = new ArrayList<>();
@@ -187,11 +188,17 @@ final class SimDisk implements Disk {
   /** Flips a bit every {@code stride} bytes of a file, from {@code offset} on. */
   void rot(String name, int offset, int stride) {
     Inode node = Objects.requireNonNull(names.get(name));
+    node.isRotten = true;
     for (byte[] content : List.of(node.current, node.durable)) {
       for (int i = offset; i < content.length; i += stride) {
         content[i] ^= 1;
       }
     }
+  }
+
+  /** Whether a file that {@link #rot} corrupted still exists. A new file may have its name. */
+  boolean hasRottenFile() {
+    return names.values().stream().anyMatch(node -> node.isRotten);
   }
 
   void truncate(String name, int size) throws IOException {
