@@ -144,7 +144,10 @@ class EphemeralIT {
     for (int id = 1; id <= cluster.size(); id++) {
       cluster.start(id);
     }
-    sendHeartbeat(member, active);
+    // Timeouts are suspended until the slowest member has opened its ports.
+    for (int id = 1; id <= cluster.size(); id++) {
+      sendHeartbeat(id, active);
+    }
     long ackedNanos = System.nanoTime();
     assertThat(exists(member, active.node)).isTrue();
 
