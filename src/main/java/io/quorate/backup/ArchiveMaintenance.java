@@ -81,8 +81,8 @@ final class ArchiveMaintenance {
     // Use log time, not the wall clock: a forward jump of the local clock would expire every file.
     Instant now = files.lastKey().time();
     for (ArchiveFileName expired : RetentionPolicy.deletableFiles(files.keySet(), now, retention)) {
+      knownFiles.remove(expired); // first, because a delete that fails may still take effect
       store.delete(expired);
-      knownFiles.remove(expired);
     }
   }
 

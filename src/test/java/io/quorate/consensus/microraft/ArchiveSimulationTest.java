@@ -29,6 +29,11 @@ class ArchiveSimulationTest {
   }
 
   @Test
+  void expiredFileWhoseDeleteLostItsResponseIsNotReportedMissing() {
+    new ArchiveSimulationRunner(errorAppender, dir).run(1798704104435L, SimulationRunner.STEPS);
+  }
+
+  @Test
   void seedGivesTheSameTraceWithOtherKeys() {
     var first = new ArchiveSimulationRunner(errorAppender, dir);
     var second = new ArchiveSimulationRunner(errorAppender, dir);
