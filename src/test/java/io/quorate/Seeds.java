@@ -5,17 +5,17 @@ import java.util.function.LongConsumer;
 /**
  * Seeds for randomised tests. {@code -Dquorate.seed=} runs a single seed; otherwise {@code
  * -Dquorate.seeds=} sets the number of seeds, and {@code -Dquorate.first=} the first one (0). By
- * default, a build with {@code quorate.campaigns} (the soak tests) runs all seeds, and a regular
- * build the first 1/3.
+ * default, a build with {@code quorate.campaigns}, as in CI, runs all seeds, and a regular build
+ * the first 1/10.
  */
 public final class Seeds {
-  private static final int REGULAR_BUILD_DIVISOR = 3;
+  private static final int REGULAR_BUILD_DIVISOR = 10;
 
   private Seeds() {}
 
   /**
-   * Returns {@code count} with {@code quorate.campaigns}, otherwise 1/3 of it. Scales seeds, rounds
-   * or seconds.
+   * Returns {@code count} with {@code quorate.campaigns}, otherwise 1/10 of it. Scales seeds,
+   * rounds or seconds.
    */
   public static int scaled(int count) {
     return Boolean.getBoolean("quorate.campaigns")

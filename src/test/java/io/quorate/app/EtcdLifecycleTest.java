@@ -12,8 +12,10 @@ import io.quorate.testing.TestServer;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("campaign")
 class EtcdLifecycleTest {
   @Test
   void shutdownDoesNotWaitForTheEtcdServerToStart() throws Exception {

@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -79,6 +80,7 @@ class EtcdOperationsIT {
    * replicating this value would make the result depend on the machine's load.
    */
   @Test
+  @Tag("campaign")
   void requestLimitFollowsSettings() throws Exception {
     try (var member = start(0, 1)) {
       member.awaitReady();

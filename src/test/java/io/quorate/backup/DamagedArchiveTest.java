@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,6 +102,7 @@ class DamagedArchiveTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("campaign")
   void noFlippedBitInTheNewestFileLosesWritesSilently(boolean isEncrypted) throws Exception {
     try (var member = member(1, isEncrypted)) {
       write(member, 2);

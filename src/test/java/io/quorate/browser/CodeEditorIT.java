@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.http.HttpRequest;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the console's code editor. A violation of the Content-Security-Policy fails any test. */
+@Tag("campaign")
 class CodeEditorIT extends ConsoleTestBase {
   private static final String DRAFT = "document.querySelector('#draft')";
 

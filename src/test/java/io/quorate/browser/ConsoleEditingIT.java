@@ -6,9 +6,11 @@ import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the value editor (drafts, syntax checks, files), sign-in and touch navigation. */
+@Tag("campaign")
 class ConsoleEditingIT extends ConsoleTestBase {
   private static final String ERROR_TEXT = "document.querySelector('.editor .problem').textContent";
 

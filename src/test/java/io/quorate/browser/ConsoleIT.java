@@ -352,6 +352,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void namesWithSpecialCharactersAreShownAndEdited() throws Exception {
     List<String> names =
         List.of("100%", "a;b", "a+b", "%2F", "two words", "what?#now", "設定", "<b>bold", "it's");
@@ -432,6 +433,7 @@ class ConsoleIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"json", "text", "hex"})
+  @Tag("campaign")
   void megabyteValueIsPreviewedQuicklyAndExpandedOnRequest(String kind) throws Exception {
     var value = new StringBuilder(kind.equals("json") ? "[" : kind.equals("text") ? "" : "\u0001");
     while (value.length() < 1_000_000) {
@@ -581,6 +583,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void watchResumesAfterMemberRestart() throws Exception {
     put("/steady", "");
     put("/steady/before", "");

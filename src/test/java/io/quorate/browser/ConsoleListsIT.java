@@ -2,11 +2,13 @@ package io.quorate.browser;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests creating and listing children, and the list of elections. */
+@Tag("campaign")
 class ConsoleListsIT extends ConsoleTestBase {
   @ParameterizedTest
   @ValueSource(strings = {"persistent", "ephemeral"})

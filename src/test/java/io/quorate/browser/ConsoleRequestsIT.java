@@ -3,11 +3,13 @@ package io.quorate.browser;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.http.HttpRequest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the console's requests to a member or a provider whose responses are stubbed. */
+@Tag("campaign")
 class ConsoleRequestsIT extends ConsoleTestBase {
   /** The stub is a partitioned member whose state is that of {@code lagging}. */
   @Test

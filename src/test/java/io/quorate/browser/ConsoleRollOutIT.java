@@ -13,10 +13,12 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests applying folders, point-in-time restores, backups and ACL editing in a real browser. */
+@Tag("campaign")
 class ConsoleRollOutIT extends ConsoleTestBase {
   private static final String PLAN = "document.querySelector('#roll-plan')?.textContent";
 

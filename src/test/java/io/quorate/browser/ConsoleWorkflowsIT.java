@@ -3,9 +3,11 @@ package io.quorate.browser;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.http.HttpRequest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests common operator tasks in the console: checking health, locks, changes and history. */
+@Tag("campaign")
 class ConsoleWorkflowsIT extends ConsoleTestBase {
   private static final int LOCK_COUNT = 60;
 

@@ -116,6 +116,7 @@ class SwaggerUiIT extends ConsoleTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void binaryValueIsDownloadedAndNotEmptiedWithoutAFile() throws Exception {
     send(request("/tour/bytes?parents=true").PUT(HttpRequest.BodyPublishers.ofString("\0\1")));
     openPage(member);
@@ -137,6 +138,7 @@ class SwaggerUiIT extends ConsoleTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void consoleLinksToFilterablePageThatLinksBack() throws Exception {
     open("#overview");
     assertThat(browser.text("document.querySelector('#api').href"))

@@ -21,6 +21,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -72,6 +73,7 @@ class CertificateCommandsTest {
   }
 
   @Test
+  @Tag("campaign")
   void cliAuthenticatesWithGeneratedCertificates() throws Exception {
     run("certificates", directory.toString(), "--member", "localhost", "--client", "web");
     var files =

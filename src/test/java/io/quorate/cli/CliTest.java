@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -360,6 +361,7 @@ public class CliTest extends CliTestBase {
   /** The command receives SIGTERM and takes 1 s to clean up. */
   @Test
   @Requires(Prerequisite.UNIX_TOOLS)
+  @Tag("campaign")
   void terminatedLockWaitsForItsCommandToExit(@TempDir Path dir) throws Exception {
     Path cleanedUp = dir.resolve("done");
     String script =
@@ -376,6 +378,7 @@ public class CliTest extends CliTestBase {
 
   @Test
   @Requires(Prerequisite.UNIX_TOOLS)
+  @Tag("campaign")
   void lostLockTerminatesProcessTree(@TempDir Path dir) throws Exception {
     Path started = dir.resolve("started");
     String script = "sleep 60 & echo $! > " + started + "; echo runs; wait";

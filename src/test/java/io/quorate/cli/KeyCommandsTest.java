@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the commands that restore, check or skip etcd keys. */
@@ -118,6 +119,7 @@ class KeyCommandsTest extends CliTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void doctorReadsMetricsWhenTheActuatorHasItsOwnPort() {
     try (WebServer dedicated = WebServer.start(WebServer.SETTINGS, "--management.server.port=0")) {
       assertThat(dedicated.http().get("/actuator/health").status()).isEqualTo(404);

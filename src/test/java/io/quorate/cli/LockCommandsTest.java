@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -176,6 +177,7 @@ class LockCommandsTest extends CliTestBase {
 
   /** Cron would mail the notice every night from all machines but one. */
   @Test
+  @Tag("campaign")
   void skippedPeriodicJobIsReportedExceptUnderCron() throws Exception {
     run("lock", "/jobs/mail", "--every=12h", "true");
     String java = System.getProperty("java.home") + "/bin/java";
@@ -266,6 +268,7 @@ class LockCommandsTest extends CliTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void commandRunsDespiteSlowSessionOpen() throws Exception {
     for (boolean firstSurvives : new boolean[] {true, false}) {
       var sessions = new AtomicInteger();

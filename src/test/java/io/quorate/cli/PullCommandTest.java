@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -170,6 +171,7 @@ class PullCommandTest extends CliTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void watchSurvivesFailedExecAndDeletedRootWithoutLocale() throws Exception {
     set("%C3%A9", "één");
     String exec = "test -e %s/ok && echo reloaded $(cat %s/*)".formatted(outside, dir);

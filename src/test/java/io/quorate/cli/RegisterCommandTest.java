@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -118,6 +119,7 @@ class RegisterCommandTest extends CliTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void sidecarDeregistersAndKillsHangingCheckOnSigterm() throws Exception {
     String check = "mkdir " + dir + "/once || { echo hanging >&2; sleep 600; }";
     try (var cli =

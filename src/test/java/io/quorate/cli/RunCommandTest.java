@@ -7,6 +7,7 @@ import io.quorate.testing.Requires;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -110,6 +111,7 @@ class RunCommandTest extends CliTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void commandThatIgnoresSigtermIsKilled() throws Exception {
     set("a", "1");
     String script = "trap '' TERM; echo ready; exec sleep 600";

@@ -34,6 +34,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -343,6 +344,7 @@ class SecretMaskingTest {
   }
 
   @Test
+  @Tag("campaign")
   void auditRecordsAndMatchedPathsAreLimited() {
     int limit = SecretMask.MAX_AUDITED_NAMES;
     var creates =

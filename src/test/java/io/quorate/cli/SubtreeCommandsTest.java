@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -254,6 +255,7 @@ class SubtreeCommandsTest extends CliTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void exportStreamsSubtreeLargerThanHeap(@TempDir Path dir) throws Exception {
     byte[] data = new byte[500_000];
     runOk("set", "/large", "");

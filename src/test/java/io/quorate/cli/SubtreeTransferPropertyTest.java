@@ -2,6 +2,7 @@ package io.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.Seeds;
 import io.quorate.cli.client.CliJson;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
@@ -51,7 +52,7 @@ class SubtreeTransferPropertyTest extends CliTestBase {
 
   static LongStream seeds() {
     long first = Long.getLong("quorate.seed", System.nanoTime());
-    long count = Long.getLong("quorate.seeds", 6);
+    long count = Long.getLong("quorate.seeds", Seeds.scaled(6));
     System.out.printf("SubtreeTransferPropertyTest: -Dquorate.seed=%d, %d seeds%n", first, count);
     return LongStream.range(first, first + count);
   }

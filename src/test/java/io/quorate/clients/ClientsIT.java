@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -34,6 +35,13 @@ import org.junit.jupiter.api.io.TempDir;
 class ClientsIT {
   private static final Path SCENARIOS = Path.of("clients/scenarios");
   private static final List<String> PLAYER_NAMES = List.of("a", "b", "c");
+  private static final List<String> BASIC_SCENARIOS =
+      List.of(
+          "caches.scenario",
+          "data.scenario",
+          "features.scenario",
+          "lock.scenario",
+          "services.scenario");
 
   @TempDir static Path directory;
   private static LocalCluster cluster;
@@ -52,13 +60,22 @@ class ClientsIT {
     cluster.close();
   }
 
+  @TestFactory
+  Stream<DynamicTest> allClientsPassBasicScenarios() throws IOException {
+    return scenarios(BASIC_SCENARIOS::contains);
+  }
+
+  @TestFactory
+  @Tag("campaign")
+  Stream<DynamicTest> allClientsPassRemainingScenarios() throws IOException {
+    return scenarios(name -> !BASIC_SCENARIOS.contains(name));
+  }
+
   /**
    * {@code -Dquorate.scenario=proxy} selects one scenario, and {@code -Dquorate.language=java} one
    * client.
    */
-  @TestFactory
-  Stream<DynamicTest> allClientsPassConformanceScenarios()
-      throws IOException, InterruptedException {
+  private static Stream<DynamicTest> scenarios(Predicate<String> includesFile) throws IOException {
     String language = System.getProperty("quorate.language", "");
     String suffix = System.getProperty("quorate.scenario", "") + ".scenario";
     List<Path> players =
@@ -72,6 +89,7 @@ class ClientsIT {
       files = entries.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
     }
     return IntStream.range(0, files.size())
+        .filter(i -> includesFile.test(String.valueOf(files.get(i).getFileName())))
         .mapToObj(
             i -> {
               Path file = files.get(i);

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -123,6 +124,7 @@ class CrashIT {
 
   /** Starts in plain text, then encrypts, and rotates the key under load in every later round. */
   @Test
+  @Tag("campaign")
   void crashDuringKeyRotationLosesNoAcknowledgedWrite(@TempDir Path dir) throws Exception {
     runCrashLoop(dir, TestKeys.create(dir));
   }
@@ -190,6 +192,7 @@ class CrashIT {
 
   /** Each entry has many operations, so a lag of a few entries already hides a lot of data. */
   @Test
+  @Tag("campaign")
   void memberIsReadyOnlyAfterLogReplay(@TempDir Path dir) throws Exception {
     Path data = dir.resolve("data");
     int port = MemberProcess.freePort();

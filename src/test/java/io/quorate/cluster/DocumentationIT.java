@@ -25,6 +25,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -84,6 +85,7 @@ class DocumentationIT {
   @ParameterizedTest
   @MethodSource("pages")
   @Requires({Prerequisite.UNIX_TOOLS, Prerequisite.CURL})
+  @Tag("campaign")
   void consoleExamplesPrintDocumentedOutput(Path page) throws Exception {
     List<Step> steps = parseSteps(readFile(page));
     var script =

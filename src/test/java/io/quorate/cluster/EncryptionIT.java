@@ -31,10 +31,12 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Searches all files of a packaged member for marked paths, keys and values. */
+@Tag("campaign")
 class EncryptionIT {
   private static final String MARKER = "top-secret";
   private static final List<String> PROTOCOLS = List.of("http", "zookeeper", "etcd");

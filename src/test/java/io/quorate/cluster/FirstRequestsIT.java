@@ -13,10 +13,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sends concurrent requests immediately after startup, when they all trigger class loading. */
+@Tag("campaign")
 class FirstRequestsIT {
   private static final int RESPONSE_TIMEOUT_MS = 90_000;
   private static final List<String> TARGETS =

@@ -81,6 +81,7 @@ class MisconfigurationIT {
 
   /** Simulates a container with a read-only file system. */
   @Test
+  @Tag("campaign")
   void memberStartsWithUnwritableTempDirectory() throws Exception {
     Path regularFile = Files.writeString(directory.resolve("tmp"), "");
     var options = Map.of("JDK_JAVA_OPTIONS", "-Djava.io.tmpdir=" + regularFile);
@@ -122,6 +123,7 @@ class MisconfigurationIT {
   }
 
   @Test
+  @Tag("campaign")
   void customConfigLocationKeepsBuiltInDefaults() throws Exception {
     Path file = Files.writeString(directory.resolve("own.yaml"), "quorate.zone: a\n");
     int[] ports = MemberProcess.freePorts(2);
@@ -151,6 +153,7 @@ class MisconfigurationIT {
 
   @Test
   @Requires(Prerequisite.UNIX_TOOLS)
+  @Tag("campaign")
   void checkpointWithoutLogIsReportedBeforeExit() throws Exception {
     Path data = Files.createDirectory(directory.resolve("data"));
     Path fixture = Path.of("src/test/resources/releases/a3920b5/data.tar.gz");

@@ -11,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -53,6 +54,7 @@ class HttpExtensionIT {
   }
 
   @Test
+  @Tag("campaign")
   void portInUseFailsWithTheServersLog() {
     int port = URI.create(QUORATE.url()).getPort();
 

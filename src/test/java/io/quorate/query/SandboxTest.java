@@ -9,6 +9,7 @@ import io.quorate.testing.CpuTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that hostile queries can neither reach beyond the tables nor exhaust the server. */
@@ -110,6 +111,7 @@ class SandboxTest {
 
   /** Without limits, these queries would run for an hour or exhaust the heap. */
   @Test
+  @Tag("campaign")
   void expensiveQueriesAreAbortedInTime() {
     var fixture = new QueryFixture();
     String large = "a".repeat(900_000);

@@ -40,6 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A member that takes its heap to be 64 MB, of which the state may use 32 MB. */
@@ -129,6 +130,7 @@ class FullHeapTest {
   }
 
   @Test
+  @Tag("campaign")
   void deletedKeysAreFreedWithoutAZnodeChange() {
     putKeys();
     submit(putZnode("/last")).join();
@@ -149,6 +151,7 @@ class FullHeapTest {
   }
 
   @Test
+  @Tag("campaign")
   void oldStateIsReleasedBeforeASnapshotLoads() throws Exception {
 
     byte[] snapshot = fillAndTakeSnapshot(0);

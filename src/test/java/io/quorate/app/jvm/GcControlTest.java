@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class GcControlTest {
@@ -22,6 +23,7 @@ class GcControlTest {
   }
 
   @Test
+  @Tag("campaign")
   void concurrentShrinkReleasesHeapWithoutFullGc() throws Exception {
     Process process =
         new ProcessBuilder(

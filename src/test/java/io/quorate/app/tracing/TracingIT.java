@@ -29,6 +29,7 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -206,6 +207,7 @@ class TracingIT {
   }
 
   @Test
+  @Tag("campaign")
   void writesSucceedWhileTheCollectorIsDown() throws Exception {
     String closed = "http://127.0.0.1:" + MemberProcess.freePort();
     try (var isolated = start("alone", "--quorate.tracing.endpoint=" + closed)) {
@@ -217,6 +219,7 @@ class TracingIT {
   }
 
   @Test
+  @Tag("campaign")
   void tracingLibrariesAreNotInitializedWithoutEndpoint() throws Exception {
     Path classes = directory.resolve("classes.log");
     Map<String, String> otelVariables = Map.of("OTEL_EXPORTER_OTLP_ENDPOINT", collector.url());

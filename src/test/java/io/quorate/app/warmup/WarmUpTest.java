@@ -30,6 +30,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.mock.env.MockEnvironment;
@@ -124,6 +125,7 @@ class WarmUpTest {
   }
 
   @Test
+  @Tag("campaign")
   void usesTlsIfThePortDoes(@TempDir Path directory) throws IOException {
     var ca = new TestCertificateAuthority("authority");
     try (var credentials =

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,6 +84,7 @@ class SubtreeReaderTest {
 
   /** Holding the file in memory would take 6 times its size. */
   @Test
+  @Tag("campaign")
   void importStreamsFileLargerThanHeap(@TempDir Path dir) throws Exception {
     Path file = dir.resolve("large.jsonl");
     String data = "x".repeat(500_000);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.Seeds;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,6 +30,7 @@ class ArchiveSimulationTest {
   }
 
   @Test
+  @Tag("campaign")
   void expiredFileWhoseDeleteLostItsResponseIsNotReportedMissing() {
     new ArchiveSimulationRunner(errorAppender, dir).run(1798704104435L, SimulationRunner.STEPS);
   }

@@ -11,6 +11,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -49,6 +50,7 @@ class CrashPointsTest {
 
   /** The member starts with a plain log, encrypts it, and rotates its key under load. */
   @Test
+  @Tag("campaign")
   void reencryptionSurvivesCrashAtEveryStep(@TempDir Path dir) {
     int steps = 0;
     for (int step = firstStep(); step < 1_000; step += STRIDE) {
@@ -74,11 +76,13 @@ class CrashPointsTest {
   }
 
   @Test
+  @Tag("campaign")
   void followerInstallingSnapshotSurvivesCrashAtEveryStep() {
     checkSnapshotInstallation(Encryption.NONE);
   }
 
   @Test
+  @Tag("campaign")
   void followerInstallingEncryptedSnapshotSurvivesCrashAtEveryStep(@TempDir Path dir) {
     checkSnapshotInstallation(TestKeys.create(dir).encryption());
   }

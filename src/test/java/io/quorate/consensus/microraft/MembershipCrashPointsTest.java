@@ -8,6 +8,7 @@ import io.quorate.consensus.microraft.Simulation.SimMember;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * committed and known to be committed. The simulation's invariants must hold, and the cluster must
  * serve writes and reads again. {@code -Dquorate.seed=N} varies the timing.
  */
+@Tag("campaign")
 class MembershipCrashPointsTest {
   private static final long SEED = Long.getLong("quorate.seed", 1);
 

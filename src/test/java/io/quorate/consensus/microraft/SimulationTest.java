@@ -48,6 +48,7 @@ class SimulationTest {
     "22508011882, the first checkpoint is loaded before it was synced",
     "22508510040, an observer passes the snapshot that it is offered"
   })
+  @Tag("campaign")
   void seedsThatFoundBugsPass(long seed, String scenario) {
     var runner = new SimulationRunner(errorAppender, dir);
 
@@ -89,6 +90,7 @@ class SimulationTest {
 
   /** Guards against a workload that stops reaching the decisions which its model checks. */
   @Test
+  @Tag("campaign")
   void keyWorkloadCoversPermittedAndDeniedWrites() {
     int permitted = 0;
     int denied = 0;

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -78,6 +79,7 @@ class SlowMemberTest extends SimulatedClusterTestBase {
   /** Some schedules pause the observer's log, or delay the Hello of its source the most. */
   @ParameterizedTest
   @ValueSource(longs = {1, 6, 9})
+  @Tag("campaign")
   void observerOnSlowLinkReceivesEachEntryOnce(long seed) {
     simulation.random.setSeed(seed);
 
@@ -178,6 +180,7 @@ class SlowMemberTest extends SimulatedClusterTestBase {
 
   @ParameterizedTest
   @ValueSource(ints = {2_000, 4_000, 7_000, 12_000, 25_000})
+  @Tag("campaign")
   void oneStreamEntersRemoteZoneAfterPartition(int partitionMs) {
     startCluster(3, 3, 64 << 20);
     simulation.runFor(25_000);

@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -162,6 +163,7 @@ class ThreeMembersTest {
   }
 
   @Test
+  @Tag("campaign")
   void wipedMemberRejoinsWithNewIncarnation() throws Exception {
     start(voterList(3));
     awaitLeader();
@@ -178,6 +180,7 @@ class ThreeMembersTest {
   }
 
   @Test
+  @Tag("campaign")
   void acknowledgedWriteSurvivesElectionWithCorruptLogTail() throws Exception {
     start(voterList(3));
     awaitLeader();
@@ -309,6 +312,7 @@ class ThreeMembersTest {
   }
 
   @Test
+  @Tag("campaign")
   void memberThatNeverStartedCanBeRemoved() throws Exception {
     start(voterList(3));
     awaitLeader();

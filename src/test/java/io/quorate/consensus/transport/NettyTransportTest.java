@@ -35,6 +35,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -127,6 +128,7 @@ class NettyTransportTest {
 
   /** Models a pause of the machine or container that both members run on. */
   @Test
+  @Tag("campaign")
   void connectionsSurviveSimultaneousPause() throws Exception {
     NettyTransport two = listen(2, 0, PeerAuthentication.NONE);
     NettyTransport one = listen(1, 0, PeerAuthentication.NONE);
@@ -192,6 +194,7 @@ class NettyTransportTest {
   }
 
   @Test
+  @Tag("campaign")
   void unresponsivePeerTimesOutAndIsLoggedOnce() throws Exception {
     ListAppender<ILoggingEvent> appender = captureLog();
     try (ServerSocket silent = new ServerSocket(0)) {
@@ -300,6 +303,7 @@ class NettyTransportTest {
   }
 
   @Test
+  @Tag("campaign")
   void malformedTlsTrafficDoesNotBlockMembers() throws Exception {
     var ca = new TestCertificateAuthority("signer");
     PeerAuthentication trusted = certificates(ca);

@@ -39,6 +39,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -366,6 +367,7 @@ class EtcdFollowerTest {
   }
 
   @Test
+  @Tag("campaign")
   void revisionThatNoWatchDeliversIsReportedAndThenCopied() throws Exception {
     follow();
     etcd.undeliverableRevision = etcd.keys().revision() + 1;

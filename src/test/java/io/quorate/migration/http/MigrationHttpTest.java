@@ -9,6 +9,7 @@ import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.testing.Waits;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +35,7 @@ class MigrationHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void followersMayBeKilledTogetherAsSoonAsPhaseIsTakingOver() throws Exception {
     try (var ensemble = new FakeEnsemble(9);
         var server = WebServer.start()) {
@@ -67,6 +69,7 @@ class MigrationHttpTest {
         "{\"from\":\",\"}",
         "{\"from\":\"zk1\",\"quorum\":\"zk1:288800\"}"
       })
+  @Tag("campaign")
   void invalidAddressIsRejectedImmediately(String source) throws Exception {
     try (var server = WebServer.start()) {
       RawHttpClient.RawResponse response =

@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -136,6 +137,7 @@ class MirrorHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void nextLeaderResumesAndLostSourceIsReported() {
     source.http().put("/znodes/app/a?parents=true", "1");
     assertThat(startMirror("/app", "/copies/app").status()).isEqualTo(202);
@@ -158,6 +160,7 @@ class MirrorHttpTest {
 
   /** The source may have acknowledged writes that never arrived, so "missing":0 would be wrong. */
   @Test
+  @Tag("campaign")
   void missingCountIsUnknownWhenSourceHasNoMajority() {
     source.http().put("/znodes/app/a?parents=true", "1");
     assertThat(startMirror("/", "/").status()).isEqualTo(202);
@@ -179,6 +182,7 @@ class MirrorHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void stoppedSourceIsNamedInTheProblem() {
     source.http().put("/znodes/app/a?parents=true", "1");
     assertThat(startMirror("/", "/").status()).isEqualTo(202);
@@ -197,6 +201,7 @@ class MirrorHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void mirrorReportsErrorAndResumes() {
     source.http().put("/znodes/app/a?parents=true", "1");
     assertThat(startMirror("/app", "/copies/app").status()).isEqualTo(202);
@@ -219,6 +224,7 @@ class MirrorHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void gapInSourceHistoryTriggersFullResync() {
     source.close();
     source =
@@ -279,6 +285,7 @@ class MirrorHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void configuredQueueIsNoContainerOnTheStandby() {
     assertThat(startMirror("/", "/").status()).isEqualTo(202);
     awaitFollowing();
@@ -298,6 +305,7 @@ class MirrorHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void sourceWithPrivateCaIsTrustedWhenConfigured(@TempDir Path directory) throws IOException {
     var ca = new TestCertificateAuthority("authority");
     TlsFiles files = ca.files(directory, ca.issue("CN=member1", Duration.ofDays(9)));

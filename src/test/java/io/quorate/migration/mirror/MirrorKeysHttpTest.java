@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
@@ -159,6 +160,7 @@ class MirrorKeysHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void leaseExpiresOnStandbyOnlyAfterPromotion() {
     startMirrorAndAwaitFollowing();
     source.replicator().setLeading(false); // so it expires no lease
@@ -178,6 +180,7 @@ class MirrorKeysHttpTest {
 
   /** Checks the standby's intermediate states: each must be a state that the source had. */
   @Test
+  @Tag("campaign")
   void transactionOnZnodesAndKeysIsMirroredAtomically() {
     source.http().put("/znodes/first", "0");
     source.http().put("/znodes/last", "0");
@@ -221,6 +224,7 @@ class MirrorKeysHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void znodeChangedAndRevertedInOneBatchHasFinalValue() {
     source.http().put("/znodes/flag", "off");
     startMirrorAndAwaitFollowing();
@@ -236,6 +240,7 @@ class MirrorKeysHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void nextLeaderRecoversFromSourceCompaction() {
     submit(source, new KeyCommand.Grant(7, 600));
     submit(source, put("leased", "1", 7));
@@ -258,6 +263,7 @@ class MirrorKeysHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void promotionReportsMissingKeyWrites() {
     startMirrorAndAwaitFollowing();
     stopLeading();
@@ -270,6 +276,7 @@ class MirrorKeysHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void promotionDuringKeyReloadReportsIncompleteKeys() {
     submit(source, put("a", "1", 0));
     startMirrorAndAwaitFollowing();
@@ -286,6 +293,7 @@ class MirrorKeysHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void bumpedRevisionExceedsLostRevisions() {
     submit(source, put("a", "1", 0));
     startMirrorAndAwaitFollowing();
@@ -300,6 +308,7 @@ class MirrorKeysHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void subtreeMirrorReportsKeysAsNotMirrored() {
     source.http().put("/znodes/app", "1");
     submit(source, put("a", "1", 0));
@@ -349,6 +358,7 @@ class MirrorKeysHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void feedClosesWhenCallerLosesOperatorRole() {
     startMirrorAndAwaitFollowing();
 
@@ -367,6 +377,7 @@ class MirrorKeysHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void mirrorIsRejectedWithExistingKeysOrEmptyPath() {
     submit(standby, put("own", "1", 0));
 

@@ -11,7 +11,8 @@ class MirrorSimulationTest {
   void standbyEqualsItsSourceUnderRandomFaults() {
     var runner = new MirrorSimulationRunner();
 
-    for (long seed = 1; seed <= Seeds.scaled(8); seed++) {
+    // Fewer than 3 seeds may not reach both branches.
+    for (long seed = 1; seed <= Math.max(3, Seeds.scaled(8)); seed++) {
       runner.run(seed, MirrorSimulationRunner.STEPS);
     }
 

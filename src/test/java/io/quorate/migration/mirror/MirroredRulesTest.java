@@ -10,6 +10,7 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import java.util.Objects;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MirroredRulesTest {
@@ -22,6 +23,7 @@ class MirroredRulesTest {
   }
 
   @Test
+  @Tag("campaign")
   void promotionCopiesTheLatestRulesAndPurges() {
     try (WebServer source = WebServer.start();
         WebServer standby = WebServer.start()) {
@@ -81,6 +83,7 @@ class MirroredRulesTest {
   }
 
   @Test
+  @Tag("campaign")
   void standbyCopiesDataBeyondAQuotaAndEnforcesItAfterPromotion() {
     try (WebServer source = WebServer.start();
         WebServer standby = WebServer.start()) {

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
@@ -94,6 +95,7 @@ class SourceChangeHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void rollbackOfTheSourceIsRemembered() {
     long lostZxid = source.member.coordinator().state().zxid() + 1;
     restartMirror(
@@ -108,6 +110,7 @@ class SourceChangeHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void mirrorOfEarlierReleaseAdoptsOnlyTheSourceThatHasItsData() {
     restartMirror(RELEASED_LEVEL, SourceChangeHttpTest::atReplacement);
     awaitProblem("cluster ID was not stored");

@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -152,6 +153,7 @@ class EnsembleFollowerTest {
 
   /** The operator supplies only the leader's address. */
   @Test
+  @Tag("campaign")
   void cutoverIsBlockedWhileUnlistedServersFormMajority() throws Exception {
     migrations.abandon().join();
     startMigration(ensemble.addresses().replaceFirst(",.*", ""));
@@ -168,6 +170,7 @@ class EnsembleFollowerTest {
    * to wait until the leader steps down.
    */
   @Test
+  @Tag("campaign")
   void cutoverFromVersion34CompletesAfterLeaderStepsDown() throws Exception {
     migrations.abandon().join();
     ensemble.omitMembership();
@@ -204,6 +207,7 @@ class EnsembleFollowerTest {
 
   /** Two servers are unreachable from the start, as if firewalled, so their state is unknown. */
   @Test
+  @Tag("campaign")
   void cutoverCompletesAfterOperatorConfirmsUnreachableServersStopped() throws Exception {
     ensemble.stop(2);
     ensemble.stop(3);
@@ -234,6 +238,7 @@ class EnsembleFollowerTest {
   }
 
   @Test
+  @Tag("campaign")
   void migrationCanRestartImmediatelyAfterAbandon() throws Exception {
     for (int i = 0; i < 5; i++) {
       migrations.abandon().join();
@@ -244,6 +249,7 @@ class EnsembleFollowerTest {
   }
 
   @Test
+  @Tag("campaign")
   void majorityIsComputedFromLatestMembership() throws Exception {
     ensemble.addServer();
     ensemble.addServer();
@@ -313,6 +319,7 @@ class EnsembleFollowerTest {
   }
 
   @Test
+  @Tag("campaign")
   void followerReportsErrorAndResumesReplication() throws Exception {
     server.replicator.failReadIndexOn("quorate-migration");
     ensemble.closeConnections();

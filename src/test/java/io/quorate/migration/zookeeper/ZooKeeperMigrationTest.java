@@ -22,6 +22,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -124,6 +125,7 @@ class ZooKeeperMigrationTest {
         "server.%d=127.0.0.1:%d:%d;%d 127.0.0.1:%1$d,localhost:%1$d,127.0.0.1:%3$d/kafka",
         "server.%d=[::1]:%d:%d;[::1]:%d [::1]:%3$d,[::1]:%1$d"
       })
+  @Tag("campaign")
   void acceptsZooKeeperAddressFormats(String line, String from) throws Exception {
     if (line.contains("[::1]")) {
       Prerequisite.IPV6.assume();

@@ -43,6 +43,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -150,6 +151,7 @@ class LargeResponsesTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("campaign")
   void pausedClientsUseLittleMemoryAndLoseNoData(Protocol protocol) throws IOException {
     var paused = new ArrayList<Responses>();
     for (int i = 0; i < 8; i++) {
@@ -166,6 +168,7 @@ class LargeResponsesTest {
   }
 
   @Test
+  @Tag("campaign")
   void webSocketWatchDeliversLargeRevisionInOneMessage() throws Exception {
     var messages = new LinkedBlockingQueue<String>();
     var listener =
@@ -202,6 +205,7 @@ class LargeResponsesTest {
   }
 
   @Test
+  @Tag("campaign")
   void stalledClientsThatRetainCompactedDataAreDisconnected() throws IOException {
     var grpc = (GrpcResponses) watch(Protocol.GRPC, WatchCreateRequest.newBuilder());
     var json = (JsonResponses) watch(Protocol.JSON, WatchCreateRequest.newBuilder());

@@ -24,6 +24,7 @@ import java.net.SocketTimeoutException;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the etcd port during a migration from etcd, and the migration's client against it. */
@@ -101,6 +102,7 @@ class TakeoverGateTest {
   }
 
   @Test
+  @Tag("campaign")
   void waitingClientIsToldToReconnect() throws IOException {
     startMigration();
     try (Socket socket = connectHttp2()) {

@@ -12,6 +12,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.data.ACL;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -99,6 +100,7 @@ class EtagConformanceTest extends WebServerTestBase {
           "POST /txn {'then':[{'add':'/recipes/counter','amount':1}]}");
 
   @Test
+  @Tag("campaign")
   void everyDescribedEtagIsChecked() {
     var described = new TreeSet<String>();
     for (var path : http().get("/v3/api-docs").json().path("paths").properties()) {

@@ -19,6 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -53,6 +54,7 @@ class FleetTest {
   }
 
   @Test
+  @Tag("campaign")
   void admittedClientsKeepTheirSessionsAndExcessClientsAreRejected() throws IOException {
     Prerequisite.LINUX.assume(); // elsewhere, only 127.0.0.1 is configured
     var fleet = new ArrayList<Client>();
@@ -180,6 +182,7 @@ class FleetTest {
   }
 
   @Test
+  @Tag("campaign")
   void streamContinuesAfterItsClientStopsSending() throws IOException {
     var connection = new Connection("127.0.0.1");
     connection.send("GET /watch?path=/lamp", "", "");

@@ -37,6 +37,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,6 +80,7 @@ class HttpsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "etcd:root"})
+  @Tag("campaign")
   void certificateOfEtcdRootTakesBackups(String operators) throws Exception {
     TlsFiles files = ca.files(directory, ca.issue("CN=member1", MONTH));
     try (ReloadingCredentials credentials = ReloadingCredentials.open(files);
@@ -167,6 +169,7 @@ class HttpsTest {
   }
 
   @Test
+  @Tag("campaign")
   void malformedTlsInputDoesNotAffectOtherClients() throws Exception {
     TlsFiles files = ca.files(directory, ca.issue("CN=member1", MONTH));
     try (ReloadingCredentials credentials = ReloadingCredentials.open(files);

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -69,6 +70,7 @@ class PathPrefixTest {
 
   @ParameterizedTest
   @CsvSource({"context", "proxy"})
+  @Tag("campaign")
   void consoleAndOpenApiAreServedUnderPrefix(String mode) {
     RawResponse swagger = send(mode, "GET", "/quorate/swagger-ui.html", "");
     String page = URI.create(swagger.header("Location")).getPath();

@@ -16,12 +16,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Fuzzes lock, group, queue, counter and barrier requests on shared paths. Every request must get a
  * response, none may wait forever, and another session's lock must stay held.
  */
+@Tag("campaign")
 class RecipeFuzzTest {
   private static final int REQUESTS = 400;
   private static final int SOCKETS = 40;

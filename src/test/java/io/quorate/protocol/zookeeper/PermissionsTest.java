@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -114,6 +115,7 @@ class PermissionsTest {
   }
 
   @Test
+  @Tag("campaign")
   void allApisAgreeForEveryAclAndPolicy() throws Exception {
     var mismatches = new ArrayList<String>();
     int number = 0;

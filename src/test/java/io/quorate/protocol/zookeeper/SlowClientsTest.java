@@ -15,6 +15,7 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests backpressure on clients that do not read their replies and events. */
@@ -40,6 +41,7 @@ class SlowClientsTest extends RawClientTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void stalledClientUsesBoundedMemory() throws Exception {
     try (RawClient stalled = openSession();
         RawClient other = openSession()) {

@@ -385,6 +385,7 @@ class ThreeMembersIT {
   }
 
   @Test
+  @Tag("campaign")
   void curatorLockAndLatchSurviveLeaderFailure() throws Exception {
     ExecutorService threads = Executors.newCachedThreadPool();
     var holders = new AtomicInteger();
@@ -446,6 +447,7 @@ class ThreeMembersIT {
   }
 
   @Test
+  @Tag("campaign")
   void thousandsOfWatchesSurviveMemberFailure() throws Exception {
     int count = 2_500;
     String padding = "p".repeat(100); // 2,500 such paths exceed one 128 KiB SetWatches

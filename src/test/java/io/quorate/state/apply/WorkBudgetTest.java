@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -85,6 +86,7 @@ class WorkBudgetTest {
   }
 
   @Test
+  @Tag("campaign")
   void repeatedQuotaRecountsExceedBudget() {
     var ops = new ArrayList<Command.Op>();
     for (int i = 0; i < 4_900; i++) {
@@ -197,6 +199,7 @@ class WorkBudgetTest {
   }
 
   @Test
+  @Tag("campaign")
   void oversizedQuotaStatsAreNotParsed() {
     String small = "count=1,bytes=2";
     assertThat(quotaStatsAfterChange(small, FormatLevel.SETTINGS_SIZE_LIMITS))
@@ -253,6 +256,7 @@ class WorkBudgetTest {
 
   /** Deleting a znode must not cost a quota lookup at each of its 480 ancestors. */
   @Test
+  @Tag("campaign")
   void recursiveDeleteUnderDeepQuotaPathFinishesInTime() {
     ZPath deep = ZPath.of("/a".repeat(480));
     State state = baseState;

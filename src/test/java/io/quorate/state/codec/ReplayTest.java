@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -77,6 +78,7 @@ class ReplayTest {
   }
 
   @Test
+  @Tag("campaign")
   void historicalTreeMatchesDigestAtEveryRetainedZxid() {
     Seeds.each(
         20,

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -118,6 +119,7 @@ class InvalidSnapshotTest {
   }
 
   @Test
+  @Tag("campaign")
   void dataBeyondLimitsIsRejected() throws IOException {
     assertRejected(
         withUser("n".repeat(Accounts.MAX_NAME_CHARS + 1), ""), "at most 1000 characters");

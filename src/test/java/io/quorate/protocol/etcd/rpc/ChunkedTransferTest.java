@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -79,6 +80,7 @@ class ChunkedTransferTest {
   }
 
   @Test
+  @Tag("campaign")
   void stalledClientIsAbortedOnlyIfRetainedCompactedDataExceedsBudget()
       throws InterruptedException {
     FakeTransport notCompacted = stalled(new Source(false, 100L * BUDGET_BYTES));

@@ -27,6 +27,7 @@ import org.apache.catalina.connector.Request;
 import org.apache.catalina.connector.Response;
 import org.apache.catalina.startup.Tomcat;
 import org.apache.catalina.valves.ValveBase;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +40,7 @@ class LimitedHttpProtocolTest {
    * A fourth address is still served, and so are the first three once they close their connections.
    */
   @Test
+  @Tag("campaign")
   void threeAddressesCannotExhaustConnections() throws IOException {
     try (var server =
         WebServer.start(WebServer.SETTINGS, "--server.tomcat.max-connections=" + MAX_CONNECTIONS)) {
@@ -96,6 +98,7 @@ class LimitedHttpProtocolTest {
 
   /** A disconnected client occupies its connection until the wait ends. */
   @Test
+  @Tag("campaign")
   void longPollIsShortenedWhileConnectionsAreScarce() throws IOException {
     try (var server =
         WebServer.start(WebServer.SETTINGS, "--server.tomcat.max-connections=" + MAX_CONNECTIONS)) {
@@ -159,6 +162,7 @@ class LimitedHttpProtocolTest {
 
   /** After a burst, Tomcat discards the requests that exceed its cache. */
   @Test
+  @Tag("campaign")
   void idleConnectionDoesNotRetainItsLastRequest() throws Exception {
     var request = new CompletableFuture<WeakReference<Object>>();
     var http = new LimitedHttpProtocol();
@@ -203,6 +207,7 @@ class LimitedHttpProtocolTest {
 
   /** Tomcat's poller still watches the connection of a resumed request, once per second. */
   @Test
+  @Tag("campaign")
   void resumedRequestOutlastsTheReadTimeout() throws Exception {
     var http = new LimitedHttpProtocol();
     http.setKeepAliveTimeout(-1);

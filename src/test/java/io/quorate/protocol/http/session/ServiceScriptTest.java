@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ class ServiceScriptTest extends WebServerTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void restartedServiceStaysListedAndKilledOneDisappears() throws IOException {
     server.member.pauseClock();
     start("web-1", "first");

@@ -22,6 +22,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Mixes writes, deletes, rule changes, trimming and purges. Every read and restore of the past must
  * equal a model that forgets nothing, or get 410, and every dry run must predict its request.
  */
+@Tag("campaign")
 class PastModelTest {
   private static final int ROUNDS = Integer.getInteger("quorate.rounds", 8);
   private static final int STEPS = 60;

@@ -46,6 +46,7 @@ import org.apache.zookeeper.data.ClientInfo;
 import org.apache.zookeeper.data.Id;
 import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -122,6 +123,7 @@ class SecureClientTest {
   }
 
   @Test
+  @Tag("campaign")
   void malformedTlsTrafficDoesNotAffectOtherClients() throws Exception {
     TlsFiles files = ca.files(directory, ca.issue("CN=member1", MONTH));
     try (ReloadingCredentials credentials = ReloadingCredentials.open(files);
@@ -159,6 +161,7 @@ class SecureClientTest {
 
   /** Clients behind one address do not use up each other's connection limit. */
   @Test
+  @Tag("campaign")
   void connectionsAreCountedByCertificate() throws Exception {
     TlsFiles files = ca.files(directory, ca.issue("CN=member1", MONTH));
     ZKClientConfig ann = tls(Optional.of(ca.issue("CN=ann", MONTH)));

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -88,6 +89,7 @@ class UnreadStreamTest {
   }
 
   @RepeatedTest(5) // Repeated because streams of one client can race and block each other.
+  @Tag("campaign")
   void unreadEventsAreLimitedToClientMemoryShare() throws Exception {
     var budget = new ClientMemoryBudget(100L * VALUE_BYTES, 10L * VALUE_BYTES);
     var sources =

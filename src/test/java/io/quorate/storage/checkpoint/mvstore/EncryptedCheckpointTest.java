@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -107,6 +108,7 @@ class EncryptedCheckpointTest {
   }
 
   @Test
+  @Tag("campaign")
   void saveThatIsTornAnywhereLeavesThePreviousCheckpoint() throws IOException {
     Path marker = directory.resolve("checkpoint.current");
     try (CheckpointStore store = open(keys.encryption())) {

@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -99,6 +100,7 @@ class MvCheckpointStoreTest extends CheckpointStoreTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void randomEditsUnderTightMemoryLimitMatchModel() {
     long seed = Long.getLong("quorate.seed", new Random().nextLong() & 0xffff_ffffL);
     System.out.println("MvCheckpointStoreTest seed " + seed + " (-Dquorate.seed=)");
@@ -217,6 +219,7 @@ class MvCheckpointStoreTest extends CheckpointStoreTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void fileSizeStaysWithinTwiceLiveBytes() {
     byte[] value = new byte[1_000];
     try (var store = open(FAST)) {
