@@ -88,7 +88,8 @@ public abstract class CliTestBase {
     var out = new ByteArrayOutputStream();
     var err = new StringWriter();
     CommandLine line =
-        Cli.commandLine(new UnsupportedOfflineCommands(), out).setErr(new PrintWriter(err, true));
+        Cli.commandLine(new UnsupportedOfflineCommands(), out, arguments)
+            .setErr(new PrintWriter(err, true));
     var allArguments = new ArrayList<>(List.of(arguments));
     allArguments.add(1, "--server=" + servers);
     int status = line.execute(allArguments.toArray(String[]::new));

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
@@ -21,38 +23,46 @@ import tools.jackson.databind.JsonNode;
 class OpenApiTest {
   private static final Path COMMITTED = Path.of("openapi", "quorate.yaml");
 
+  private static WebServer server;
+
+  @BeforeAll
+  static void start() {
+    server = WebServer.start();
+  }
+
+  @AfterAll
+  static void stop() {
+    server.close();
+  }
+
   @Test
   void committedDocumentMatchesServedDocument() throws IOException {
-    try (WebServer server = WebServer.start()) {
-      String served = server.http().get("/v3/api-docs.yaml").text();
-      if ("write".equals(System.getProperty("openapi"))) {
-        Files.createDirectories(COMMITTED.getParent());
-        Files.writeString(COMMITTED, served);
-      }
-
-      assertThat(Files.readString(COMMITTED))
-          .as("regenerate it: QUORATE_TEST_OPTIONS=-Dopenapi=write tools/test OpenApiTest")
-          .isEqualTo(served);
+    String served = server.http().get("/v3/api-docs.yaml").text();
+    if ("write".equals(System.getProperty("openapi"))) {
+      Files.createDirectories(COMMITTED.getParent());
+      Files.writeString(COMMITTED, served);
     }
+
+    assertThat(Files.readString(COMMITTED))
+        .as("regenerate it: QUORATE_TEST_OPTIONS=-Dopenapi=write tools/test OpenApiTest")
+        .isEqualTo(served);
   }
 
   @Test
   void everyOperationWithBodyHasExample() {
-    try (WebServer server = WebServer.start()) {
-      JsonNode paths = server.http().get("/v3/api-docs").json().path("paths");
-      var withoutExample = new ArrayList<String>();
-      for (var path : paths.properties()) {
-        for (var operation : path.getValue().properties()) {
-          String text = operation.getValue().toString();
-          if (text.contains("\"content\"") && !text.contains("\"example")) {
-            withoutExample.add(operation.getKey() + " " + path.getKey());
-          }
+    JsonNode paths = server.http().get("/v3/api-docs").json().path("paths");
+    var withoutExample = new ArrayList<String>();
+    for (var path : paths.properties()) {
+      for (var operation : path.getValue().properties()) {
+        String text = operation.getValue().toString();
+        if (text.contains("\"content\"") && !text.contains("\"example")) {
+          withoutExample.add(operation.getKey() + " " + path.getKey());
         }
       }
-
-      assertThat(withoutExample).isEmpty();
-      assertThat(paths.propertyNames()).contains("/znodes", "/txn", "/watch", "/locks");
     }
+
+    assertThat(withoutExample).isEmpty();
+    assertThat(paths.propertyNames()).contains("/znodes", "/txn", "/watch", "/locks");
   }
 
   /**
@@ -61,48 +71,44 @@ class OpenApiTest {
    */
   @Test
   void onlyPathsAndEssentialParametersArePrefilled() {
-    try (WebServer server = WebServer.start()) {
-      JsonNode paths = server.http().get("/v3/api-docs").json().path("paths");
-      var prefilled = new TreeSet<String>();
-      for (JsonNode path : paths) {
-        for (JsonNode operation : path) {
-          for (JsonNode parameter : operation.path("parameters")) {
-            if (Stream.of(parameter, parameter.path("schema"))
-                .anyMatch(
-                    node -> node.has("example") || node.has("examples") || node.has("default"))) {
-              prefilled.add(parameter.path("name").asString(""));
-            }
+    JsonNode paths = server.http().get("/v3/api-docs").json().path("paths");
+    var prefilled = new TreeSet<String>();
+    for (JsonNode path : paths) {
+      for (JsonNode operation : path) {
+        for (JsonNode parameter : operation.path("parameters")) {
+          if (Stream.of(parameter, parameter.path("schema"))
+              .anyMatch(
+                  node -> node.has("example") || node.has("examples") || node.has("default"))) {
+            prefilled.add(parameter.path("name").asString(""));
           }
         }
       }
-
-      assertThat(prefilled)
-          .containsExactly("duration", "format", "from", "id", "name", "path", "who");
     }
+
+    assertThat(prefilled)
+        .containsExactly("duration", "format", "from", "id", "name", "path", "who");
   }
 
   /** A generated client method has one request type and one result type. */
   @Test
   void everyOperationHasOneRequestAndOneSuccessSchema() {
-    try (WebServer server = WebServer.start()) {
-      JsonNode api = server.http().get("/v3/api-docs").json();
+    JsonNode api = server.http().get("/v3/api-docs").json();
 
-      for (JsonNode path : api.path("paths")) {
-        for (JsonNode operation : path) {
-          String id = operation.path("operationId").asString();
-          Stream<JsonNode> successes =
-              operation
-                  .path("responses")
-                  .propertyStream()
-                  .filter(each -> each.getKey().startsWith("2"))
-                  .map(Map.Entry::getValue);
-          assertThat(bodies(Stream.of(operation.path("requestBody")))).as(id).hasSizeLessThan(2);
-          assertThat(bodies(successes)).as(id).hasSizeLessThan(2);
-          assertThat(operation.path("responses").propertyNames()).as(id).contains("400", "default");
-        }
+    for (JsonNode path : api.path("paths")) {
+      for (JsonNode operation : path) {
+        String id = operation.path("operationId").asString();
+        Stream<JsonNode> successes =
+            operation
+                .path("responses")
+                .propertyStream()
+                .filter(each -> each.getKey().startsWith("2"))
+                .map(Map.Entry::getValue);
+        assertThat(bodies(Stream.of(operation.path("requestBody")))).as(id).hasSizeLessThan(2);
+        assertThat(bodies(successes)).as(id).hasSizeLessThan(2);
+        assertThat(operation.path("responses").propertyNames()).as(id).contains("400", "default");
       }
-      assertThat(api.toString()).doesNotContain("\"oneOf\"", "\"anyOf\"", "!Upgrade");
     }
+    assertThat(api.toString()).doesNotContain("\"oneOf\"", "\"anyOf\"", "!Upgrade");
   }
 
   private static List<String> bodies(Stream<JsonNode> messages) {
@@ -115,44 +121,37 @@ class OpenApiTest {
 
   @Test
   void znodesAndWatchesComeFirstAndEveryTagIsDescribed() {
-    try (WebServer server = WebServer.start()) {
-      JsonNode api = server.http().get("/v3/api-docs").json();
-      List<String> tags = api.path("tags").findValuesAsString("name");
+    JsonNode api = server.http().get("/v3/api-docs").json();
+    List<String> tags = api.path("tags").findValuesAsString("name");
 
-      assertThat(tags).startsWith("znodes", "watches");
-      assertThat(api.path("paths").propertyNames()).startsWith("/znodes");
-      for (JsonNode path : api.path("paths")) {
-        path.forEach(
-            operation ->
-                assertThat(tags).as("ApiTags").contains(operation.at("/tags/0").asString()));
-      }
+    assertThat(tags).startsWith("znodes", "watches");
+    assertThat(api.path("paths").propertyNames()).startsWith("/znodes");
+    for (JsonNode path : api.path("paths")) {
+      path.forEach(
+          operation -> assertThat(tags).as("ApiTags").contains(operation.at("/tags/0").asString()));
     }
   }
 
   @Test
   void shortUrlsRedirectToSwaggerUi() {
-    try (WebServer server = WebServer.start()) {
-      for (String path : List.of("/swagger-ui", "/swagger-ui/")) {
-        RawResponse redirect = server.http().with("X-Forwarded-Prefix", "/proxy").get(path);
+    for (String path : List.of("/swagger-ui", "/swagger-ui/")) {
+      RawResponse redirect = server.http().with("X-Forwarded-Prefix", "/proxy").get(path);
 
-        assertThat(redirect.status()).as(path).isEqualTo(302);
-        assertThat(redirect.header("Location")).isEqualTo("/proxy/swagger-ui/index.html");
-      }
+      assertThat(redirect.status()).as(path).isEqualTo(302);
+      assertThat(redirect.header("Location")).isEqualTo("/proxy/swagger-ui/index.html");
     }
   }
 
   @Test
   void swaggerUiIsServed() {
-    try (WebServer server = WebServer.start()) {
-      RawResponse redirect = server.http().get("/swagger-ui.html");
-      RawResponse page = server.http().get(redirect.header("Location"));
+    RawResponse redirect = server.http().get("/swagger-ui.html");
+    RawResponse page = server.http().get(redirect.header("Location"));
 
-      assertThat(redirect.status()).isEqualTo(302);
-      assertThat(page.status()).isEqualTo(200);
-      assertThat(page.text()).contains("Swagger UI");
-      for (String asset : List.of("swagger-ui-bundle.js", "swagger-ui.css")) {
-        assertThat(server.http().get("/swagger-ui/" + asset).status()).as(asset).isEqualTo(200);
-      }
+    assertThat(redirect.status()).isEqualTo(302);
+    assertThat(page.status()).isEqualTo(200);
+    assertThat(page.text()).contains("Swagger UI");
+    for (String asset : List.of("swagger-ui-bundle.js", "swagger-ui.css")) {
+      assertThat(server.http().get("/swagger-ui/" + asset).status()).as(asset).isEqualTo(200);
     }
   }
 }
