@@ -31,6 +31,5 @@ jobs:
         with:
           name: reports-${{ matrix.suite }}
           path: |
-            target/*-reports
             target/fault-campaign*
             target/hostile*

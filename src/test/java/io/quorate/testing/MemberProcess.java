@@ -26,6 +26,7 @@ import java.util.stream.Stream;
  */
 public final class MemberProcess implements AutoCloseable {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(240);
+  private static final String PACKAGED_JAR = "target/quorate.jar";
   private static final String JAVA =
       Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
@@ -192,7 +193,7 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   private static Path jar() {
-    Path jar = Path.of(System.getProperty("quorate.jar", "target/quorate.jar")).toAbsolutePath();
+    Path jar = Path.of(System.getProperty("quorate.jar", PACKAGED_JAR)).toAbsolutePath();
     if (!Files.isRegularFile(jar)) {
       throw new IllegalStateException(jar + " is missing: package the project first");
     }
@@ -229,9 +230,11 @@ public final class MemberProcess implements AutoCloseable {
     return program;
   }
 
-  /** The launcher script is not used without bash, or when {@code quorate.jar} is set. */
+  /**
+   * The launcher script is not used without bash, or when {@code quorate.jar} names another jar.
+   */
   private static boolean usesLauncher() {
-    return System.getProperty("quorate.jar") == null
+    return System.getProperty("quorate.jar", PACKAGED_JAR).equals(PACKAGED_JAR)
         && Prerequisite.UNIX_TOOLS.skipReason().isEmpty();
   }
 
