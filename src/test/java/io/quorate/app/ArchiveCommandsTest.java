@@ -2,7 +2,7 @@ package io.quorate.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.cli.Cli;
+import io.quorate.cli.InProcessCli;
 import io.quorate.member.Member;
 import io.quorate.server.RestoredState;
 import io.quorate.state.mvcc.KeySpace;
@@ -101,7 +101,7 @@ class ArchiveCommandsTest {
   }
 
   private static int run(String... arguments) {
-    return Cli.run(new CommandLineMain(), arguments);
+    return InProcessCli.run(new CommandLineMain(), arguments);
   }
 
   private KeySpace restoredKeys() throws Exception {

@@ -2,7 +2,7 @@ package io.quorate.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.cli.Cli;
+import io.quorate.cli.InProcessCli;
 import io.quorate.member.Member;
 import io.quorate.migration.etcd.snapshot.EtcdImport;
 import io.quorate.migration.etcd.snapshot.RecordedSnapshots;
@@ -93,7 +93,7 @@ class EtcdRestoreTest {
   }
 
   private int run(String command, Path source) {
-    return Cli.run(
+    return InProcessCli.run(
         new CommandLineMain(),
         command,
         source.toString(),
