@@ -24,28 +24,20 @@
 
   <properties>
     <java.version>21</java.version>
-    <!-- Tests that need minutes, real networks or root; the profile "campaigns" runs them. -->
-    <skippedTests>campaign</skippedTests>
+    <!-- Surefire (*Test) and Failsafe (*IT) both read the next 3 properties. The profile "campaigns" runs every test. -->
+    <excludedGroups>campaign</excludedGroups>
+    <!-- Tests also wait for I/O and timers, so 2 cores serve 4 JVMs. Each needs up to 4 GB with its members. -->
+    <forkCount>4</forkCount>
+    <!-- ZooKeeper's server, which tests compare with, reads enforceQuota when its class is loaded. -->
+    <argLine>${testJvmTuning} -Xmx2g -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED ${openJavacForTools} -Dzookeeper.enforceQuota=true -Dquorate.campaigns=${campaigns} -Dquorate.test-logs=target/test-logs</argLine>
+    <!-- C2 and a concurrent GC double the CPU time of a short test. Without C2, the code cache would default to 48 MB,
+         and filling it triggers full GCs. -->
+    <testJvmTuning>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=512m</testJvmTuning>
     <campaigns>false</campaigns>
-    <testJvmsPerCore>2</testJvmsPerCore>
-    <!-- C2 and a concurrent GC cost tests more CPU time than they save. The initial sizes avoid full GCs, and without C2
-         the code cache would default to 48 MB, whose growth triggers them too. -->
-    <testJvmOptions>${hugePages} -Xms1g -Xmx2g -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:+UseSerialGC -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</testJvmOptions>
-    <!-- Set on Linux. The default has no effect: javac rejects an empty argument. -->
-    <hugePages>-XX:-UseLargePages</hugePages>
-    <!-- Without a locale, as in a container, a JVM cannot encode the non-ASCII file names and arguments of the tests. -->
-    <testLocale>C.UTF-8</testLocale>
-    <!-- Ends a test JVM that ignores the interrupt of JUnit's timeout (junit-platform.properties); 0 for no limit. -->
-    <testJvmTimeoutSeconds>3600</testJvmTimeoutSeconds>
-    <testTimeouts>disabled_on_debug</testTimeouts>
-    <quorate.prerequisites>optional</quorate.prerequisites>
-    <!-- Set by the profile "coverage". -->
-    <coverageAgent/>
     <!-- Sources that Error Prone leaves out; campaigns check the tests, too. -->
     <uncheckedSources>src/test</uncheckedSources>
     <!-- One patch behind Spring Boot's choice: the native artifacts of the newer one do not all resolve. -->
     <netty.version>4.2.18.Final</netty.version>
-    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <springdoc.version>3.1.1</springdoc.version>
     <microraft.version>0.9</microraft.version>
     <!-- The version that the releases up to 8cef8fb in src/test/resources/releases run on. -->
@@ -393,7 +385,7 @@
       <version>${google-java-format.version}</version>
       <scope>test</scope>
     </dependency>
-    <!-- For archives in object stores. It speaks HTTP by the JDK's own client, not by one of three others. -->
+    <!-- For archives in object stores. It uses the JDK's HTTP client instead of Netty's or Apache's. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>s3</artifactId>
@@ -406,10 +398,6 @@
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache-client</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
@@ -433,10 +421,6 @@
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>apache5-client</artifactId>
         </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache-client</artifactId>
-        </exclusion>
       </exclusions>
     </dependency>
     <!-- Credentials of a profile of IAM Identity Center. -->
@@ -454,10 +438,6 @@
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>apache5-client</artifactId>
         </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache-client</artifactId>
-        </exclusion>
       </exclusions>
     </dependency>
     <dependency>
@@ -473,10 +453,6 @@
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache-client</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
@@ -507,7 +483,6 @@
     <plugins>
       <!-- Finds a JDK of 21 or newer under the usual places, even when Maven itself runs on an older one. -->
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-toolchains-plugin</artifactId>
         <version>3.2.0</version>
         <executions>
@@ -533,7 +508,6 @@
         </configuration>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
@@ -556,22 +530,15 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <release>${java.version}</release>
           <fork>true</fork>
-          <parameters>true</parameters>
-          <showWarnings>true</showWarnings>
           <compilerArgs>
-            <!-- javac is over before its own second compiler pays: a third less processor time. It has one thread, so the
-                 collector may have them all, and seldom begins. -->
+            <!-- javac exits before C2 and a concurrent GC pay off, and would start with a heap of 8 MB. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseParallelGC</arg>
-            <arg>-J${hugePages}</arg>
             <arg>-J-Xms1g</arg>
-            <arg>-J-Xmn600m</arg>
-            <arg>-J-XX:MetaspaceSize=128m</arg>
+            <!-- Error Prone requires the rest. -->
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
@@ -640,33 +607,6 @@
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
-          <!-- More test JVMs than cores, because tests also wait for I/O and timers. -->
-          <execution>
-            <id>count-test-jvms</id>
-            <phase>validate</phase>
-            <goals>
-              <goal>cpu-count</goal>
-            </goals>
-            <configuration>
-              <cpuCount>testJvmsForCores</cpuCount>
-              <factor>${testJvmsPerCore}</factor>
-            </configuration>
-          </execution>
-          <!-- At most 4: each needs up to 4 GB with its members. -DtestJvms=N overrides the result. -->
-          <execution>
-            <id>limit-test-jvms</id>
-            <phase>validate</phase>
-            <goals>
-              <goal>regex-property</goal>
-            </goals>
-            <configuration>
-              <name>testJvms</name>
-              <value>${testJvmsForCores}</value>
-              <regex>^([5-9]|\d\d+)$</regex>
-              <replacement>4</replacement>
-              <failIfNoMatch>false</failIfNoMatch>
-            </configuration>
-          </execution>
           <!-- The console uses the client that other pages use. -->
           <execution>
             <id>console-client</id>
@@ -715,58 +655,29 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <argLine>@{coverageAgent} ${testJvmOptions} ${openJavacForTools}</argLine>
-          <forkCount>${testJvms}</forkCount>
-          <!-- The same order on every machine; it ends with short tests, so that no JVM finishes long after the others. -->
+          <!-- The same order on every machine. -->
           <runOrder>alphabetical</runOrder>
-          <forkedProcessTimeoutInSeconds>${testJvmTimeoutSeconds}</forkedProcessTimeoutInSeconds>
-          <excludedGroups>${skippedTests}</excludedGroups>
+          <!-- Kills a test JVM that ignores the interrupt of JUnit's timeout (junit-platform.properties). -->
+          <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
+          <!-- Without a locale, as in a container, a JVM cannot encode non-ASCII file names and arguments. -->
           <environmentVariables>
-            <LC_ALL>${testLocale}</LC_ALL>
+            <LC_ALL>C.UTF-8</LC_ALL>
           </environmentVariables>
-          <trimStackTrace>false</trimStackTrace>
-          <systemPropertyVariables>
-            <quorate.campaigns>${campaigns}</quorate.campaigns>
-            <quorate.prerequisites>${quorate.prerequisites}</quorate.prerequisites>
-            <junit.jupiter.execution.timeout.mode>${testTimeouts}</junit.jupiter.execution.timeout.mode>
-            <!-- Apache ZooKeeper, beside which tests run, reads it when its server is loaded. -->
-            <zookeeper.enforceQuota>true</zookeeper.enforceQuota>
-          </systemPropertyVariables>
         </configuration>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <argLine>@{coverageAgent} ${testJvmOptions}</argLine>
-          <forkCount>${testJvms}</forkCount>
           <runOrder>alphabetical</runOrder>
-          <forkedProcessTimeoutInSeconds>${testJvmTimeoutSeconds}</forkedProcessTimeoutInSeconds>
-          <excludedGroups>${skippedTests}</excludedGroups>
-          <systemPropertyVariables>
-            <quorate.campaigns>${campaigns}</quorate.campaigns>
-            <quorate.prerequisites>${quorate.prerequisites}</quorate.prerequisites>
-            <junit.jupiter.execution.timeout.mode>${testTimeouts}</junit.jupiter.execution.timeout.mode>
-          </systemPropertyVariables>
+          <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
           <environmentVariables>
-            <LC_ALL>${testLocale}</LC_ALL>
+            <LC_ALL>C.UTF-8</LC_ALL>
           </environmentVariables>
-          <trimStackTrace>false</trimStackTrace>
         </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>integration-test</goal>
-              <goal>verify</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <excludes>
@@ -783,7 +694,6 @@
       <!-- A member for tests of other programs: one jar, whose libraries do not meet theirs. Before the
            next plugin, which makes the program of the same classes. -->
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
         <executions>
           <execution>
@@ -899,7 +809,6 @@
       </plugin>
       <!-- Installs quorate-embedded and quorate-server with the POMs of a release, which have none of the server's dependencies. -->
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-install-plugin</artifactId>
         <executions>
           <execution>
@@ -994,28 +903,6 @@
   </build>
 
   <profiles>
-    <!-- Page faults and TLB misses are expensive in a virtual machine. -->
-    <profile>
-      <id>huge-pages</id>
-      <activation>
-        <file>
-          <exists>/sys/kernel/mm/transparent_hugepage</exists>
-        </file>
-      </activation>
-      <properties>
-        <hugePages>-XX:+UseTransparentHugePages</hugePages>
-      </properties>
-    </profile>
-    <!-- To share tests between JVMs, Maven has to load them itself, which an older JDK cannot. -->
-    <profile>
-      <id>one-test-jvm</id>
-      <activation>
-        <jdk>(,21)</jdk>
-      </activation>
-      <properties>
-        <testJvms>1</testJvms>
-      </properties>
-    </profile>
     <!-- Spring finds the beans at build time, which saves a third of each start: see app.AotInitialization. The plugin
          compiles in Maven's own Java; where that is too old, the program finds them at each start. -->
     <profile>
@@ -1048,17 +935,16 @@
     <profile>
       <id>campaigns</id>
       <properties>
-        <skippedTests>exclusive</skippedTests>
+        <excludedGroups>exclusive</excludedGroups>
         <campaigns>true</campaigns>
         <!-- Most campaigns also start 3 members. -->
-        <testJvmsPerCore>1.5</testJvmsPerCore>
+        <forkCount>3</forkCount>
         <uncheckedSources>none</uncheckedSources>
       </properties>
       <build>
         <plugins>
           <!-- Tests that need the whole machine run after the others, one at a time. -->
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <executions>
               <execution>
@@ -1067,8 +953,7 @@
                   <goal>integration-test</goal>
                 </goals>
                 <configuration>
-                  <groups>exclusive</groups>
-                  <excludedGroups combine.self="override"/>
+                  <excludedGroups>!exclusive</excludedGroups>
                   <forkCount>1</forkCount>
                   <reportNameSuffix>exclusive</reportNameSuffix>
                 </configuration>
@@ -1094,7 +979,6 @@
                   <goal>report</goal>
                 </goals>
                 <configuration>
-                  <propertyName>coverageAgent</propertyName>
                   <includes>
                     <include>io/quorate/**</include>
                   </includes>
@@ -1106,13 +990,14 @@
         </plugins>
       </build>
     </profile>
-    <!-- For runs whose length the caller chooses, such as tools/fault-campaign: no timeouts, and no skips. -->
+    <!-- To share tests between JVMs, Maven has to load them itself, which an older JDK cannot. Overrides "campaigns". -->
     <profile>
-      <id>long-run</id>
+      <id>one-test-jvm</id>
+      <activation>
+        <jdk>(,21)</jdk>
+      </activation>
       <properties>
-        <testJvmTimeoutSeconds>0</testJvmTimeoutSeconds>
-        <testTimeouts>disabled</testTimeouts>
-        <quorate.prerequisites>required</quorate.prerequisites>
+        <forkCount>1</forkCount>
       </properties>
     </profile>
   </profiles>

@@ -32,6 +32,7 @@ jobs:
           name: reports
           path: |
             target/*-reports
+            target/test-logs
             target/fault-campaign*
             target/hostile*
 
