@@ -64,9 +64,14 @@ public interface LogConsumer {
    * Reports how urgently a durable checkpoint is needed, since the amount of uncheckpointed log is
    * limited. Called periodically; must not block.
    *
-   * @param percent 0 for no urgency, 100 when proposals start to be delayed
+   * @param percent 0 for no urgency, 100 when proposals may be delayed
    */
   default void setCheckpointUrgency(int percent) {}
+
+  /** Returns the approximate size of the data that a full checkpoint writes. Must not block. */
+  default long dataBytes() {
+    return 0;
+  }
 
   /**
    * Captures a snapshot of the state at exactly {@code index}, to be sent to a peer. The stage

@@ -264,6 +264,11 @@ final class Applier implements LogConsumer, Loop {
   }
 
   @Override
+  public long dataBytes() {
+    return checkpointer.newestBytes();
+  }
+
+  @Override
   public CompletionStage<Snapshot> snapshotAt(long index) {
     var future = new CompletableFuture<Snapshot>();
     enqueue(new Task.SnapshotAt(index, future));

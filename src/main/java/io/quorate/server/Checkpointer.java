@@ -64,6 +64,8 @@ final class Checkpointer implements AutoCloseable {
   /** Data size of the state that is being written; 0 between checkpoints. */
   private volatile long writingBytes;
 
+  private volatile long newestBytes;
+
   /** Size of the key history of the state that is being written. */
   private volatile long writingHistoryBytes;
 
@@ -126,6 +128,11 @@ final class Checkpointer implements AutoCloseable {
     synchronized (lock) {
       return storeCorrupt && pendingRequest == null && writingBytes == 0;
     }
+  }
+
+  /** Returns the data size at the last call of {@link #limitRetainedData}. Thread-safe. */
+  long newestBytes() {
+    return newestBytes;
   }
 
   /** Turns off the throttling of checkpoint writes permanently. */
@@ -207,7 +214,8 @@ final class Checkpointer implements AutoCloseable {
    */
   void limitRetainedData(State newest) {
     long writing = writingBytes;
-    long shrunkBytes = Math.max(writing, savedBytes) - dataBytes(newest);
+    newestBytes = dataBytes(newest);
+    long shrunkBytes = Math.max(writing, savedBytes) - newestBytes;
     boolean overLimit = Math.max(retainedBytes(), shrunkBytes) > maxRetainedBytes;
     retainsTooMuch = writing > 0 && overLimit;
     if (retainsTooMuch) {

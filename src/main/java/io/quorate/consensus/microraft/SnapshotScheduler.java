@@ -129,6 +129,7 @@ final class SnapshotScheduler implements DiskRaftStore.SnapshotStore {
   void tick(long nowNanos) {
     schedule.updateIdleTimer(nowNanos);
     WriteAheadLog wal = store().log();
+    schedule.scaleLimit(context.logConsumer().dataBytes(), wal.freeBytes());
     wal.reserveForCheckpoint(schedule.maxCheckpointBytes());
     backlogFullAtLastTick = isCheckpointBacklogFull();
     wal.setAppendsSuspended(

@@ -245,6 +245,7 @@ public final class ObserverLog implements ObserverFeeds.FeedLog, DiskRaftStore.S
     if (nowNanos - lastFlushNanos >= FLUSH_INTERVAL_NANOS) {
       lastFlushNanos = nowNanos;
       store.flush();
+      schedule.scaleLimit(context.logConsumer().dataBytes(), store.log().freeBytes());
       store.log().reserveForCheckpoint(schedule.maxCheckpointBytes());
       store.log().checkDiskSpace();
     }

@@ -19,7 +19,7 @@ public final class CheckpointSchedule {
   /** The number of empty entries that makes a checkpoint due. Determines the per-entry overhead. */
   public static final int ENTRIES_PER_CHECKPOINT = 200_000;
 
-  /** Limit on uncheckpointed log, in checkpoint intervals. Proposals block at this limit. */
+  /** Limit on uncheckpointed log, in checkpoint intervals. See also {@link #scaleLimit}. */
   private static final int MAX_UNCHECKPOINTED_INTERVALS = 4;
 
   /** Fraction of the limit above which each proposal is delayed and checkpoints run unthrottled. */
@@ -44,6 +44,11 @@ public final class CheckpointSchedule {
 
   private static final double MAX_THROTTLE_DELAY_NANOS = 5e8;
 
+  private static final int DATA_BYTES_PER_LOG_BYTE = 2;
+
+  /** The log and the space reserved for its checkpoint may take half of the free disk space. */
+  private static final int FREE_BYTES_PER_LOG_BYTE = 2 * (1 + MAX_WRITE_AMPLIFICATION);
+
   private static final int STAGGER_SLOTS = 4;
 
   /**
@@ -67,6 +72,7 @@ public final class CheckpointSchedule {
   private final long intervalBytes;
   private final ArrayDeque<PendingCheckpoint> pendingCheckpoints = new ArrayDeque<>();
   private long pendingBytes;
+  private long scaledLimitBytes;
   private long bytesSinceSnapshot;
   private long dueAtBytes;
   private long idleSinceNanos;
@@ -112,9 +118,23 @@ public final class CheckpointSchedule {
     }
   }
 
+  /**
+   * Raises the limit at which proposals slow down and block, for a large data set. No checkpoint
+   * completes while a compaction or a full checkpoint rewrites all data, so the log that arrives
+   * meanwhile grows with the data. The {@link #urgency} is unaffected. Called periodically.
+   */
+  public void scaleLimit(long dataBytes, long freeDiskBytes) {
+    scaledLimitBytes =
+        Math.min(dataBytes / DATA_BYTES_PER_LOG_BYTE, freeDiskBytes / FREE_BYTES_PER_LOG_BYTE);
+  }
+
+  private long limitBytes() {
+    return Math.max(maxUncheckpointedBytes(), scaledLimitBytes);
+  }
+
   /** Returns whether proposals must block until a checkpoint is durable. */
   public boolean isAtLimit() {
-    return pendingBytes + bytesSinceSnapshot >= maxUncheckpointedBytes();
+    return pendingBytes + bytesSinceSnapshot >= limitBytes();
   }
 
   /** Returns the urgency of the next durable checkpoint, from 0 to 100 %. */
@@ -130,7 +150,7 @@ public final class CheckpointSchedule {
    * down instead of stalling.
    */
   public long throttleDelayNanos(long entryBytes) {
-    double remainingFraction = 1 - usedFraction();
+    double remainingFraction = 1 - (double) uncheckpointedBytes() / limitBytes();
     return remainingFraction >= 1 - THROTTLE_THRESHOLD || remainingFraction <= 0
         ? 0
         : (long)
@@ -138,7 +158,7 @@ public final class CheckpointSchedule {
                 MAX_THROTTLE_DELAY_NANOS,
                 weightedBytes(entryBytes)
                     * THROTTLE_HORIZON_NANOS
-                    / (remainingFraction * maxUncheckpointedBytes()));
+                    / (remainingFraction * limitBytes()));
   }
 
   /** Returns the amount of log not covered by a durable checkpoint. */
@@ -179,8 +199,8 @@ public final class CheckpointSchedule {
   }
 
   /**
-   * Returns the limit on uncheckpointed log, which is also the amount retained while it may be
-   * needed for a long time.
+   * Returns the unscaled limit on uncheckpointed log, which is also the amount retained while it
+   * may be needed for a long time.
    */
   public long maxUncheckpointedBytes() {
     return MAX_UNCHECKPOINTED_INTERVALS * intervalBytes;

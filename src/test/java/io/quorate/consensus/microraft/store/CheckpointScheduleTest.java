@@ -95,6 +95,26 @@ class CheckpointScheduleTest {
   }
 
   @Test
+  void largeDataSetRaisesLimitAsFarAsDiskSpaceAllows() {
+    CheckpointSchedule schedule = schedules().getFirst();
+    schedule.onApplied(5 * TRIGGER_BYTES);
+
+    schedule.scaleLimit(20 * TRIGGER_BYTES, Long.MAX_VALUE);
+    assertThat(schedule.isAtLimit()).isFalse();
+    assertThat(schedule.throttleDelayNanos(1_000)).isZero();
+    assertThat(schedule.urgency()).isEqualTo(100);
+
+    schedule.scaleLimit(12 * TRIGGER_BYTES, Long.MAX_VALUE);
+    assertThat(schedule.throttleDelayNanos(1_000)).isPositive();
+
+    schedule.scaleLimit(10 * TRIGGER_BYTES, Long.MAX_VALUE);
+    assertThat(schedule.isAtLimit()).isTrue();
+
+    schedule.scaleLimit(20 * TRIGGER_BYTES, 40 * TRIGGER_BYTES);
+    assertThat(schedule.isAtLimit()).isTrue();
+  }
+
+  @Test
   void throttleDelayGrowsAsBacklogNearsLimit() {
     CheckpointSchedule schedule = schedules().getFirst();
     long entryBytes = TRIGGER_BYTES / 100;
