@@ -21,6 +21,11 @@ public interface CheckpointStore extends AutoCloseable {
   /** Returns the metadata of the latest durable checkpoint, or empty if there is none. */
   Optional<Meta> latest();
 
+  /** Estimates the total size of the keys and values of the latest checkpoint. */
+  default long dataBytes() {
+    return sizeBytes();
+  }
+
   /**
    * Reads all entries of one map of the latest durable checkpoint, in unsigned key order. A large
    * value goes to {@code largeEntries}, in chunks.

@@ -389,21 +389,28 @@ final class CheckpointFile implements AutoCloseable {
       BiConsumer<byte[], byte[]> entries,
       BiConsumer<byte[], Queue<byte[]>> largeEntries)
       throws IOException {
-    long count = 0;
-    var cursor = map(map).cursor(null);
-    while (cursor.hasNext()) {
-      byte[] key = cursor.next();
-      if (isFragmented(cursor.getValue())) {
-        largeEntries.accept(key, readFragments(map, key));
-      } else {
-        entries.accept(key, verifyAndStripChecksum(key, cursor.getValue()));
-      }
-      count++;
-    }
-    long expected = totals.getOrDefault(map, Totals.NONE).entries;
+    Totals total = totals.getOrDefault(map, Totals.NONE);
+    long count =
+        ParallelScan.scan(
+            map(map),
+            total.bytes,
+            ParallelScan.threadsFor(total.entries, total.bytes),
+            (key, value) -> {
+              if (isFragmented(value)) {
+                largeEntries.accept(key, readFragments(map, key));
+              } else {
+                entries.accept(key, verifyAndStripChecksum(key, value));
+              }
+            });
+    long expected = total.entries;
     if (count != expected) {
       throw new IOException("map " + map + " has " + count + " entries, expected " + expected);
     }
+  }
+
+  /** Returns the total size of the keys and values. */
+  long dataBytes() {
+    return totals.values().stream().mapToLong(t -> t.bytes - CRC_BYTES * t.entries).sum();
   }
 
   /** Checks the checksum of every entry, in constant memory. */

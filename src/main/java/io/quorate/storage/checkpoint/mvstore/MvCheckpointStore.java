@@ -138,6 +138,11 @@ public final class MvCheckpointStore implements CheckpointStore {
   }
 
   @Override
+  public synchronized long dataBytes() {
+    return marker == null ? 0 : currentFile().dataBytes();
+  }
+
+  @Override
   public synchronized void readChunked(
       String map,
       BiConsumer<byte[], byte[]> entries,
