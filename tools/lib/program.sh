@@ -19,6 +19,9 @@ fi
 
 quick=(${options[@]+"${options[@]}"} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC)
 
+# AlwaysActAsServerClassMachine selects G1 on small machines too. UseG1GC would conflict with a collector that the user sets.
+[ "$major" -gt 25 ] || options+=(-XX:+AlwaysActAsServerClassMachine) # later JDKs deprecate it
+
 is_unpacked() { [ "$app/unpacked" -nt "$jar" ]; }
 
 # The JVM takes a cache only with the options that record-classes has made it with: those above.

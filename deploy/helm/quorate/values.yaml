@@ -27,7 +27,8 @@ settings: {}
 settingsFrom: []
 # Host names that HTTP clients use in addition to the in-cluster names, for example that of a load balancer.
 allowedHosts: []
-# JVM options, such as -Xmx1g, which override the image's. By default the heap is 60 % of the memory limit.
+# JVM options, such as -Xmx1g, which override the image's. By default the heap is 60 % of the memory limit,
+# and the collector is G1 whatever the limits.
 javaOptions: ""
 
 resources:

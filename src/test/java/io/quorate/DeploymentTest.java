@@ -131,18 +131,35 @@ class DeploymentTest {
   @Requires(Prerequisite.LINUX)
   @CsvSource({"JDK_JAVA_OPTIONS, 30", "QUORATE_JAVA_OPTIONS, 30", "UNRELATED, 60"})
   void javaOptionsOverrideThoseOfTheReleaseImage(String variable, int percent) throws Exception {
+    assertThat(flagsOfTheReleaseImage(variable, "-XX:MaxRAMPercentage=30"))
+        .anyMatch(line -> line.matches(".* MaxRAMPercentage +\\= " + percent + "[.,]0+ .*"));
+  }
+
+  @ParameterizedTest
+  @Requires(Prerequisite.LINUX)
+  @CsvSource({
+    "JDK_JAVA_OPTIONS, -XX:ActiveProcessorCount=1, UseG1GC",
+    "JDK_JAVA_OPTIONS, -XX:+UseSerialGC, UseSerialGC",
+    "QUORATE_JAVA_OPTIONS, -XX:+UseZGC, UseZGC"
+  })
+  void releaseImageUsesG1UnlessACollectorIsSet(String variable, String option, String collector)
+      throws Exception {
+    assertThat(flagsOfTheReleaseImage(variable, option))
+        .anyMatch(line -> line.matches(".* " + collector + " += true .*"));
+  }
+
+  private static List<String> flagsOfTheReleaseImage(String variable, String option)
+      throws IOException {
     var launcher = new ProcessBuilder("sh", "deploy/image/quorate").redirectErrorStream(true);
     Map<String, String> variables = launcher.environment();
     variables.keySet().removeIf(name -> name.endsWith("JAVA_OPTIONS"));
     variables.put("PATH", System.getProperty("java.home") + "/bin:" + System.getenv("PATH"));
     // The JVM prints its flags and exits. The class name keeps JDK 21 from opening the image's jar.
     variables.put("JAVA_TOOL_OPTIONS", "-XX:+IgnoreUnrecognizedVMOptions -XX:+PrintFlagsFinal");
-    variables.put(variable, "-XX:MaxRAMPercentage=30");
+    variables.put(variable, option);
     variables.merge(
         "QUORATE_JAVA_OPTIONS", "-version Main", (existing, added) -> existing + " " + added);
-
-    assertThat(launcher.start().inputReader().lines())
-        .anyMatch(line -> line.matches(".* MaxRAMPercentage +\\= " + percent + "[.,]0+ .*"));
+    return launcher.start().inputReader().lines().toList();
   }
 
   /** Options on Java's command line would override {@code JDK_JAVA_OPTIONS}. */

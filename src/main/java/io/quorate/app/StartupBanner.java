@@ -1,5 +1,6 @@
 package io.quorate.app;
 
+import io.quorate.app.jvm.CollectorCheck;
 import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.zookeeper.ZooKeeperPort;
 import io.quorate.server.Coordinator;
@@ -48,6 +49,7 @@ final class StartupBanner {
 
   @EventListener(ApplicationReadyEvent.class)
   void announce() {
+    CollectorCheck.logWarning();
     String port = environment.getRequiredProperty("local.server.port");
     LOG.info(
         "Quorate {} member {} is open on {}: url={}://localhost:{}, swaggerUi=/swagger-ui.html,"
