@@ -69,17 +69,28 @@ final class IncomingConnection extends ByteToMessageDecoder {
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
+    awaitHandshake(context, HANDSHAKE_TIMEOUT_MILLIS);
+    context.fireChannelActive();
+  }
+
+  /**
+   * Counts down in steps, so that the peer is not charged for time in which this event loop was
+   * blocked, as by a log replay or a snapshot load.
+   */
+  private void awaitHandshake(ChannelHandlerContext context, long remainingMs) {
+    if (context.isRemoved() || !context.channel().isActive()) {
+      return;
+    }
+    if (remainingMs <= 0) {
+      reject(context, "authentication timed out");
+      return;
+    }
     context
         .executor()
         .schedule(
-            () -> {
-              if (!context.isRemoved() && context.channel().isActive()) {
-                reject(context, "authentication timed out");
-              }
-            },
-            HANDSHAKE_TIMEOUT_MILLIS,
+            () -> awaitHandshake(context, remainingMs - HEARTBEAT_INTERVAL_MILLIS),
+            HEARTBEAT_INTERVAL_MILLIS,
             TimeUnit.MILLISECONDS);
-    context.fireChannelActive();
   }
 
   @Override
