@@ -7,7 +7,6 @@ import io.quorate.migration.etcd.snapshot.EtcdSnapshot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -16,9 +15,6 @@ import picocli.CommandLine.ParameterException;
 
 /** {@code export --etcd}: the options, as a picocli mixin, and their implementation. */
 final class EtcdExportOptions {
-  /** The member writes the whole file before it responds. */
-  private static final Duration TIMEOUT = Duration.ofMinutes(10);
-
   private static final String UNFREEZE = "\"quorate migrate --abandon\" makes it writable again";
 
   @Option(
@@ -74,7 +70,8 @@ final class EtcdExportOptions {
     }
     CliClient.Response response =
         command.client().stream(
-            Request.of(shouldFreeze ? "POST" : "GET", "/export?format=etcd").readTimeout(TIMEOUT));
+            Request.of(shouldFreeze ? "POST" : "GET", "/export?format=etcd")
+                .readTimeout(FileDownload.TIMEOUT));
     try {
       List<String> users = download.save(response, command.printer(), EtcdSnapshot::verifyExport);
       report(command, target, response, users);

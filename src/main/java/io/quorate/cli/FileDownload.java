@@ -14,12 +14,16 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 
 /**
  * Downloads a backup or an export into a file that only its owner can access. An existing file is
  * replaced only after the download is on disk and verified.
  */
 final class FileDownload {
+  /** The member writes the whole file before it responds. */
+  static final Duration TIMEOUT = Duration.ofMinutes(30);
+
   private static final int BUFFER_BYTES = 1 << 20;
 
   private final Path file;

@@ -128,7 +128,8 @@ final class OperatorCommands {
       Path file = ProcessArguments.path(location);
       var download = new FileDownload(file);
       try {
-        CliClient.Response response = client().stream(Request.of("GET", "/backup"));
+        CliClient.Response response =
+            client().stream(Request.of("GET", "/backup").readTimeout(FileDownload.TIMEOUT));
         BackupSummary summary =
             download.save(
                 response,

@@ -3,6 +3,8 @@ package io.quorate.consensus.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.microraft.model.impl.log.DefaultRaftGroupMembersViewOrBuilder;
+import io.quorate.consensus.microraft.frame.PeerEndpoint;
+import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.frame.SnapshotMetadata;
 import io.quorate.consensus.microraft.node.RaftAssertions;
 import io.quorate.consensus.microraft.node.TestContext;
@@ -13,6 +15,7 @@ import io.quorate.consensus.wal.LogMetrics;
 import io.quorate.consensus.wal.WriteAheadLog;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -72,6 +75,55 @@ class SnapshotSchedulerTest {
 
     assertThat(outgoing.has(7)).isFalse();
     assertThat(disk.list()).isEmpty();
+  }
+
+  @Test
+  void largeSnapshotPinsTheLogWhileThePeerLoadsIt() {
+    int bytes = 10_000_000;
+    var background = new ArrayDeque<Runnable>();
+    var outgoing = new OutgoingSnapshots(disk, context.thread, background::add, (to, frame) -> {});
+    var peer = new PeerEndpoint(2, 1, "127.0.0.1:1");
+    var meta =
+        new SnapshotMetadata(1, new DefaultRaftGroupMembersViewOrBuilder().setLogIndex(0).build());
+    outgoing.create(7, meta, new ZeroesConsumer(bytes));
+    background.remove().run();
+    outgoing.offer(peer, 7, new PeerFrame.SnapshotAck(7, bytes));
+    for (int offset = 0; offset <= bytes; offset += bytes / 10) {
+      outgoing.onAck(peer, new PeerFrame.SnapshotAck(7, offset));
+    }
+    long idleNanos = context.nanoTime() + OutgoingSnapshots.IDLE_TIMEOUT_NANOS;
+
+    outgoing.tick(idleNanos + 999_000_000);
+    assertThat(outgoing.isServing()).isTrue();
+    outgoing.tick(idleNanos + 1_000_000_000);
+
+    assertThat(outgoing.isServing()).isFalse();
+    assertThat(disk.list()).as("files before the background task").hasSize(1);
+    background.remove().run();
+    assertThat(disk.list()).isEmpty();
+  }
+
+  private static final class ZeroesConsumer extends RecordingLogConsumer {
+    private final int bytes;
+
+    ZeroesConsumer(int bytes) {
+      super(new Checkpoint());
+      this.bytes = bytes;
+    }
+
+    @Override
+    public CompletionStage<Snapshot> snapshotAt(long index) {
+      return CompletableFuture.completedFuture(
+          new Snapshot() {
+            @Override
+            public void writeTo(OutputStream out) throws IOException {
+              out.write(new byte[bytes]);
+            }
+
+            @Override
+            public void close() {}
+          });
+    }
   }
 
   /** Fails partway through writing its snapshot, as on a full disk. */

@@ -46,6 +46,12 @@ public final class OutgoingSnapshots {
   /** Time without progress after which a peer no longer pins a snapshot or the log. */
   public static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  /**
+   * A peer is silent while it syncs and loads a snapshot. The log stays pinned for as long as that
+   * takes at 10 MB/s; otherwise the peer would need the next snapshot after each load.
+   */
+  private static final long LOAD_NANOS_PER_BYTE = 100;
+
   private final Disk disk;
   private final RaftExecutor raftExecutor;
   private final Executor background;
@@ -62,6 +68,7 @@ public final class OutgoingSnapshots {
     boolean ready;
     long totalBytes;
     long lastUsedNanos;
+    boolean sentCompletely;
     Disk.@Nullable DiskFile file;
 
     SnapshotFile(long index, SnapshotMetadata meta, String name, @Nullable EncryptionKey key) {
@@ -69,6 +76,10 @@ public final class OutgoingSnapshots {
       this.index = index;
       this.meta = meta;
       this.name = name;
+    }
+
+    long idleTimeoutNanos() {
+      return IDLE_TIMEOUT_NANOS + (sentCompletely ? totalBytes * LOAD_NANOS_PER_BYTE : 0);
     }
   }
 
@@ -209,16 +220,18 @@ public final class OutgoingSnapshots {
     transfers.clear();
     SnapshotFile snapshotFile = currentSnapshot;
     currentSnapshot = null;
-    if (snapshotFile == null) {
-      return;
+    if (snapshotFile != null && snapshotFile.file != null) {
+      // Freeing gigabytes can take a file system longer than the election timeout.
+      background.execute(() -> delete(snapshotFile));
     }
+  }
+
+  private void delete(SnapshotFile snapshotFile) {
     try {
       if (snapshotFile.file != null) {
         snapshotFile.file.close();
       }
-      if (snapshotFile.ready) {
-        disk.delete(snapshotFile.name);
-      }
+      disk.delete(snapshotFile.name);
     } catch (IOException e) {
       LOG.warn(
           "Failed to delete an outgoing snapshot: file={}", disk.describe(snapshotFile.name), e);
@@ -272,6 +285,7 @@ public final class OutgoingSnapshots {
             new PeerFrame.SnapshotData(
                 snapshotFile.index, snapshotFile.totalBytes, transfer.sentBytes, chunk));
         transfer.sentBytes += size;
+        snapshotFile.sentCompletely |= transfer.sentBytes == snapshotFile.totalBytes;
       }
     } catch (IOException e) {
       LOG.warn("Failed to read an outgoing snapshot: index={}", snapshotFile.index, e);
@@ -337,7 +351,7 @@ public final class OutgoingSnapshots {
     if (snapshotFile != null
         && snapshotFile.ready
         && transfers.isEmpty()
-        && nowNanos - snapshotFile.lastUsedNanos >= IDLE_TIMEOUT_NANOS) {
+        && nowNanos - snapshotFile.lastUsedNanos >= snapshotFile.idleTimeoutNanos()) {
       discard();
     }
     for (Map.Entry<PeerEndpoint, Transfer> entry : transfers.entrySet()) {
