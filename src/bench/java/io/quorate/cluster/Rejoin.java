@@ -11,7 +11,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -197,16 +196,8 @@ final class Rejoin {
   private double awaitVoter(long restartNanos) throws InterruptedException {
     while (System.nanoTime() - restartNanos < TimeUnit.SECONDS.toNanos(REJOIN_TIMEOUT_SECONDS)) {
       try {
-        int leader = cluster.leader();
-        Matcher row = MEMBER_STATUS.matcher(cluster.send(leader, "GET", "/cluster", "").body());
-        while (row.find()) {
-          boolean caughtUp =
-              row.group(2).equals("follower") && Integer.parseInt(row.group(3)) < 100;
-          if (Integer.parseInt(row.group(1)) == rejoiningId
-              && caughtUp
-              && row.group(4).equals("ok")) {
-            return (System.nanoTime() - restartNanos) / 1e9;
-          }
+        if (isCaughtUpVoter(cluster, rejoiningId)) {
+          return (System.nanoTime() - restartNanos) / 1e9;
         }
       } catch (IOException e) {
         // Retry.
@@ -218,6 +209,19 @@ final class Rejoin {
             + REJOIN_TIMEOUT_SECONDS
             + " s:\n"
             + cluster.member(rejoiningId).output());
+  }
+
+  static boolean isCaughtUpVoter(LocalCluster cluster, int id)
+      throws IOException, InterruptedException {
+    return MEMBER_STATUS
+        .matcher(cluster.send(cluster.leader(), "GET", "/cluster", "").body())
+        .results()
+        .anyMatch(
+            row ->
+                Integer.parseInt(row.group(1)) == id
+                    && row.group(2).equals("follower")
+                    && Integer.parseInt(row.group(3)) < 100
+                    && row.group(4).equals("ok"));
   }
 
   private int currentSecond() {
@@ -266,7 +270,7 @@ final class Rejoin {
         .orElse(0);
   }
 
-  private static void delete(Path dir) throws IOException {
+  static void delete(Path dir) throws IOException {
     try (Stream<Path> files = Files.walk(dir)) {
       files.sorted(Comparator.reverseOrder()).forEach(file -> file.toFile().delete());
     }
