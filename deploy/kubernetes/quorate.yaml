@@ -84,7 +84,7 @@ spec:
           lifecycle:
             preStop: # a rolling update may delete this pod although another one is down
               httpGet: {path: /cluster/safe-to-stop, port: http}
-          startupProbe: # replaying a large log takes time
+          startupProbe: # succeeds while the member still loads its data; readiness waits for that
             httpGet: {path: /actuator/health/liveness, port: http}
             periodSeconds: 2
             failureThreshold: 300

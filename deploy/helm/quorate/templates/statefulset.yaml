@@ -152,7 +152,7 @@ spec:
           lifecycle:
             preStop: # a rolling update may delete this pod although another one is down
               httpGet: {path: /cluster/safe-to-stop, port: http, scheme: {{ include "quorate.scheme" . }}}
-          startupProbe: # replaying a large log takes time
+          startupProbe: # succeeds while the member still loads its data; readiness waits for that
             httpGet: {path: /actuator/health/liveness, port: http, scheme: {{ include "quorate.scheme" . }}}
             periodSeconds: 2
             failureThreshold: 300

@@ -4,11 +4,18 @@ import io.quorate.config.ConfigValues;
 import io.quorate.config.MemberConfiguration;
 import java.nio.file.Files;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ApplicationArguments;
+import org.springframework.boot.ApplicationRunner;
+import org.springframework.boot.SpringApplication;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.boot.context.event.ApplicationFailedEvent;
 import org.springframework.boot.context.event.SpringApplicationEvent;
@@ -17,14 +24,19 @@ import org.springframework.context.ApplicationListener;
 /**
  * Starts the member as soon as Spring has resolved the configuration. Spring creates the web server
  * concurrently, so leader election and ZooKeeper clients do not wait for HTTP.
+ *
+ * <p>Spring does not wait for the checkpoint either: HTTP may open first, and reports the progress.
+ * Only the {@code ApplicationReadyEvent} follows the load.
  */
-final class EarlyMemberStarter implements ApplicationListener<SpringApplicationEvent> {
+final class EarlyMemberStarter
+    implements ApplicationListener<SpringApplicationEvent>, ApplicationRunner {
   private static final long MAX_HEAD_START_MS = 2_000;
 
   /** Time to serve the first requests of clients that were waiting for the port to open. */
   private static final long FIRST_REQUESTS_MS = 300;
 
   private final Map<String, String> environment;
+  private final CompletableFuture<RunningMember> opened = new CompletableFuture<>();
   private @Nullable FutureTask<RunningMember> startup;
 
   /** Whether the data directory had a write-ahead log. If not, no clients are waiting. */
@@ -63,6 +75,20 @@ final class EarlyMemberStarter implements ApplicationListener<SpringApplicationE
   }
 
   private RunningMember start(ConfigValues values) {
+    RunningMember member;
+    try {
+      member = open(values);
+    } catch (RuntimeException | Error e) {
+      opened.completeExceptionally(e);
+      throw e;
+    }
+    opened.complete(member);
+    // StartupBanner signals that HTTP is up.
+    member.start().member().server().sessions().deferExpiryUntilHttpOpens();
+    return member;
+  }
+
+  private RunningMember open(ConfigValues values) {
     MemberConfiguration configuration = MemberConfiguration.from(values);
     EtcdSettingsGuard.checkEnvironment(
         environment,
@@ -70,13 +96,7 @@ final class EarlyMemberStarter implements ApplicationListener<SpringApplicationE
         configuration.tls().files().isPresent());
     ForeignDataDirectory.reject(configuration.dataDir());
     isRestart = Files.exists(configuration.dataDir().resolve("log"));
-    var member = new RunningMember(configuration);
-    member
-        .member()
-        .server()
-        .sessions()
-        .deferExpiryUntilHttpOpens(); // StartupBanner signals that HTTP is up
-    return member;
+    return new RunningMember(configuration);
   }
 
   /**
@@ -90,20 +110,34 @@ final class EarlyMemberStarter implements ApplicationListener<SpringApplicationE
         TimeUnit.MILLISECONDS.sleep(FIRST_REQUESTS_MS);
       }
     } catch (TimeoutException | ExecutionException ignored) {
-      // A long log replay continues while the web server starts. await() reports any failure.
+      // A long load continues while the web server starts. run() reports any failure.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Waits for the member to start, and rethrows its startup failure, if any. */
+  /** Returns the member, which may still be loading, or rethrows its startup failure. */
   RunningMember await() {
-    if (startup == null) {
-      throw new IllegalStateException(
-          "member startup has not begun: the configuration is not loaded yet");
-    }
+    return await(startup().isDone() ? startup() : opened);
+  }
+
+  /** Delays the {@code ApplicationReadyEvent} until the member has started. */
+  @Override
+  public void run(ApplicationArguments arguments) {
     try {
-      return startup.get();
+      await(startup());
+    } catch (CancellationException shutDown) {
+      throw new SpringApplication.AbandonedRunException();
+    }
+  }
+
+  private Future<RunningMember> startup() {
+    return Objects.requireNonNull(startup, "the configuration is not loaded yet");
+  }
+
+  private static RunningMember await(Future<RunningMember> member) {
+    try {
+      return member.get();
     } catch (ExecutionException e) {
       if (e.getCause() instanceof RuntimeException cause) {
         throw cause;
@@ -119,7 +153,7 @@ final class EarlyMemberStarter implements ApplicationListener<SpringApplicationE
   private void close() {
     if (startup != null) {
       try {
-        startup.get().close();
+        opened.get().close();
       } catch (ExecutionException reported) {
         // The member's own failure is what made Spring fail.
       } catch (InterruptedException e) {

@@ -59,6 +59,8 @@ public class Quorate {
         new AotInitialization());
     try {
       application.run(args);
+    } catch (SpringApplication.AbandonedRunException stoppedWhileLoading) {
+      // The shutdown hook ends the process.
     } catch (Throwable failure) {
       // Spring would report a different failure and exit with status 1.
       Watchdog.haltIfOutOfMemory(failure);
@@ -69,7 +71,8 @@ public class Quorate {
   static void runTraining(String directory, long seconds) {
     var trainingRun = new TrainingRun(Path.of(directory));
     start(trainingRun.arguments(), Map.of());
-    trainingRun.runWorkload(seconds, values -> new RunningMember(MemberConfiguration.from(values)));
+    trainingRun.runWorkload(
+        seconds, values -> new RunningMember(MemberConfiguration.from(values)).start());
   }
 
   private static SpringApplication application() {

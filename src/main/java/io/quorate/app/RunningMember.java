@@ -69,6 +69,8 @@ final class RunningMember implements AutoCloseable {
   private final KeyRotation keyRotation;
 
   /**
+   * Opens the data directory. The member has no state until {@link #start}.
+   *
    * @throws StartupException if the data directory, a file or a port is unusable
    */
   RunningMember(MemberConfiguration configuration) {
@@ -98,12 +100,25 @@ final class RunningMember implements AutoCloseable {
             configuration.cluster().finalization(),
             !MicroRaftReplicator.hasTerm(configuration.dataDir()));
     archive = new MemberArchive(configuration, member.replicator(), encryption);
-    archive.attachTo(member.server());
     keyRotation =
         new KeyRotation(encryption, configuration.dataDir(), member, auditWriter, archive.status());
+  }
+
+  /**
+   * Loads the checkpoint, joins the cluster and opens the ZooKeeper port.
+   *
+   * @throws StartupException if the checkpoint or the port is unusable
+   */
+  RunningMember start() {
     try {
+      member.load();
+      archive.attachTo(member.server());
       member.start();
       keyRotation.start();
+      return this;
+    } catch (CorruptCheckpointException e) {
+      close();
+      throw corruptData(e);
     } catch (UncheckedIOException e) {
       close();
       throw new StartupException(
@@ -113,6 +128,13 @@ final class RunningMember implements AutoCloseable {
               + " disable).",
           e);
     }
+  }
+
+  private StartupException corruptData(CorruptCheckpointException cause) {
+    return new StartupException(
+        "The data in %s is corrupt. %s".formatted(configuration.dataDir(), cause.getMessage()),
+        CheckpointUnreadableException.REBUILD,
+        cause);
   }
 
   private static Encryption loadKeys(EncryptionConfiguration settings) {
@@ -177,7 +199,7 @@ final class RunningMember implements AutoCloseable {
                   null);
             });
     try {
-      return Member.open(
+      return Member.openUnloaded(
           new Member.Options(
               consensusConfig(configuration),
               bootstrapSettings,
@@ -207,10 +229,7 @@ final class RunningMember implements AutoCloseable {
               .formatted(System.getProperty("user.name")),
           e);
     } catch (CorruptCheckpointException e) {
-      throw new StartupException(
-          "The data in %s is corrupt. %s".formatted(configuration.dataDir(), e.getMessage()),
-          CheckpointUnreadableException.REBUILD,
-          e);
+      throw corruptData(e);
     } catch (ReplicatorStartupException | CorruptLogException e) {
       throw new StartupException(String.valueOf(e.getMessage()), null, e);
     } catch (IOException e) {

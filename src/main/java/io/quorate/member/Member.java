@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Assembles one cluster member: the replicated log, the checkpoint store, the server (tree and
@@ -34,6 +35,7 @@ public final class Member implements AutoCloseable {
   private final CheckpointStore store;
   private final QuorateServer server;
   private final ZooKeeperPort zooKeeperPort;
+  private final CompletableFuture<Boolean> loaded = new CompletableFuture<>();
 
   /**
    * Configuration of a member.
@@ -67,11 +69,10 @@ public final class Member implements AutoCloseable {
     this.replicator = replicator;
     this.store = store;
     ConsensusConfig consensus = options.consensus();
-    RestoredState restored = RestoredState.load(store);
-    options.clock().initializeFromLog(restored.state().timeMs());
+    options.clock().initializeFromLog(RestoredState.logTimeMs(store));
     var divergenceMarker = new DivergenceMarker(consensus.dataDir());
     server =
-        new QuorateServer(
+        QuorateServer.unloaded(
             new QuorateServer.Options(
                 consensus.id(),
                 BootCounter.next(consensus.dataDir(), options.clock().wallMs()),
@@ -85,7 +86,7 @@ public final class Member implements AutoCloseable {
                 consensus.fatalHandler()),
             replicator,
             store,
-            restored);
+            loaded);
     server.coordinator().setAuditLog(options.audit());
     server.setZones(options.zone(), options.leaderZones());
     server.cluster().persistReportsIn(consensus.dataDir());
@@ -120,6 +121,19 @@ public final class Member implements AutoCloseable {
    */
   public static Member open(Options options, Encryption encryption)
       throws IOException, CorruptCheckpointException {
+    Member member = openUnloaded(options, encryption);
+    try {
+      member.load();
+      return member;
+    } catch (CorruptCheckpointException | RuntimeException e) {
+      member.close();
+      throw e;
+    }
+  }
+
+  /** Like {@link #open(Options, Encryption)}, but leaves the slow part to {@link #load}. */
+  public static Member openUnloaded(Options options, Encryption encryption)
+      throws IOException, CorruptCheckpointException {
     DataDirectoryKeys.requireKeys(options.consensus().dataDir(), encryption);
     Replicator replicator = MicroRaftReplicator.open(options.consensus(), encryption);
     CheckpointStore store = null;
@@ -143,6 +157,16 @@ public final class Member implements AutoCloseable {
   static CheckpointStore openStore(Path dataDir, Encryption encryption) {
     return MvCheckpointStore.open(
         dataDir.resolve("checkpoint"), MvCheckpointStore.Limits.DEFAULT, encryption);
+  }
+
+  /** Loads the checkpoint, between {@link #openUnloaded} and {@link #start}. */
+  public void load() throws CorruptCheckpointException {
+    try {
+      server.load(store);
+    } catch (CorruptCheckpointException | RuntimeException | Error e) {
+      loaded.completeExceptionally(e);
+      throw e;
+    }
   }
 
   /**

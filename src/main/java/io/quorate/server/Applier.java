@@ -70,7 +70,6 @@ final class Applier implements LogConsumer, Loop {
   private final Batcher batcher;
   private final Checkpointer checkpointer;
   private final HeapBudget heapBudget;
-  private final RestorePoint restorePoint;
   private final ChangeListener listener;
   private final ServerMetrics metrics;
   private final Consumer<Throwable> fatalErrorHandler;
@@ -90,6 +89,9 @@ final class Applier implements LogConsumer, Loop {
 
   /** Set before {@link #start}. */
   private AppliedEntryListener entryListener = AppliedEntryListener.NONE;
+
+  /** Set before {@link #start}. */
+  private RestorePoint restorePoint;
 
   // Confined to the applier thread.
   private State state;
@@ -180,21 +182,26 @@ final class Applier implements LogConsumer, Loop {
     this.batcher = batcher;
     this.checkpointer = checkpointer;
     this.heapBudget = heapBudget;
-    this.restorePoint = restorePoint;
     this.listener = listener;
     this.metrics = metrics;
     this.fatalErrorHandler = fatalErrorHandler;
     this.divergenceHandler = divergenceHandler;
     this.leaderRpcHandler = leaderRpcHandler;
-    this.state = published.state();
-    this.publishedHistory = state.history();
-    this.publishedPolicies = state.policies();
-    this.publishedKeys = state.keys();
-    this.treeReplacements = state.treeReplacements();
     this.environment = environment;
     this.clock = clock;
-    this.logTimeMs = state.timeMs();
     this.nextWarningNanos = environment.nanoTime();
+    restore(published.state(), restorePoint);
+  }
+
+  /** Sets the state to which the log is applied. Call it before {@link #start}. */
+  final void restore(State restored, RestorePoint point) {
+    restorePoint = point;
+    state = restored;
+    publishedHistory = restored.history();
+    publishedPolicies = restored.policies();
+    publishedKeys = restored.keys();
+    treeReplacements = restored.treeReplacements();
+    logTimeMs = restored.timeMs();
   }
 
   void setEntryListener(AppliedEntryListener entryListener) {

@@ -107,6 +107,11 @@ final class Checkpointer implements AutoCloseable {
     executor = environment.newScheduler("quorate-checkpoint");
     this.store = store;
     this.metrics = metrics;
+    restore(restored);
+  }
+
+  /** Sets the state that the store holds. Must be called before the first checkpoint request. */
+  void restore(RestoredState restored) {
     if (restored.incremental()) {
       saved = Baseline.of(restored.state());
       savedBytes = dataBytes(restored.state());

@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point for the reads and writes of every protocol. Has a write's values validated by the
@@ -57,6 +58,7 @@ public final class Coordinator {
   private volatile Runnable submitListener = () -> {};
 
   private volatile boolean caughtUp;
+  private volatile @Nullable LoadProgress loadProgress;
 
   Coordinator(
       Environment environment,
@@ -435,6 +437,15 @@ public final class Coordinator {
    */
   public CompletableFuture<State> whenZxid(long zxid) {
     return published.whenZxid(zxid);
+  }
+
+  /** Present until this member has loaded its checkpoint; {@link #state} blocks meanwhile. */
+  public Optional<LoadProgress> loadProgress() {
+    return Optional.ofNullable(loadProgress);
+  }
+
+  void setLoadProgress(@Nullable LoadProgress progress) {
+    loadProgress = progress;
   }
 
   /**

@@ -28,6 +28,7 @@ import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.apply.StateMachine;
+import io.quorate.state.codec.CorruptCheckpointException;
 import io.quorate.state.history.HistoryEntry;
 import io.quorate.state.mvcc.RevisionRetention;
 import io.quorate.storage.checkpoint.CheckpointStore;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -220,6 +222,20 @@ public final class QuorateServer implements AutoCloseable {
   }
 
   /**
+   * Creates a server without a state, so that its users can be set up during {@link #load}. Readers
+   * of the state wait until then.
+   *
+   * @param startup if it fails, so do those readers
+   */
+  public static QuorateServer unloaded(
+      Options options, Replicator replicator, CheckpointStore store, CompletionStage<?> startup) {
+    var server = new QuorateServer(options, replicator, store, RestoredState.empty());
+    server.published.release(startup);
+    server.coordinator.setLoadProgress(new LoadProgress(options.clock()));
+    return server;
+  }
+
+  /**
    * Schedules the batcher's linger check on the applier thread, which also delivers its results.
    */
   private void scheduleOnApplier(long delayNanos, Runnable task) {
@@ -294,12 +310,48 @@ public final class QuorateServer implements AutoCloseable {
     }
   }
 
-  public void start() {
+  /**
+   * Loads the checkpoint into an {@link #unloaded} server. Call it before {@link #start}.
+   *
+   * @throws CancellationException if the server is closed meanwhile
+   */
+  public synchronized void load(CheckpointStore store) throws CorruptCheckpointException {
+    requireOpen();
+    LoadProgress progress = coordinator.loadProgress().orElseThrow();
+    progress.onStart(store.dataBytes());
+    RestoredState restored =
+        RestoredState.load(
+            store,
+            bytes -> {
+              requireOpen();
+              progress.onRead(bytes);
+            });
+    checkpointer.restore(restored);
+    applier.restore(restored.state(), restored.point());
+    watches.replaceState(restored.state());
+    published.resume(restored.state());
+    progress.onFinish();
+  }
+
+  public synchronized void start() {
+    requireOpen();
     applier.start();
     replicator.start(applier);
     memberStatus.setHeap(options.member(), heap, false);
     heapBudget.setMembers(memberStatus.heaps(replicator.membership()));
     ticker.start();
+    coordinator.setLoadProgress(null);
+  }
+
+  private void requireOpen() {
+    if (closed.get()) {
+      throw new CancellationException("this member was shut down during its startup");
+    }
+  }
+
+  /** Waits for a running {@link #load} or {@link #start}. */
+  private synchronized boolean isStartupIncomplete() {
+    return coordinator.loadProgress().isPresent();
   }
 
   /**
@@ -604,6 +656,13 @@ public final class QuorateServer implements AutoCloseable {
   @Override
   public void close() {
     if (!closed.compareAndSet(false, true)) {
+      return;
+    }
+    if (isStartupIncomplete()) { // there is nothing to drain
+      ticker.close();
+      keys.close();
+      replicator.close();
+      checkpointer.close();
       return;
     }
     memberStatus.onShutdown();

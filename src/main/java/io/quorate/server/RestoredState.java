@@ -6,6 +6,7 @@ import io.quorate.state.State;
 import io.quorate.state.codec.CheckpointCodec;
 import io.quorate.state.codec.CorruptCheckpointException;
 import io.quorate.storage.checkpoint.CheckpointStore;
+import java.util.function.LongConsumer;
 
 /**
  * The state loaded from the latest checkpoint, and the log position at which it was saved.
@@ -14,18 +15,47 @@ import io.quorate.storage.checkpoint.CheckpointStore;
  */
 public record RestoredState(State state, RestorePoint point, boolean incremental) {
 
+  static RestoredState empty() {
+    return new RestoredState(State.initial(ClusterSettings.DEFAULT), RestorePoint.NONE, false);
+  }
+
+  /** Returns the log time of the latest checkpoint without loading it; 0 if there is none. */
+  public static long logTimeMs(CheckpointStore store) throws CorruptCheckpointException {
+    CheckpointStore.Meta meta = store.latest().orElse(null);
+    return meta == null ? 0 : CheckpointCodec.timeMs(meta.header());
+  }
+
   /**
    * Loads the latest checkpoint. Takes 1 to 2 s for 1 million znodes.
    *
    * @throws CorruptCheckpointException if the checkpoint does not match what was written
    */
   public static RestoredState load(CheckpointStore store) throws CorruptCheckpointException {
+    return load(store, bytes -> {});
+  }
+
+  /** Like {@link #load(CheckpointStore)}, and passes the size of each entry to {@code onRead}. */
+  static RestoredState load(CheckpointStore store, LongConsumer onRead)
+      throws CorruptCheckpointException {
     CheckpointStore.Meta meta = store.latest().orElse(null);
     if (meta == null) {
-      return new RestoredState(State.initial(ClusterSettings.DEFAULT), RestorePoint.NONE, false);
+      return empty();
     }
+    CheckpointCodec.ChunkedSource source =
+        (map, entries, largeEntries) ->
+            store.readChunked(
+                map,
+                (key, value) -> {
+                  onRead.accept((long) key.length + value.length);
+                  entries.accept(key, value);
+                },
+                (key, chunks) -> {
+                  onRead.accept(
+                      key.length + chunks.stream().mapToLong(chunk -> chunk.length).sum());
+                  largeEntries.accept(key, chunks);
+                });
     return new RestoredState(
-        CheckpointCodec.readChunked(meta.header(), store::readChunked),
+        CheckpointCodec.readChunked(meta.header(), source),
         new RestorePoint(meta.index(), meta.logMeta()),
         CheckpointCodec.isCurrent(meta.header()));
   }

@@ -51,19 +51,20 @@ class MembersListenTest {
 
   private RunningMember start(int id, String members, int port) {
     return new RunningMember(
-        MemberConfiguration.from(
-            new ConfigValues(
-                Map.of(
-                    "quorate.id",
-                    String.valueOf(id),
-                    "quorate.data-dir",
-                    directory.resolve("m" + id).toString(),
-                    "quorate.members",
-                    members,
-                    "quorate.members-listen",
-                    "127.0.0.1:" + port,
-                    "quorate.zookeeper.port",
-                    "-1"))));
+            MemberConfiguration.from(
+                new ConfigValues(
+                    Map.of(
+                        "quorate.id",
+                        String.valueOf(id),
+                        "quorate.data-dir",
+                        directory.resolve("m" + id).toString(),
+                        "quorate.members",
+                        members,
+                        "quorate.members-listen",
+                        "127.0.0.1:" + port,
+                        "quorate.zookeeper.port",
+                        "-1"))))
+        .start();
   }
 
   /** Forwards TCP connections to a loopback port. */

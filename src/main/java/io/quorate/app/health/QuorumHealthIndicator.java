@@ -4,6 +4,7 @@ import io.quorate.app.warmup.WarmUp;
 import io.quorate.consensus.Replicator;
 import io.quorate.server.Coordinator;
 import io.quorate.server.GuardedClock;
+import io.quorate.server.LoadProgress;
 import io.quorate.server.cluster.ClusterAdmin;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -44,6 +45,10 @@ public final class QuorumHealthIndicator implements HealthIndicator {
 
   @Override
   public Health health() {
+    Optional<LoadProgress> loading = coordinator.loadProgress();
+    if (loading.isPresent()) {
+      return Health.outOfService().withDetail("loadedPercent", loading.get().percent()).build();
+    }
     Optional<String> divergence = coordinator.divergence();
     if (divergence.isPresent()) {
       return Health.down().withDetail("diverged", divergence.get()).build();

@@ -116,6 +116,9 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
   }
 
   private long step() {
+    if (coordinator.loadProgress().isPresent()) {
+      return FollowerLoop.IDLE_POLL_MS;
+    }
     if (hasWork()) {
       lead();
     } else {

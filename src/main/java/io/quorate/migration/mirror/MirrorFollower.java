@@ -129,7 +129,7 @@ public final class MirrorFollower implements SmartLifecycle {
    * leader.
    */
   private long activeMirrorId() {
-    long id = Mirror.id(coordinator.state());
+    long id = coordinator.loadProgress().isPresent() ? 0 : Mirror.id(coordinator.state());
     return id != 0 && cluster.isLeader() ? id : 0;
   }
 

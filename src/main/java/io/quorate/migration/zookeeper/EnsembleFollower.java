@@ -176,6 +176,9 @@ public final class EnsembleFollower implements AutoCloseable {
   }
 
   private long step() throws InterruptedException {
+    if (coordinator.loadProgress().isPresent()) {
+      return FollowerLoop.IDLE_POLL_MS;
+    }
     if (shouldFollow()) {
       followOnce();
     }

@@ -454,6 +454,15 @@ public final class CheckpointCodec {
     }
   }
 
+  /** Returns {@link State#timeMs} of the checkpoint with this {@code header}. */
+  public static long timeMs(SortedMap<String, byte[]> header) throws CorruptCheckpointException {
+    try {
+      return new CheckpointReader(header, (map, entries, large) -> {}).readTimeMs();
+    } catch (MalformedException e) {
+      throw new CorruptCheckpointException("Checkpoint: " + e.getMessage());
+    }
+  }
+
   /** Encodes a number as 8 bytes whose unsigned order matches the signed numeric order. */
   private static byte[] encodeKey(long number) {
     return new ByteWriter(8).writeFixed64(number ^ Long.MIN_VALUE).toArray();

@@ -98,6 +98,11 @@ final class CheckpointReader {
     return version;
   }
 
+  long readTimeMs() throws MalformedException {
+    readVersion();
+    return readSignedField("timeMs");
+  }
+
   private int readLevel() throws MalformedException {
     ByteReader in = headerField("level");
     int level = in.readNonNegativeInt();
