@@ -36,7 +36,8 @@ class LimitsPageTest {
       HTTP requests in flight | protocol/http/connection/ConnectionBudget TOTAL_HEAP_PERCENT REQUEST_BYTES HEARTBEAT_RESERVE_DIVISOR
       waiting long polls | protocol/http/connection/LongPoll MAX_WAITING_THREADS
       wait of an HTTP request | protocol/http/connection/RequestScheduler MIN_OVERLOAD_REQUESTS MAX_WAIT_MS
-      new etcd connections | protocol/etcd/AcceptQueue MAX_WAITING
+      new etcd connections | protocol/etcd/BoundPort BACKLOG
+      new leases | protocol/etcd/kv/GrantThrottle GRANTS_PER_INTERVAL INTERVAL_MS
       URI in `Location` | protocol/http/exchange/Response MAX_URI_CHARS
       WebSocket message | protocol/http/watch/WatchSocket MAX_MESSAGE_CHARS
       page of children | protocol/http/znode/ZnodeViews MAX_PAGE_SIZE MAX_PAGE_BYTES

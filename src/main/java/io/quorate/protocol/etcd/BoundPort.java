@@ -20,7 +20,12 @@ import java.util.function.BooleanSupplier;
  * a member whose etcd port is unused never loads Vert.x or Protocol Buffers.
  */
 public final class BoundPort implements AutoCloseable {
-  private static final int BACKLOG = 4_096;
+  /**
+   * Short, because a gRPC client's handshake has a deadline. In a long queue, every connection
+   * would be accepted only after its client has given up. The kernel ignores further SYNs, and TCP
+   * retransmits them.
+   */
+  static final int BACKLOG = 128;
 
   private final Selector selector;
   private final List<ServerSocketChannel> sockets = new ArrayList<>();

@@ -88,29 +88,30 @@ final class BoundTransport implements Transport {
    * bind.
    */
   private static final class PreboundChannel extends NioServerSocketChannel {
-    private static final int MAX_ACCEPTS_PER_READ = 64;
-
     private final Consumer<Channel> acceptListener;
-    private final AcceptQueue<Channel> queue;
+    private final AcceptPacer pacer;
     private volatile boolean bindRequested;
 
     PreboundChannel(
         ServerSocketChannel socket, Consumer<Channel> acceptListener, Runnable overloadListener) {
       super(socket);
       this.acceptListener = acceptListener;
-      this.queue = new AcceptQueue<>(this::setUp, Clock.SYSTEM::monotonicMs, overloadListener);
+      this.pacer = new AcceptPacer(Clock.SYSTEM::monotonicMs, overloadListener);
     }
 
     /** Returns no channel to Netty, because {@link #setUp} passes them on. */
     @Override
     protected int doReadMessages(List<Object> accepted) throws Exception {
-      for (int i = 0; i < MAX_ACCEPTS_PER_READ; i++) {
+      while (pacer.hasCapacity()) {
         SocketChannel socket = javaChannel().accept();
         if (socket == null) {
-          break;
+          pacer.onBacklogEmpty();
+          return 0;
         }
-        queue.add(new AcceptedChannel(this, socket));
+        setUp(new AcceptedChannel(this, socket));
+        pacer.onAccepted();
       }
+      config().setAutoRead(false);
       return 0;
     }
 
@@ -118,14 +119,14 @@ final class BoundTransport implements Transport {
     private void setUp(Channel channel) {
       acceptListener.accept(channel);
       pipeline().fireChannelRead(channel);
-      Runnable onSetUp = () -> eventLoop().execute(queue::onSetUp);
-      channel.eventLoop().schedule(onSetUp, 1, TimeUnit.MILLISECONDS);
+      channel
+          .eventLoop()
+          .schedule(() -> eventLoop().execute(this::onSetUp), 1, TimeUnit.MILLISECONDS);
     }
 
-    @Override
-    protected void doClose() throws Exception {
-      queue.clear(channel -> channel.unsafe().closeForcibly());
-      super.doClose();
+    private void onSetUp() {
+      pacer.onSetUp();
+      config().setAutoRead(true);
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.quorate.protocol.etcd.cluster.HealthService;
 import io.quorate.protocol.etcd.cluster.MaintenanceService;
 import io.quorate.protocol.etcd.kv.CandidateQueue;
 import io.quorate.protocol.etcd.kv.ElectionService;
+import io.quorate.protocol.etcd.kv.GrantThrottle;
 import io.quorate.protocol.etcd.kv.KvService;
 import io.quorate.protocol.etcd.kv.LeaseService;
 import io.quorate.protocol.etcd.kv.LockService;
@@ -64,7 +65,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The etcd v3 server. One port serves gRPC and the JSON gateway, over HTTP/1.1 and HTTP/2.
  *
- * <p>Runs one Vert.x event loop per CPU, and blocking work on virtual threads. {@link #serve}
+ * <p>Runs one Vert.x event loop per 2 CPUs, and blocking work on virtual threads. {@link #serve}
  * starts the server, which owns the {@link BoundPort} until {@link #close}.
  */
 public final class EtcdServer implements AutoCloseable {
@@ -96,7 +97,7 @@ public final class EtcdServer implements AutoCloseable {
   private static final long STOP_TIMEOUT_SECONDS = 3;
 
   private static final int EVENT_LOOP_THREADS =
-      Math.max(1, Runtime.getRuntime().availableProcessors());
+      Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
 
   private final Options options;
   private final BoundPort port;
@@ -185,8 +186,16 @@ public final class EtcdServer implements AutoCloseable {
     var sockets = new ArrayList<>(port.sockets());
     metricsPort.ifPresent(bound -> sockets.addAll(bound.sockets()));
     this.options = options;
+    HeartbeatBacklog backlog = dependencies.heartbeatBacklog();
+    var grantThrottle = new GrantThrottle(backlog::existsLocally);
     transport =
-        new BoundTransport(sockets, this::onAccepted, dependencies.heartbeatBacklog()::onOverload);
+        new BoundTransport(
+            sockets,
+            this::onAccepted,
+            () -> {
+              backlog.onOverload();
+              grantThrottle.onConnectionsDelayed();
+            });
     vertx = Vertx.builder().with(vertxOptions()).withTransport(transport).build();
     PeriodicScheduler scheduler =
         (periodMs, task) -> {
@@ -207,12 +216,13 @@ public final class EtcdServer implements AutoCloseable {
             responseHeaders,
             new WatchService.Limits(MAX_WATCHES, maxMessageBytes.getAsInt()));
     var candidates = new CandidateQueue(store, scheduler, executor);
+
     String scheme = options.tls().isPresent() ? "https" : "http";
     table =
         new CallTable()
             .addKv(new KvService(store, authenticator, responseHeaders, options.maxOperations()))
             .addWatch(watches)
-            .addLease(new LeaseService(authenticator, responseHeaders))
+            .addLease(new LeaseService(authenticator, responseHeaders, grantThrottle))
             .addCluster(
                 new ClusterService(dependencies.cluster(), authenticator, responseHeaders, scheme))
             .addMaintenance(
@@ -257,6 +267,7 @@ public final class EtcdServer implements AutoCloseable {
     scheduler.schedule(LEADER_CHECK_INTERVAL_MS, leaderMonitor::checkLeader);
     scheduler.schedule(LEADER_CHECK_INTERVAL_MS, takeoverGate::closeServedConnections);
     scheduler.schedule(options.progressInterval().toMillis(), watches::notifyProgress);
+    scheduler.schedule(GrantThrottle.INTERVAL_MS, grantThrottle::admitBatch);
     var loops = (VertxInternal) vertx;
     monitorRegistrations =
         List.of(

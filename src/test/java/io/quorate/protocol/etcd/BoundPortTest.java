@@ -10,8 +10,10 @@ import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
@@ -64,6 +66,37 @@ class BoundPortTest {
         assertThat(new String(client.getInputStream().readAllBytes(), US_ASCII)).endsWith("served");
       } finally {
         vertx.close().await();
+      }
+    }
+  }
+
+  @Test
+  void fullAcceptQueueTakesNoFurtherConnectionAndIsServedLater() throws Exception {
+    var clients = new ArrayList<Socket>();
+    try (BoundPort port = EtcdTestServer.anyPort()) {
+      var address = new InetSocketAddress("127.0.0.1", port.port());
+      while (clients.size() < BoundPort.BACKLOG) {
+        clients.add(requestVersion(port.port()));
+      }
+
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < BoundPort.BACKLOG; i++) {
+                  try (var further = new Socket()) {
+                    further.connect(address, 100);
+                  }
+                }
+              })
+          .isInstanceOf(IOException.class);
+
+      try (var server = new EtcdTestServer(port, Optional.empty(), ClientMemoryBudget.ofHeap())) {
+        for (Socket client : clients) {
+          assertThat(client.getInputStream()).asString(US_ASCII).contains("etcdserver");
+        }
+      }
+    } finally {
+      for (Socket client : clients) {
+        client.close();
       }
     }
   }

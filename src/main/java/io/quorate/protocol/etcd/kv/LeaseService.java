@@ -37,15 +37,22 @@ public final class LeaseService {
 
   private final EtcdAuthenticator authenticator;
   private final ResponseHeaders responseHeaders;
+  private final GrantThrottle throttle;
 
-  public LeaseService(EtcdAuthenticator authenticator, ResponseHeaders responseHeaders) {
+  public LeaseService(
+      EtcdAuthenticator authenticator, ResponseHeaders responseHeaders, GrantThrottle throttle) {
+    this.throttle = throttle;
     this.authenticator = authenticator;
     this.responseHeaders = responseHeaders;
   }
 
   public CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request, EtcdCaller client) {
-    return authenticator
-        .storeForRequest(client)
+    KvStore store = authenticator.storeForRequest(client);
+    return throttle.submit(() -> grant(request, store));
+  }
+
+  private CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request, KvStore store) {
+    return store
         .grant(request.getID(), request.getTTL())
         .thenApply(
             granted ->

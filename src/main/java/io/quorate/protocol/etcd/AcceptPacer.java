@@ -1,0 +1,51 @@
+package io.quorate.protocol.etcd;
+
+import io.quorate.server.expiry.HeartbeatBacklog;
+import java.util.function.LongSupplier;
+
+/**
+ * Paces the setup of new connections, so that the event loops keep serving the open ones while a
+ * fleet reconnects. Otherwise one round of a loop outlasts the clients' timeouts, and they all
+ * reconnect again. The other connections wait in the kernel, where they cost no CPU time.
+ *
+ * <p>Confined to the acceptor's event loop.
+ */
+final class AcceptPacer {
+  /** Limit on the setups in one round of the event loops. */
+  static final int MAX_SETUPS = 32;
+
+  private final LongSupplier monotonicMs;
+  private final Runnable overloadListener;
+  private int setups;
+  private long acceptedSinceEmpty;
+  private long firstAcceptedMs;
+
+  AcceptPacer(LongSupplier monotonicMs, Runnable overloadListener) {
+    this.monotonicMs = monotonicMs;
+    this.overloadListener = overloadListener;
+  }
+
+  boolean hasCapacity() {
+    return setups < MAX_SETUPS;
+  }
+
+  /** Must be followed by a call of {@link #onSetUp}. */
+  void onAccepted() {
+    setups++;
+    long nowMs = monotonicMs.getAsLong();
+    if (acceptedSinceEmpty++ == 0) {
+      firstAcceptedMs = nowMs;
+    } else if (acceptedSinceEmpty > 2 * MAX_SETUPS
+        && nowMs - firstAcceptedMs >= HeartbeatBacklog.OVERLOAD_DELAY_MS) {
+      overloadListener.run();
+    }
+  }
+
+  void onSetUp() {
+    setups--;
+  }
+
+  void onBacklogEmpty() {
+    acceptedSinceEmpty = 0;
+  }
+}

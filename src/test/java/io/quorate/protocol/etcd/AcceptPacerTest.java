@@ -1,0 +1,51 @@
+package io.quorate.protocol.etcd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class AcceptPacerTest {
+  private long nowMs;
+  private int overloads;
+  private final AcceptPacer pacer = new AcceptPacer(() -> nowMs, () -> overloads++);
+
+  @Test
+  void acceptsOnlyAsSetupsFinish() {
+    for (int i = 0; i < AcceptPacer.MAX_SETUPS; i++) {
+      assertThat(pacer.hasCapacity()).isTrue();
+      pacer.onAccepted();
+    }
+    assertThat(pacer.hasCapacity()).isFalse();
+
+    pacer.onSetUp();
+
+    assertThat(pacer.hasCapacity()).isTrue();
+  }
+
+  @Test
+  void backlogThatDoesNotEmptyIsOverload() {
+    accept(100);
+    nowMs += 500;
+    accept(1);
+
+    assertThat(overloads).isOne();
+  }
+
+  @Test
+  void shortBurstOrFewSlowConnectionsAreNoOverload() {
+    accept(1_000);
+    pacer.onBacklogEmpty();
+    accept(5);
+    nowMs += 5_000;
+    accept(5);
+
+    assertThat(overloads).isZero();
+  }
+
+  private void accept(int connections) {
+    for (int i = 0; i < connections; i++) {
+      pacer.onAccepted();
+      pacer.onSetUp();
+    }
+  }
+}
