@@ -1,12 +1,13 @@
 package io.quorate.protocol.etcd;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.protocol.etcd.rpc.EtcdException;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.grpc.common.GrpcStatus;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -24,13 +25,9 @@ public final class GrpcMessageDecoder<Q extends Message> {
 
   private final Q prototype;
   private final int maxMessageBytes;
-  private Buffer buffer = Buffer.buffer();
-  private int readOffset;
 
-  /**
-   * Whether {@code buffer} is a private copy that may be appended to, not the transport's buffer.
-   */
-  private boolean ownsBuffer;
+  /** A rope, so that a message is not copied as its frames arrive. */
+  private ByteString buffer = ByteString.EMPTY;
 
   public GrpcMessageDecoder(Q prototype, int maxMessageBytes) {
     this.prototype = prototype;
@@ -38,23 +35,12 @@ public final class GrpcMessageDecoder<Q extends Message> {
   }
 
   public void append(Buffer data) {
-    if (bufferedBytes() == 0) {
-      buffer = data; // usually complete messages, so avoid a copy
-      readOffset = 0;
-      ownsBuffer = false;
-      return;
-    }
-    if (!ownsBuffer || readOffset > 0) {
-      buffer = Buffer.buffer().appendBuffer(buffer.slice(readOffset, buffer.length()));
-      readOffset = 0;
-      ownsBuffer = true;
-    }
-    buffer.appendBuffer(data);
+    buffer = buffer.concat(UnsafeByteOperations.unsafeWrap(data.getBytes()));
   }
 
   /** Returns the number of bytes received but not yet decoded. */
   int bufferedBytes() {
-    return buffer.length() - readOffset;
+    return buffer.size();
   }
 
   /** Returns the next message, or empty if it has not been fully received. */
@@ -62,32 +48,29 @@ public final class GrpcMessageDecoder<Q extends Message> {
     if (bufferedBytes() < PREFIX_BYTES) {
       return Optional.empty();
     }
-    long size = buffer.getUnsignedInt(readOffset + 1);
+    long size =
+        Integer.toUnsignedLong(buffer.substring(1, PREFIX_BYTES).asReadOnlyByteBuffer().getInt());
     if (size > maxMessageBytes) {
       throw tooLarge();
     }
-    int start = readOffset + PREFIX_BYTES;
-    int end = start + (int) size;
-    if (end > buffer.length()) {
+    int end = PREFIX_BYTES + (int) size;
+    if (end > buffer.size()) {
       return Optional.empty();
     }
-    boolean isCompressed = buffer.getByte(readOffset) != 0;
-    byte[] content = buffer.getBytes(start, end);
+    boolean isCompressed = buffer.byteAt(0) != 0;
+    ByteString content = buffer.substring(PREFIX_BYTES, end);
     Q message = parse(isCompressed ? gunzip(content) : content);
-    readOffset = end;
-    if (bufferedBytes() == 0) {
-      clear();
-    }
+    buffer = buffer.substring(end);
     return Optional.of(message);
   }
 
-  private byte[] gunzip(byte[] compressed) {
-    try (var in = new GZIPInputStream(new ByteArrayInputStream(compressed))) {
+  private ByteString gunzip(ByteString compressed) {
+    try (var in = new GZIPInputStream(compressed.newInput())) {
       byte[] content = in.readNBytes(maxMessageBytes + 1);
       if (content.length > maxMessageBytes) {
         throw tooLarge();
       }
-      return content;
+      return UnsafeByteOperations.unsafeWrap(content);
     } catch (IOException e) {
       throw new EtcdException(GrpcStatus.INTERNAL, "invalid gzip data: " + e.getMessage());
     }
@@ -100,13 +83,11 @@ public final class GrpcMessageDecoder<Q extends Message> {
 
   /** Discards the buffered bytes. */
   void clear() {
-    buffer = Buffer.buffer();
-    readOffset = 0;
-    ownsBuffer = true;
+    buffer = ByteString.EMPTY;
   }
 
   @SuppressWarnings("unchecked") // the parser returns the prototype's type
-  private Q parse(byte[] message) {
+  private Q parse(ByteString message) {
     try {
       return (Q) prototype.getParserForType().parseFrom(message);
     } catch (InvalidProtocolBufferException e) {
