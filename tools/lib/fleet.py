@@ -26,8 +26,12 @@ from pathlib import Path
 HOME = Path(__file__).resolve().parents[2]
 JAVA = os.environ["JAVA_HOME"] + "/bin/java"
 ETCD = os.environ.get("QUORATE_ETCD", os.path.expanduser("~/.cache/quorate-compat/etcd")) + "/bin/etcd"
-PROTOCOLS = {"quorate": ["http", "websocket", "zookeeper", "etcd"], "zookeeper": ["zookeeper"], "etcd": ["etcd"]}
-PORTS = {"http": 14000, "websocket": 14000, "zookeeper": 14010, "etcd": 14020, "peer": 14030, "election": 14040}
+PROTOCOLS = {
+    "quorate": ["http", "websocket", "zookeeper", "grpc", "etcd"], "zookeeper": ["zookeeper"], "etcd": ["grpc", "etcd"],
+}
+PORTS = {
+    "http": 14000, "websocket": 14000, "zookeeper": 14010, "grpc": 14020, "etcd": 14020, "peer": 14030, "election": 14040,
+}
 IDS = (1, 2, 3)
 
 

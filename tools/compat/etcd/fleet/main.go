@@ -1,5 +1,5 @@
 // A fleet of service instances: each holds a session, registers an ephemeral entry and watches its service's other instances.
-// Usage: fleet zookeeper|http|websocket|etcd HOST:PORT,... CLIENTS TIMEOUT_SECONDS
+// Usage: fleet zookeeper|http|websocket|etcd|grpc HOST:PORT,... CLIENTS TIMEOUT_SECONDS
 // Prints "served expired rejected" 10 times a second. A line on standard input silences every second client, as a lost zone would.
 // Clients retry as stock ones do: another member, after up to 1 s. Each has its own loopback source address.
 package main
@@ -61,7 +61,7 @@ func main() {
 	seconds, _ := strconv.Atoi(os.Args[4])
 	timeout = time.Duration(seconds) * time.Second
 	protocols := map[string]func(*client){
-		"zookeeper": (*client).zookeeper, "http": (*client).http, "websocket": (*client).websocket, "etcd": (*client).etcd,
+		"zookeeper": (*client).zookeeper, "http": (*client).http, "websocket": (*client).websocket, "etcd": (*client).etcd, "grpc": (*client).grpc,
 	}
 	run := protocols[os.Args[1]]
 	clients := make([]client, count)
