@@ -1,6 +1,7 @@
 package io.quorate.app;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.quorate.app.warmup.WarmUp;
 import io.quorate.backup.BackupService;
 import io.quorate.config.AuthConfiguration;
 import io.quorate.config.EtcdConfiguration;
@@ -29,7 +30,9 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,14 +41,15 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.EventListener;
+import org.springframework.core.annotation.Order;
 import org.springframework.stereotype.Component;
 
 /**
- * Manages the etcd client port. Binds it after all other ports, starts the etcd server lazily when
- * the first client connects or the cluster has etcd keys, and closes it before the member stops.
+ * Manages the etcd client port. Binds it after all other ports, starts the etcd server when clients
+ * are expected or the first one connects, and closes it before the member stops.
  */
 @Component
-final class EtcdLifecycle implements SmartLifecycle {
+final class EtcdLifecycle implements SmartLifecycle, WarmUp.EtcdPort {
   private static final Logger LOG = LoggerFactory.getLogger("quorate");
 
   /**
@@ -134,19 +138,29 @@ final class EtcdLifecycle implements SmartLifecycle {
     }
   }
 
+  /** Spring reports readiness only after this event. Runs before the warm-up. */
   @EventListener(ApplicationReadyEvent.class)
-  void openAsync() {
-    if (configuration.etcd().port().orElse(0) >= 0) {
-      Thread.ofPlatform().name("quorate-etcd-start").daemon().start(this::open);
+  @Order(0)
+  void onReady() {
+    if (configuration.etcd().port().orElse(0) < 0) {
+      return;
+    }
+    if (configuration.cluster().all().size() > 1 && (isClientExpected() || isNewEtcdCluster())) {
+      open(() -> true);
+    } else {
+      Thread.ofPlatform()
+          .name("quorate-etcd-start")
+          .daemon()
+          .start(() -> open(this::isClientExpected));
     }
   }
 
-  private void open() {
+  private void open(BooleanSupplier isClientExpected) {
     try {
       BoundPort port = bind();
       if (port == null) {
         stop(); // closes the metrics port
-      } else if (port.awaitClient(this::isClientExpected, KEY_POLL_INTERVAL)) {
+      } else if (port.awaitClient(isClientExpected, KEY_POLL_INTERVAL)) {
         serve(port);
       }
     } catch (IOException | RuntimeException e) {
@@ -161,6 +175,11 @@ final class EtcdLifecycle implements SmartLifecycle {
   private boolean isClientExpected() {
     return configuration.etcd().metricsAddress().isPresent()
         || !server.coordinator().state().keys().isEmpty();
+  }
+
+  /** Before the first write, only the configuration shows which protocols the clients will use. */
+  private boolean isNewEtcdCluster() {
+    return configuration.etcd().port().orElse(0) > 0 && server.coordinator().state().zxid() == 0;
   }
 
   /** Starts the server outside the lock, so that a shutdown does not wait for its class loading. */
@@ -272,6 +291,11 @@ final class EtcdLifecycle implements SmartLifecycle {
           }
         };
     return new BackupSource.BackupStream(content, backup.sizeBytes());
+  }
+
+  @Override
+  public synchronized OptionalInt servedPort() {
+    return etcdServer == null ? OptionalInt.empty() : OptionalInt.of(etcdServer.port());
   }
 
   @Override

@@ -49,7 +49,7 @@ class EtcdLifecycleTest {
               mock(),
               mock());
       lifecycle.start();
-      lifecycle.openAsync();
+      lifecycle.onReady();
       await().until(starter::isDone);
       try {
         await().until(CompletableFuture.runAsync(lifecycle::stop)::isDone);

@@ -5,9 +5,11 @@ import io.quorate.protocol.http.connection.Https;
 import io.quorate.protocol.http.znode.WarmUpFilter;
 import io.quorate.server.Clock;
 import io.quorate.server.Coordinator;
+import io.quorate.state.State;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.OptionalInt;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
@@ -17,8 +19,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
 /**
- * Has the JIT compiler compile the HTTP request path before the member reports ready. Replication
- * does the same for the log and the state machine.
+ * Has the JIT compiler compile the HTTP or gRPC request path before the member reports ready.
+ * Replication does the same for the log and the state machine.
  *
  * <p>The warm-up lasts only while this member applies writes, so an idle cluster skips it. Replayed
  * writes count too. Thread-safe.
@@ -34,10 +36,20 @@ public final class WarmUp {
   private final Coordinator coordinator;
   private final WarmUpFilter filter;
   private final Https https;
+  private final EtcdPort etcdPort;
   private final Clock clock;
+  private final boolean startedWhileLoading;
   private volatile long endMs;
   private volatile long sampleZxid;
+  private volatile long sampleRevision;
   private long sampleMs;
+  private boolean areMostWritesToKeys;
+
+  /** This member's etcd port. */
+  public interface EtcdPort {
+    /** Empty until the etcd server runs. */
+    OptionalInt servedPort();
+  }
 
   WarmUp(
       MemberConfiguration configuration,
@@ -45,19 +57,22 @@ public final class WarmUp {
       Coordinator coordinator,
       WarmUpFilter filter,
       Https https,
+      EtcdPort etcdPort,
       Clock clock) {
     this.configuration = configuration;
     this.environment = environment;
     this.coordinator = coordinator;
     this.filter = filter;
     this.https = https;
+    this.etcdPort = etcdPort;
     this.clock = clock;
+    startedWhileLoading = false;
     boolean enabled =
         configuration.http().warmUp().isPositive() && configuration.cluster().all().size() > 1;
     endMs = enabled ? Long.MAX_VALUE : Long.MIN_VALUE;
     sampleMs = clock.monotonicMs();
     // state() would hold up the web server's start while a snapshot loads.
-    coordinator.whenZxid(0).thenAccept(state -> sampleZxid = state.zxid());
+    coordinator.whenZxid(0).thenAccept(this::recordSample);
   }
 
   /** Also true until {@link #start} has decided, so that readiness does not flap. */
@@ -69,7 +84,8 @@ public final class WarmUp {
   @EventListener(ApplicationReadyEvent.class)
   void start() {
     long durationMs = configuration.http().warmUp().toMillis();
-    if (isRunning() && sampleLoad()) {
+    // Right after a checkpoint has loaded, no write has been applied yet.
+    if (isRunning() && (sampleLoad() || startedWhileLoading)) {
       endMs = clock.monotonicMs() + durationMs;
       LOG.info(
           "Warming up before reporting ready, as the cluster is under load: maxMs={}", durationMs);
@@ -87,18 +103,23 @@ public final class WarmUp {
   private void run() {
     String contextPath =
         environment.getProperty("server.servlet.context-path", "").replaceFirst("/$", "");
-    try (var client = new WarmUpClient(contextPath + filter.resource() + "/a/b")) {
-      client.connect(httpAddress(), https.credentials());
+    try (var http = new HttpWarmUpClient(contextPath + filter.resource() + "/a/b");
+        var grpc = new GrpcWarmUpClient()) {
+      http.connect(httpAddress(), https.credentials());
+      OptionalInt grpcPort = etcdPort.servedPort();
+      if (grpcPort.isPresent()) {
+        grpc.connect(
+            localAddress(configuration.listen(), grpcPort.getAsInt()), https.credentials());
+      }
       long requests = 0;
       do {
-        requests += client.sendRequests();
+        requests += (areMostWritesToKeys && grpcPort.isPresent() ? grpc : http).sendRequests();
       } while (isRunning()
           && (clock.monotonicMs() - sampleMs < SAMPLE_INTERVAL_MS || sampleLoad()));
       LOG.info("Warm-up finished: requests={}", requests);
     } catch (IOException e) {
       if (isRunning()) {
-        LOG.info(
-            "Warm-up ended early; the first HTTP requests will be slower: error={}", e.toString());
+        LOG.info("Warm-up ended early; the first requests will be slower: error={}", e.toString());
       }
     } finally {
       stop();
@@ -107,20 +128,31 @@ public final class WarmUp {
 
   /** Returns whether the cluster has been under load since the previous sample. */
   private boolean sampleLoad() {
-    long zxid = coordinator.state().zxid();
-    long writes = zxid - sampleZxid;
+    State state = coordinator.state();
+    long keyWrites = state.keys().revision() - sampleRevision;
+    long writes = state.zxid() - sampleZxid;
+    areMostWritesToKeys = keyWrites > writes / 2;
     long elapsedMs = clock.monotonicMs() - sampleMs;
-    sampleZxid = zxid;
+    recordSample(state);
     sampleMs += elapsedMs;
     return writes > 0 && writes >= MIN_WRITES_PER_SECOND * elapsedMs / 1_000;
+  }
+
+  private void recordSample(State state) {
+    sampleZxid = state.zxid();
+    sampleRevision = state.keys().revision();
   }
 
   private InetSocketAddress httpAddress() throws IOException {
     String configured = environment.getProperty("server.address", "");
     InetAddress address =
         configured.isEmpty() ? configuration.listen() : InetAddress.getByName(configured);
+    return localAddress(
+        address, environment.getRequiredProperty("local.server.port", Integer.class));
+  }
+
+  private static InetSocketAddress localAddress(InetAddress bound, int port) {
     return new InetSocketAddress(
-        address.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : address,
-        environment.getRequiredProperty("local.server.port", Integer.class));
+        bound.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : bound, port);
   }
 }

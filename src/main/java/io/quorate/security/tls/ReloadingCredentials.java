@@ -139,8 +139,12 @@ public final class ReloadingCredentials implements AutoCloseable {
   /**
    * Upgrades a connection to a port of this process, whose address the certificate need not name.
    */
-  public Socket upgradeConnectionToSelf(Socket socket) throws IOException {
-    return newClientSocket(socket, "localhost");
+  public Socket upgradeConnectionToSelf(Socket socket, String alpnProtocol) throws IOException {
+    SSLSocket secured = newClientSocket(socket, "localhost");
+    SSLParameters parameters = secured.getSSLParameters();
+    parameters.setApplicationProtocols(new String[] {alpnProtocol});
+    secured.setSSLParameters(parameters);
+    return secured;
   }
 
   private SSLSocket newClientSocket(Socket socket, String host) throws IOException {

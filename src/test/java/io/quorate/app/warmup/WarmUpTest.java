@@ -6,8 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.quorate.app.health.QuorumHealthIndicator;
 import io.quorate.config.AuditLevel;
+import io.quorate.config.ClientAuthMode;
 import io.quorate.config.ConfigValues;
 import io.quorate.config.MemberConfiguration;
+import io.quorate.protocol.etcd.EtcdServer;
+import io.quorate.protocol.etcd.EtcdTestServer;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.protocol.http.connection.Https;
 import io.quorate.protocol.http.znode.WarmUpFilter;
@@ -26,6 +29,8 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -41,6 +46,8 @@ class WarmUpTest {
 
   private final AtomicLong nowMs = new AtomicLong();
   private final AtomicLong clockReadings = new AtomicLong();
+
+  private OptionalInt etcdPort = OptionalInt.empty();
 
   @AfterAll
   static void stopServer() {
@@ -131,13 +138,35 @@ class WarmUpTest {
     try (var credentials =
             ReloadingCredentials.open(
                 ca.files(directory, ca.issue("CN=member1", Duration.ofDays(9))));
-        WebServer web = WebServer.startWithCertificates(credentials)) {
+        WebServer web = WebServer.startWithCertificates(credentials);
+        var etcd =
+            new EtcdTestServer(Optional.of(new EtcdServer.Tls(credentials, ClientAuthMode.NEED)));
+        var grpc = new GrpcWarmUpClient()) {
+      grpc.connect(new InetSocketAddress("127.0.0.1", etcd.port()), Optional.of(credentials));
+      assertThat(grpc.sendRequests()).isEqualTo(16);
       assertThat(send(web, web.bean(WarmUpFilter.class).resource())).isEqualTo(8);
     }
   }
 
+  @Test
+  void sendsGrpcCallsWhileKeysAreWritten() throws IOException {
+    try (var etcd = new EtcdTestServer(new RateLimiter(1, 100, 0, () -> 0), AuditLevel.ALL)) {
+      etcdPort = OptionalInt.of(etcd.port());
+      WarmUp warmUp = create(MEMBERS, "10s", WEB.port);
+      assertThat(
+              WEB.http().post("/txn", "{\"then\":[{\"put\":\"load\",\"value\":\"1\"}]}").status())
+          .isEqualTo(200);
+
+      warmUp.start();
+
+      await().until(() -> etcd.callCounts.getOrDefault("Check UNARY status 0", 0) > 100);
+      warmUp.stop();
+      assertThat(etcd.auditEvents).isEmpty();
+    }
+  }
+
   private static int send(WebServer web, String resource) throws IOException {
-    try (var client = new WarmUpClient(resource + "/a")) {
+    try (var client = new HttpWarmUpClient(resource + "/a")) {
       client.connect(
           new InetSocketAddress("127.0.0.1", web.port), web.bean(Https.class).credentials());
       return client.sendRequests();
@@ -161,6 +190,7 @@ class WarmUpTest {
         WEB.member.coordinator(),
         WEB.bean(WarmUpFilter.class),
         WEB.bean(Https.class),
+        () -> etcdPort,
         Clocks.of(
             () -> {
               clockReadings.incrementAndGet();

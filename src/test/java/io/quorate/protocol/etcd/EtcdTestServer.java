@@ -28,14 +28,14 @@ import java.util.concurrent.atomic.AtomicInteger;
  * An {@link EtcdServer} on a loopback port, backed by an {@link InMemoryKvStore} and a
  * single-member cluster view.
  */
-final class EtcdTestServer implements AutoCloseable {
+public final class EtcdTestServer implements AutoCloseable {
   final InMemoryKvStore keys = new InMemoryKvStore();
 
   /** ID of the leader known to the member, or 0 if there is none. */
   final AtomicInteger leader = new AtomicInteger(1);
 
   /** Events written to the audit log. */
-  final List<AuditLog.Event> auditEvents = new CopyOnWriteArrayList<>();
+  public final List<AuditLog.Event> auditEvents = new CopyOnWriteArrayList<>();
 
   /** Runs whenever the server reads the member's Raft status. */
   volatile Runnable onRaftStatus = () -> {};
@@ -45,7 +45,7 @@ final class EtcdTestServer implements AutoCloseable {
   final BoundPort metricsPort = anyPort();
 
   /** Counts of calls, under keys such as "Put UNARY started" and "Put UNARY status 0". */
-  final Map<String, Integer> callCounts = new ConcurrentHashMap<>();
+  public final Map<String, Integer> callCounts = new ConcurrentHashMap<>();
 
   private final EtcdServer server;
 
@@ -53,7 +53,7 @@ final class EtcdTestServer implements AutoCloseable {
     this(Optional.empty());
   }
 
-  EtcdTestServer(Optional<EtcdServer.Tls> tls) throws IOException {
+  public EtcdTestServer(Optional<EtcdServer.Tls> tls) throws IOException {
     this(anyPort(), tls, ClientMemoryBudget.ofHeap());
   }
 
@@ -62,7 +62,7 @@ final class EtcdTestServer implements AutoCloseable {
     this(port, tls, memoryBudget, RateLimiter.NONE, AuditLevel.REFUSED, Optional.empty());
   }
 
-  EtcdTestServer(RateLimiter rateLimiter, AuditLevel level) throws IOException {
+  public EtcdTestServer(RateLimiter rateLimiter, AuditLevel level) throws IOException {
     this(
         anyPort(),
         Optional.empty(),
@@ -149,7 +149,7 @@ final class EtcdTestServer implements AutoCloseable {
     return BoundPort.bind(InetAddress.getByName("127.0.0.1"), 0);
   }
 
-  int port() {
+  public int port() {
     return server.port();
   }
 

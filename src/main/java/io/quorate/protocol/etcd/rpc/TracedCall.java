@@ -17,9 +17,14 @@ public final class TracedCall<Q extends Message> implements ActiveCall<Q> {
     this.delegate = delegate;
   }
 
-  /** Starts the span of a call. A stream has none, since it may stay open for days. */
+  /**
+   * Starts the span of a call. A stream has none, since it may stay open for days, and neither has
+   * a health check.
+   */
   public static RequestTrace start(RpcMethod<?, ?> rpc, MultiMap headers) {
-    return rpc.method().isClientStreaming() || rpc.method().isServerStreaming()
+    return rpc.method().isClientStreaming()
+            || rpc.method().isServerStreaming()
+            || rpc.service().equals("grpc.health.v1.Health")
         ? RequestTrace.NONE
         : Tracers.current().startRpc(rpc.service(), rpc.method().getName(), headers::get);
   }
