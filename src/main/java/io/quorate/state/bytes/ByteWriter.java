@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Integers are varints as in protocol buffers: 7 bits per byte, least significant first. Signed
  * integers are zigzag-encoded first, so that small values of either sign stay short.
+ *
+ * <p>A large immutable value that does not fit in the buffer is kept by reference, and copied only
+ * into the result.
  */
 public final class ByteWriter {
   /**
@@ -22,6 +25,9 @@ public final class ByteWriter {
 
   private static final int STREAM_BUFFER_BYTES = 4 << 10;
 
+  /** A shorter value is cheaper to copy than to keep by reference. */
+  public static final int MIN_REFERENCED_BYTES = 512;
+
   private byte[] buffer;
   private int size;
 
@@ -29,6 +35,12 @@ public final class ByteWriter {
   private @Nullable Consumer<ByteBuffer> overflow;
 
   private long flushedBytes;
+
+  private @Nullable Reference lastReference;
+  private int referencedBytes;
+
+  /** A value that belongs before the byte at {@code offset} of the buffer. */
+  private record Reference(int offset, ByteBuffer value, @Nullable Reference previous) {}
 
   public ByteWriter(int expectedBytes) {
     this(new byte[Math.max(16, expectedBytes)], 0);
@@ -41,7 +53,7 @@ public final class ByteWriter {
 
   /**
    * Returns a writer that appends to {@code buffer} after its first {@code size} bytes, which count
-   * as written. If the buffer overflows, the content is copied to a larger array.
+   * as written. If the buffer overflows, it holds only a part of the content.
    */
   public static ByteWriter appendingTo(byte[] buffer, int size) {
     return new ByteWriter(buffer, size);
@@ -133,12 +145,23 @@ public final class ByteWriter {
     return this;
   }
 
+  /** Like {@link #writeRaw(ByteBuffer)}, for a value that the caller never modifies or moves. */
+  public ByteWriter writeImmutable(ByteBuffer value) {
+    int length = value.remaining();
+    if (length < MIN_REFERENCED_BYTES || length <= buffer.length - size || overflow != null) {
+      return writeRaw(value);
+    }
+    lastReference = new Reference(size, value, lastReference);
+    referencedBytes = Math.addExact(referencedBytes, length);
+    return this;
+  }
+
   /** Writes length-prefixed bytes, encoding null distinctly from empty. */
   public ByteWriter writeBytes(@Nullable Bytes value) {
     if (value == null) {
       return writeByte(0);
     }
-    return writeVarint(value.size() + 1L).writeRaw(value.buffer());
+    return writeVarint(value.size() + 1L).writeImmutable(value.buffer());
   }
 
   /**
@@ -156,16 +179,35 @@ public final class ByteWriter {
   }
 
   public int size() {
-    return size;
+    return Math.addExact(size, referencedBytes);
   }
 
   /** Like {@link #size}, but includes the bytes that {@link #stream} has passed on. */
   public long totalBytes() {
-    return flushedBytes + size;
+    return flushedBytes + size + referencedBytes;
   }
 
   public byte[] toArray() {
-    return Arrays.copyOf(buffer, size);
+    return copyOf(size());
+  }
+
+  /** Returns the written bytes at the start of a new array of {@code length} bytes. */
+  private byte[] copyOf(int length) {
+    if (lastReference == null) {
+      return Arrays.copyOf(buffer, length);
+    }
+    var out = new byte[length];
+    int bufferEnd = size;
+    int shift = referencedBytes;
+    for (Reference next = lastReference; next != null; next = next.previous) {
+      System.arraycopy(buffer, next.offset, out, next.offset + shift, bufferEnd - next.offset);
+      ByteBuffer value = next.value;
+      shift -= value.remaining();
+      value.get(value.position(), out, next.offset + shift, value.remaining());
+      bufferEnd = next.offset;
+    }
+    System.arraycopy(buffer, 0, out, 0, bufferEnd);
+    return out;
   }
 
   /** Returns the encoded size of a value written by {@link #writeVarint}. */
@@ -188,14 +230,15 @@ public final class ByteWriter {
    * be used afterwards.
    */
   public byte[] finishWithChecksum(byte[] context) {
+    int length = size();
+    int end = length + Integer.BYTES;
+    byte[] out = buffer.length == end && lastReference == null ? buffer : copyOf(end);
     var crc = new CRC32C();
     crc.update(context);
-    crc.update(buffer, 0, size);
+    crc.update(out, 0, length);
     int checksum = (int) crc.getValue();
-    int end = size + Integer.BYTES;
-    byte[] out = buffer.length == end ? buffer : Arrays.copyOf(buffer, end);
     for (int i = 0; i < Integer.BYTES; i++) {
-      out[size + i] = (byte) (checksum >>> 24 - 8 * i);
+      out[length + i] = (byte) (checksum >>> 24 - 8 * i);
     }
     return out;
   }

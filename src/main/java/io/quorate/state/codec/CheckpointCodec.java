@@ -437,7 +437,12 @@ public final class CheckpointCodec {
 
   private static void put(HistoryBlocks.Segment segment, Sink sink) {
     StreamedValue.put(
-        sink, HISTORY, encodeKey(segment.firstZxid()), segment.sizeBytes(), segment::writeTo);
+        sink,
+        HISTORY,
+        encodeKey(segment.firstZxid()),
+        segment.sizeBytes(),
+        segment.sizeBytes(),
+        segment::writeTo);
   }
 
   /**

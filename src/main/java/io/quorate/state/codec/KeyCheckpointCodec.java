@@ -116,11 +116,13 @@ final class KeyCheckpointCodec {
     }
     KeySpace.RevisionCursor events = keys.eventsFrom(firstToWrite);
     while (events.next()) {
+      long bytes = events.replacedBytes() + EVENT_BYTES * events.events().size();
       StreamedValue.put(
           sink,
           CheckpointCodec.ZNODES,
           numericKey(REVISION_PREFIX, events.revision()),
-          events.replacedBytes() + EVENT_BYTES * events.events().size(),
+          bytes,
+          Math.min(bytes, (long) ByteWriter.MIN_REFERENCED_BYTES * events.events().size()),
           out -> writePreviousValues(out, events));
     }
   }
@@ -146,7 +148,7 @@ final class KeyCheckpointCodec {
   }
 
   private static ByteWriter encodeValue(KeyValue key) {
-    var out = new ByteWriter(48 + key.valueBytes());
+    var out = new ByteWriter(48 + Math.min(key.valueBytes(), ByteWriter.MIN_REFERENCED_BYTES));
     KeyCodec.write(out, key);
     return out;
   }

@@ -270,7 +270,7 @@ final class KeyCodec {
       out.writeByte(1).writeFixed64(key.lease());
     }
     // Like writeBytes, without a copy of the value.
-    out.writeVarint(key.valueBytes() + 1L).writeRaw(key.<ByteBuffer>readValue(ByteBuffer::wrap));
+    out.writeVarint(key.valueBytes() + 1L).writeImmutable(key.readValue(ByteBuffer::wrap));
   }
 
   static KeyValue readKeyValue(Bytes key, ByteReader in) throws MalformedException {

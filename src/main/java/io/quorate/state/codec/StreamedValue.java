@@ -26,15 +26,17 @@ public final class StreamedValue {
    * Puts the output of {@code encoder} into {@code sink}, streaming it if it is large.
    *
    * @param estimatedBytes the size of the output, or a high estimate
+   * @param bufferBytes the part of it that {@link ByteWriter} will not keep by reference
    */
   static void put(
       CheckpointCodec.Sink sink,
       String map,
       byte[] key,
       long estimatedBytes,
+      long bufferBytes,
       Consumer<ByteWriter> encoder) {
     if (estimatedBytes < MIN_BYTES) {
-      var out = new ByteWriter((int) estimatedBytes + Integer.BYTES);
+      var out = new ByteWriter((int) bufferBytes + Integer.BYTES);
       encoder.accept(out);
       sink.put(map, key, out.finishWithChecksum(key));
     } else {
