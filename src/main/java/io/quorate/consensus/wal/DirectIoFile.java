@@ -28,7 +28,8 @@ final class DirectIoFile implements Disk.DiskFile {
    */
   private static final int BUFFERED_BLOCKS = WriteAheadLog.BUFFER_BYTES / Disk.BLOCK_BYTES + 1;
 
-  private static final byte[] ZEROS = new byte[Disk.BLOCK_BYTES];
+  /** Shared by all threads, and never modified. */
+  private static final ByteBuffer ZEROS = allocateBuffer();
 
   private final Disk.DiskFile bufferedFile;
   private final FileChannel directChannel;
@@ -90,6 +91,29 @@ final class DirectIoFile implements Disk.DiskFile {
     }
   }
 
+  /**
+   * Fills an empty file with zeros and syncs it. Bypasses the page cache, from which each append
+   * would have to evict its pages.
+   *
+   * @param bytes a multiple of the block size
+   * @return false if the file system does not support direct I/O
+   */
+  static boolean tryZeroFill(Path path, long bytes) throws IOException {
+    FileChannel channel;
+    try {
+      channel = FileChannel.open(path, StandardOpenOption.WRITE, ExtendedOpenOption.DIRECT);
+    } catch (IOException | UnsupportedOperationException unsupported) {
+      return false;
+    }
+    try (channel) {
+      for (long remaining = bytes; remaining > 0; ) {
+        remaining -= channel.write(ZEROS.slice(0, (int) Math.min(ZEROS.capacity(), remaining)));
+      }
+      channel.force(false);
+    }
+    return true;
+  }
+
   @Override
   public long size() throws IOException {
     return bufferedFile.size();
@@ -127,7 +151,7 @@ final class DirectIoFile implements Disk.DiskFile {
   private void writeBlocks() throws IOException {
     int end = blocks.position();
     int padding = -end & Disk.BLOCK_BYTES - 1;
-    blocks.put(ZEROS, 0, padding).flip();
+    blocks.put(ZEROS.slice(0, padding)).flip();
     while (blocks.hasRemaining()) {
       directChannel.write(blocks, bufferOffset + blocks.position());
     }

@@ -33,6 +33,20 @@ public interface Disk {
   /** Creates an empty file, replacing any file of that name. */
   DiskFile create(String name) throws IOException;
 
+  /** Creates a zero-filled, fsynced file, replacing any file of that name. */
+  default void createZeroFilled(String name, long bytes) throws IOException {
+    try (DiskFile file = create(name)) {
+      // One page. Larger writes create larger folios in the page cache, and writing one record then
+      // counts as writing a whole folio.
+      ByteBuffer zeros = ByteBuffer.allocate((int) Math.min(BLOCK_BYTES, bytes));
+      for (long offset = 0; offset < bytes; offset += zeros.capacity()) {
+        zeros.clear().limit((int) Math.min(zeros.capacity(), bytes - offset));
+        file.write(zeros, offset);
+      }
+      file.force();
+    }
+  }
+
   /** Renames a file atomically, replacing {@code to}. */
   void rename(String from, String to) throws IOException;
 

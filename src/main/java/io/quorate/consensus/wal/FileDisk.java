@@ -82,6 +82,17 @@ public final class FileDisk implements Disk {
   }
 
   @Override
+  public void createZeroFilled(String name, long bytes) throws IOException {
+    if (directIoBuffer != null && bytes % BLOCK_BYTES == 0) {
+      create(name).close();
+      if (DirectIoFile.tryZeroFill(directory.resolve(name), bytes)) {
+        return;
+      }
+    }
+    Disk.super.createZeroFilled(name, bytes);
+  }
+
+  @Override
   public void rename(String from, String to) throws IOException {
     AtomicFiles.move(directory.resolve(from), directory.resolve(to));
   }

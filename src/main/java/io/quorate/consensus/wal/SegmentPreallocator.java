@@ -1,7 +1,6 @@
 package io.quorate.consensus.wal;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -23,12 +22,6 @@ import org.slf4j.LoggerFactory;
 final class SegmentPreallocator {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentPreallocator.class);
   static final String PREFIX = "spare-";
-
-  /**
-   * One page. Larger writes create larger folios in the page cache, and writing one record then
-   * counts as writing a whole folio.
-   */
-  private static final int FILL_BYTES = 4 * 1024;
 
   private static final int MAX_RECYCLED_PER_SPARE = 8;
 
@@ -302,25 +295,10 @@ final class SegmentPreallocator {
     return new SpaceStatus(free, requiredBytes, !lastFillFailed && free >= requiredBytes);
   }
 
-  /**
-   * Creates a zero-filled, fsynced file. Used for spares, and for a segment when no spare is
-   * suitable.
-   */
-  static void fill(Disk disk, String name, long bytes) throws IOException {
-    try (Disk.DiskFile file = disk.create(name)) {
-      ByteBuffer zeros = ByteBuffer.allocate((int) Math.min(FILL_BYTES, bytes));
-      for (long offset = 0; offset < bytes; offset += zeros.capacity()) {
-        zeros.clear().limit((int) Math.min(zeros.capacity(), bytes - offset));
-        file.write(zeros, offset);
-      }
-      file.force();
-    }
-  }
-
   private void createSpare(String name) throws IOException {
     String tempName = name + ".tmp";
     try {
-      fill(disk, tempName, segmentBytes);
+      disk.createZeroFilled(tempName, segmentBytes);
       disk.rename(tempName, name);
       disk.syncDirectory();
     } catch (IOException failure) {

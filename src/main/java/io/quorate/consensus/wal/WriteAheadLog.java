@@ -561,7 +561,7 @@ public final class WriteAheadLog implements Closeable {
     String sourceName = spare;
     if (sourceName == null) {
       sourceName = next.fileName() + ".tmp";
-      SegmentPreallocator.fill(disk, sourceName, sizeBytes);
+      disk.createZeroFilled(sourceName, sizeBytes);
     }
     metrics.recordSegmentOpened(spare == null);
     activateSegment(next, sourceName);
@@ -571,8 +571,7 @@ public final class WriteAheadLog implements Closeable {
     Segment first = new Segment(1);
     String sourceName = first.fileName() + ".tmp";
     // The first segment is small, so that starting with an empty directory is fast.
-    SegmentPreallocator.fill(
-        disk, sourceName, Math.min(FIRST_SEGMENT_BYTES, options.segmentBytes()));
+    disk.createZeroFilled(sourceName, Math.min(FIRST_SEGMENT_BYTES, options.segmentBytes()));
     activateSegment(first, sourceName);
   }
 
@@ -627,7 +626,7 @@ public final class WriteAheadLog implements Closeable {
       String sourceName = newest.fileName();
       if (reencryptor != null) { // it may be a recycled file with records under another key
         sourceName += ".tmp";
-        SegmentPreallocator.fill(disk, sourceName, options.segmentBytes());
+        disk.createZeroFilled(sourceName, options.segmentBytes());
       }
       activateSegment(newest, sourceName);
     } else {

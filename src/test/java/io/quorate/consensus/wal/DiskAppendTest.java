@@ -77,6 +77,16 @@ class DiskAppendTest {
     assertThat(Arrays.equals(read.array(), 0, end - from, model, from, end)).isTrue();
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {4_096, 5_000, 2 << 20})
+  void zeroFilledFileReplacesExistingFile(int size) throws IOException {
+    Path path = Files.writeString(directory.resolve("file"), "x".repeat(10_000));
+
+    new FileDisk(directory).createZeroFilled("file", size);
+
+    assertThat(Files.readAllBytes(path)).isEqualTo(new byte[size]);
+  }
+
   @Test
   void openToAppendDoesNotCreateMissingFile() throws IOException {
     Disk disk = new FileDisk(directory);
