@@ -101,11 +101,16 @@ final class FrameCipher {
    * @throws GeneralSecurityException if it is not the next frame that the peer encrypted
    */
   byte[] decrypt(byte[] ciphertext) throws GeneralSecurityException {
-    if (ciphertext.length < TAG_BYTES) {
+    return decrypt(ciphertext, ciphertext.length);
+  }
+
+  /** Like {@link #decrypt(byte[])}, for the first {@code length} bytes. */
+  byte[] decrypt(byte[] ciphertext, int length) throws GeneralSecurityException {
+    if (length < TAG_BYTES) {
       throw new GeneralSecurityException("frame is shorter than its authentication tag");
     }
-    initForNextFrame(Cipher.DECRYPT_MODE, ciphertext.length - TAG_BYTES);
-    return cipher.doFinal(ciphertext);
+    initForNextFrame(Cipher.DECRYPT_MODE, length - TAG_BYTES);
+    return cipher.doFinal(ciphertext, 0, length);
   }
 
   private void initForNextFrame(int mode, int plaintextBytes) throws GeneralSecurityException {

@@ -37,9 +37,10 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
   private static final byte[] EMPTY = {};
 
   private final @Nullable FrameCipher cipher;
-  private final Consumer<byte[]> onFrame;
+  private final Consumer<ByteBuffer> onFrame;
   private final Consumer<String> reject;
   private final byte[] header;
+  private final ReusableArray bodyArray = new ReusableArray();
   private int headerBytesRead;
   private byte[] body = EMPTY;
   private int bodyLength;
@@ -49,10 +50,10 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
    * Creates the reader for one connection.
    *
    * @param cipher decrypts the frames; null if they carry a checksum instead
-   * @param onFrame called with each frame
+   * @param onFrame called with each frame, which is valid only during the call
    * @param reject closes the connection, given the reason
    */
-  FrameReader(@Nullable FrameCipher cipher, Consumer<byte[]> onFrame, Consumer<String> reject) {
+  FrameReader(@Nullable FrameCipher cipher, Consumer<ByteBuffer> onFrame, Consumer<String> reject) {
     this.cipher = cipher;
     this.onFrame = onFrame;
     this.reject = reject;
@@ -100,23 +101,26 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
     }
     bodyLength = (int) length;
     bodyBytesRead = 0;
-    body = new byte[Math.min(bodyLength, MAX_INITIAL_BUFFER_BYTES)];
+    body = bodyArray.take(Math.min(bodyLength, MAX_INITIAL_BUFFER_BYTES));
   }
 
   private void finishFrame() throws GeneralSecurityException {
     byte[] frame = body;
     body = EMPTY;
     headerBytesRead = 0;
-    onFrame.accept(cipher == null ? verifyChecksum(frame) : cipher.decrypt(frame));
+    onFrame.accept(
+        cipher == null
+            ? verifyChecksum(frame)
+            : ByteBuffer.wrap(cipher.decrypt(frame, bodyLength)));
   }
 
-  private byte[] verifyChecksum(byte[] frame) throws GeneralSecurityException {
+  private ByteBuffer verifyChecksum(byte[] frame) throws GeneralSecurityException {
     CRC32C actual = new CRC32C();
-    actual.update(frame);
+    actual.update(frame, 0, bodyLength);
     if ((int) actual.getValue() != ByteBuffer.wrap(header).getInt(LENGTH_BYTES)) {
       throw new GeneralSecurityException("checksum mismatch");
     }
-    return frame;
+    return ByteBuffer.wrap(frame, 0, bodyLength);
   }
 
   @Override

@@ -40,7 +40,7 @@ final class IncomingConnection extends ByteToMessageDecoder {
   private final PeerAuthentication authentication;
   private final Supplier<Collection<String>> memberHosts;
   private final RejectionLog rejectionLog;
-  private final Consumer<byte[]> onFrame;
+  private final Consumer<ByteBuffer> onFrame;
   private final Consumer<Channel> onAuthenticated;
   private @Nullable PeerHandshake handshake;
 
@@ -57,7 +57,7 @@ final class IncomingConnection extends ByteToMessageDecoder {
       PeerAuthentication authentication,
       Supplier<Collection<String>> memberHosts,
       RejectionLog rejectionLog,
-      Consumer<byte[]> onFrame,
+      Consumer<ByteBuffer> onFrame,
       Consumer<Channel> onAuthenticated) {
     this.id = id;
     this.authentication = authentication;

@@ -93,7 +93,7 @@ public final class NettyTransport implements Transport {
   /** The listening socket; null until this member's own host name resolves. */
   private volatile @Nullable Channel serverChannel;
 
-  private volatile Consumer<byte[]> onFrame = frame -> {};
+  private volatile Consumer<ByteBuffer> onFrame = frame -> {};
   private volatile Consumer<Integer> onDisconnected = id -> {};
   private volatile Consumer<Integer> onPeerExited = id -> {};
   private volatile boolean started;
@@ -310,7 +310,9 @@ public final class NettyTransport implements Transport {
 
   @Override
   public void start(
-      Consumer<byte[]> onFrame, Consumer<Integer> onDisconnected, Consumer<Integer> onPeerExited) {
+      Consumer<ByteBuffer> onFrame,
+      Consumer<Integer> onDisconnected,
+      Consumer<Integer> onPeerExited) {
     this.onFrame = onFrame;
     this.onDisconnected = onDisconnected;
     this.onPeerExited = onPeerExited;
@@ -420,7 +422,8 @@ public final class NettyTransport implements Transport {
     }
     if (!eventLoop.inEventLoop()) {
       boolean writable = connection.isWritable();
-      eventLoop.execute(() -> send(peer, frame));
+      ByteBuffer copy = ByteBuffer.allocate(frame.remaining()).put(frame.duplicate()).flip();
+      eventLoop.execute(() -> send(peer, copy));
       return writable;
     }
     Channel channel = connection.write(frame);

@@ -14,14 +14,17 @@ public interface Transport extends AutoCloseable {
   /**
    * Starts listening and connecting.
    *
-   * @param onFrame called with each complete frame, on any thread
+   * @param onFrame called with each complete frame, on any thread. The buffer is backed by an
+   *     array, and valid only during the call
    * @param onDisconnected called with a peer's ID when the connection to it is lost; frames already
    *     sent may not have arrived
    * @param onPeerExited called with a peer's ID when its host refuses to re-establish a connection
    *     that was up, which means that its process has exited
    */
   void start(
-      Consumer<byte[]> onFrame, Consumer<Integer> onDisconnected, Consumer<Integer> onPeerExited);
+      Consumer<ByteBuffer> onFrame,
+      Consumer<Integer> onDisconnected,
+      Consumer<Integer> onPeerExited);
 
   /**
    * Sets the peer addresses by member ID. Connections to peers that are not in the map are closed.
@@ -31,7 +34,7 @@ public interface Transport extends AutoCloseable {
   /**
    * Sends a frame, best effort. Returns false if the frame was definitely not sent.
    *
-   * @param frame must not be modified afterwards
+   * @param frame may be reused once this method returns
    */
   boolean send(int id, ByteBuffer frame);
 
@@ -55,7 +58,7 @@ public interface Transport extends AutoCloseable {
       new Transport() {
         @Override
         public void start(
-            Consumer<byte[]> onFrame,
+            Consumer<ByteBuffer> onFrame,
             Consumer<Integer> onDisconnected,
             Consumer<Integer> onPeerExited) {}
 

@@ -153,7 +153,7 @@ public final class AddressedCluster {
     private final int id;
     private final MicroRaftReplicator replicator;
     private Map<Integer, String> routes = Map.of();
-    private Consumer<byte[]> receiver = frame -> {};
+    private Consumer<ByteBuffer> receiver = frame -> {};
     private boolean isAlive = true;
 
     private Node(int id, List<Member> voters) throws IOException {
@@ -209,7 +209,7 @@ public final class AddressedCluster {
 
     @Override
     public void start(
-        Consumer<byte[]> onFrame,
+        Consumer<ByteBuffer> onFrame,
         Consumer<Integer> onDisconnected,
         Consumer<Integer> onPeerExited) {
       receiver = onFrame;
@@ -228,7 +228,7 @@ public final class AddressedCluster {
       byte[] bytes = new byte[frame.remaining()];
       frame.get(bytes);
       Node target = node(peer);
-      target.schedule(() -> target.receiver.accept(bytes), LATENCY_NANOS);
+      target.schedule(() -> target.receiver.accept(ByteBuffer.wrap(bytes)), LATENCY_NANOS);
       return true;
     }
 

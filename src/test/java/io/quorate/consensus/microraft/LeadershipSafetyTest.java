@@ -11,6 +11,7 @@ import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.frame.PeerFrameCodec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -46,8 +47,8 @@ class LeadershipSafetyTest extends SimulatedClusterTestBase {
     simulation.runFor(100);
     connectOnly(List.of());
     simulation.runFor(2_000);
-    Consumer<byte[]> deliver = leaving.running().frameListener;
-    List<byte[]> delayed = new ArrayList<>();
+    Consumer<ByteBuffer> deliver = leaving.running().frameListener;
+    List<ByteBuffer> delayed = new ArrayList<>();
     leaving.running().frameListener =
         frame -> {
           if (isVoteOf(late, frame)) {
@@ -209,7 +210,7 @@ class LeadershipSafetyTest extends SimulatedClusterTestBase {
     }
   }
 
-  private static boolean isVoteOf(SimMember voter, byte[] frame) {
+  private static boolean isVoteOf(SimMember voter, ByteBuffer frame) {
     try {
       PeerFrameCodec.Decoded decoded = PeerFrameCodec.decode(frame, "");
       return decoded.header().from() == voter.id

@@ -333,6 +333,6 @@ class RaftWorkaroundsTest extends SimulatedClusterTestBase {
             from.id(),
             from.incarnation(),
             target.member().identity().self().incarnation());
-    to.running().frameListener.accept(Simulation.bytes(PeerFrameCodec.encode(header, frame)));
+    to.running().frameListener.accept(PeerFrameCodec.encode(header, frame));
   }
 }

@@ -401,7 +401,7 @@ public final class Simulation {
     Runnable deliver =
         () -> {
           if (!blockedLinks.contains(from.member().id * 1000L + to)) {
-            receiver.frameListener.accept(frame);
+            receiver.frameListener.accept(ByteBuffer.wrap(frame));
           }
         };
     scheduleAt(arrivalNanos, receiver.thread, deliver);
@@ -550,7 +550,7 @@ public final class Simulation {
       long bytesSent;
       final Map<Integer, Long> lastArrival = new TreeMap<>();
       final SimLogConsumer logConsumer = new SimLogConsumer(this, checkpoint);
-      Consumer<byte[]> frameListener = frame -> {};
+      Consumer<ByteBuffer> frameListener = frame -> {};
       Consumer<Integer> connectionLossListener = id -> {};
       Consumer<Integer> peerExitListener = id -> {};
 
@@ -653,7 +653,7 @@ public final class Simulation {
 
       @Override
       public void start(
-          Consumer<byte[]> frames, Consumer<Integer> losses, Consumer<Integer> departures) {
+          Consumer<ByteBuffer> frames, Consumer<Integer> losses, Consumer<Integer> departures) {
         frameListener = frames;
         connectionLossListener = losses;
         peerExitListener = departures;

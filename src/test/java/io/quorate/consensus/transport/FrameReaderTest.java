@@ -3,6 +3,7 @@ package io.quorate.consensus.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -52,7 +53,7 @@ class FrameReaderTest {
   /** Returns empty frames, small frames, and frames larger than the initial buffer allocation. */
   private static List<byte[]> frames(Random random) {
     List<byte[]> frames = new ArrayList<>();
-    for (int size : new int[] {0, 1, 100, 0, 70_000, 1 << 20, (1 << 20) + 1, 5_000_000, 3}) {
+    for (int size : new int[] {0, 1, 100, 0, 70_000, 9_000, 1 << 20, (1 << 20) + 1, 5_000_000, 3}) {
       byte[] frame = new byte[size];
       random.nextBytes(frame);
       frames.add(frame);
@@ -83,7 +84,11 @@ class FrameReaderTest {
   }
 
   private EmbeddedChannel channel(@Nullable FrameCipher cipher) {
-    return new EmbeddedChannel(new FrameReader(cipher, received::add, rejections::add));
+    return new EmbeddedChannel(
+        new FrameReader(
+            cipher,
+            frame -> received.add(ByteBufUtil.getBytes(Unpooled.wrappedBuffer(frame))),
+            rejections::add));
   }
 
   private static ByteBuf plain(byte[] frame) {

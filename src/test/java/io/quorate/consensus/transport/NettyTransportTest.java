@@ -71,14 +71,15 @@ class NettyTransportTest {
   }
 
   @Test
-  void framesArriveInOrder() throws Exception {
+  void framesFromReusedBufferArriveInOrder() throws Exception {
+    ByteBuffer reused = ByteBuffer.allocate(16);
     NettyTransport two = listen(2, 0, PeerAuthentication.NONE);
     NettyTransport one = listen(1, 0, PeerAuthentication.NONE);
     one.setPeerAddresses(Map.of(2, LOOPBACK + two.port()));
     awaitConnected(one);
 
     for (int i = 0; i < 1000; i++) {
-      assertThat(one.send(2, frame("frame " + i))).isTrue();
+      assertThat(one.send(2, reused.clear().put(frame("frame " + i)).flip())).isTrue();
     }
 
     for (int i = 0; i < 1000; i++) {
@@ -95,7 +96,9 @@ class NettyTransportTest {
             2, "late:" + port, Optional.empty(), PeerAuthentication.NONE, name -> ownAddress.get());
     opened.add(two);
     two.start(
-        frame -> received.add(new String(frame, UTF_8)), lostConnections::add, exitedPeers::add);
+        frame -> received.add(UTF_8.decode(frame).toString()),
+        lostConnections::add,
+        exitedPeers::add);
     NettyTransport one = listen(1, 0, PeerAuthentication.NONE);
     one.setPeerAddresses(Map.of(2, LOOPBACK + port));
     assertThat(two.port()).isEqualTo(-1);
@@ -351,7 +354,9 @@ class NettyTransportTest {
         NettyTransport.listen(id, LOOPBACK + port, Optional.empty(), authentication);
     opened.add(transport);
     transport.start(
-        frame -> received.add(new String(frame, UTF_8)), lostConnections::add, exitedPeers::add);
+        frame -> received.add(UTF_8.decode(frame).toString()),
+        lostConnections::add,
+        exitedPeers::add);
     return transport;
   }
 

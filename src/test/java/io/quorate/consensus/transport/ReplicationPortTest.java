@@ -217,7 +217,7 @@ class ReplicationPortTest {
     NettyTransport transport =
         NettyTransport.listen(id, LOOPBACK + 0, Optional.empty(), authentication);
     opened.add(transport);
-    transport.start(frame -> received.add(new String(frame, UTF_8)), lost -> {}, gone -> {});
+    transport.start(frame -> received.add(UTF_8.decode(frame).toString()), lost -> {}, gone -> {});
     return transport;
   }
 

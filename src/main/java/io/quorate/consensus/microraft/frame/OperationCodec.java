@@ -6,6 +6,7 @@ import io.microraft.model.groupop.UpdateRaftGroupMembersOp;
 import io.microraft.model.impl.groupop.DefaultUpdateRaftGroupMembersOpOrBuilder;
 import io.microraft.model.impl.log.DefaultRaftGroupMembersViewOrBuilder;
 import io.microraft.model.log.RaftGroupMembersView;
+import io.quorate.consensus.transport.ReusableArray;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInput;
@@ -34,7 +35,7 @@ public final class OperationCodec {
   }
 
   public static byte[] toBytes(Writer writer) {
-    return serialize(INITIAL_BUFFER_BYTES, writer).toByteArray();
+    return serialize(new byte[INITIAL_BUFFER_BYTES], writer).toByteArray();
   }
 
   /**
@@ -43,12 +44,12 @@ public final class OperationCodec {
    * @param payloadBytes the expected size of the large fields; if it is accurate, the buffer is
    *     never copied
    */
-  static ByteBuffer toBuffer(int payloadBytes, Writer writer) {
-    return serialize(INITIAL_BUFFER_BYTES + payloadBytes, writer).toBuffer();
+  static ByteBuffer toBuffer(ReusableArray array, int payloadBytes, Writer writer) {
+    return serialize(array.take(INITIAL_BUFFER_BYTES + payloadBytes), writer).toBuffer();
   }
 
-  private static ExposedByteArrayOutputStream serialize(int expectedBytes, Writer writer) {
-    ExposedByteArrayOutputStream bytes = new ExposedByteArrayOutputStream(expectedBytes);
+  private static ExposedByteArrayOutputStream serialize(byte[] array, Writer writer) {
+    ExposedByteArrayOutputStream bytes = new ExposedByteArrayOutputStream(array);
     try (DataOutputStream out = new DataOutputStream(bytes)) {
       writer.write(out);
     } catch (IOException e) {
@@ -58,8 +59,9 @@ public final class OperationCodec {
   }
 
   private static final class ExposedByteArrayOutputStream extends ByteArrayOutputStream {
-    ExposedByteArrayOutputStream(int expectedBytes) {
-      super(expectedBytes);
+    ExposedByteArrayOutputStream(byte[] array) {
+      super(0);
+      buf = array;
     }
 
     ByteBuffer toBuffer() {

@@ -6,6 +6,8 @@ import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.RaftGroupMembersView;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.quorate.consensus.Replicator.ProposalResult;
+import io.quorate.consensus.transport.ReusableArray;
+import java.io.ByteArrayInputStream;
 import java.io.DataInput;
 import java.io.DataInputStream;
 import java.io.DataOutput;
@@ -41,7 +43,13 @@ public final class PeerFrameCodec {
   public record Decoded(Header header, PeerFrame frame) {}
 
   public static ByteBuffer encode(Header header, PeerFrame frame) {
+    return encode(header, frame, new ReusableArray());
+  }
+
+  /** Encodes a frame that is valid until the next use of {@code array}. */
+  public static ByteBuffer encode(Header header, PeerFrame frame, ReusableArray array) {
     return OperationCodec.toBuffer(
+        array,
         payloadBytes(frame),
         out -> {
           out.writeByte(VERSION);
@@ -82,7 +90,13 @@ public final class PeerFrameCodec {
    * @param groupId the Raft group ID to set on MicroRaft messages
    */
   public static Decoded decode(byte[] bytes, Object groupId) throws IOException {
-    DataInputStream in = OperationCodec.input(bytes);
+    return decode(ByteBuffer.wrap(bytes), groupId);
+  }
+
+  /** Decodes a buffer that is backed by an array. The result does not reference it. */
+  public static Decoded decode(ByteBuffer bytes, Object groupId) throws IOException {
+    int from = bytes.arrayOffset() + bytes.position();
+    var in = new DataInputStream(new ByteArrayInputStream(bytes.array(), from, bytes.remaining()));
     int version = in.readUnsignedByte();
     if (version != VERSION) {
       throw new IOException("peer uses unsupported replication protocol version " + version);

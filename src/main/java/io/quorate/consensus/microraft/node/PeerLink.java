@@ -4,6 +4,7 @@ import io.quorate.consensus.PeerMetrics;
 import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.frame.PeerFrameCodec;
+import io.quorate.consensus.transport.ReusableArray;
 import io.quorate.consensus.transport.Transport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,6 +26,8 @@ import org.slf4j.LoggerFactory;
 public final class PeerLink {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
   private static final long UNSPECIFIED = 0;
+  private static final ThreadLocal<ReusableArray> FRAME_ARRAY =
+      ThreadLocal.withInitial(ReusableArray::new);
 
   private final Transport transport;
   private final RaftExecutor thread;
@@ -62,7 +65,7 @@ public final class PeerLink {
         id -> thread.execute(() -> onProcessExit.accept(id)));
   }
 
-  private void onBytesReceived(byte[] bytes, Receiver receiver) {
+  private void onBytesReceived(ByteBuffer bytes, Receiver receiver) {
     PeerFrameCodec.Decoded decoded;
     try {
       decoded = PeerFrameCodec.decode(bytes, identity.clusterId());
@@ -70,7 +73,7 @@ public final class PeerLink {
       LOG.warn("Dropping a peer frame that cannot be decoded", e);
       return;
     }
-    metrics.recordReceived(decoded.header().from(), bytes.length);
+    metrics.recordReceived(decoded.header().from(), bytes.remaining());
     thread.dispatch(
         () -> {
           if (!stopped) {
@@ -92,7 +95,8 @@ public final class PeerLink {
   /** Sends a frame to exactly this incarnation. Returns false only if nothing was sent. */
   boolean send(PeerEndpoint peer, PeerFrame frame) {
     return !stopped
-        && transmit(peer.id(), PeerFrameCodec.encode(header(peer.incarnation()), frame));
+        && transmit(
+            peer.id(), PeerFrameCodec.encode(header(peer.incarnation()), frame, FRAME_ARRAY.get()));
   }
 
   /** Sends a {@code Hello} to any incarnation of the member with this ID. */

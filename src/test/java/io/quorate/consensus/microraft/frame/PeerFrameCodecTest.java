@@ -9,6 +9,7 @@ import io.microraft.model.log.RaftGroupMembersView;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.quorate.consensus.Replicator.ProposalResult;
 import io.quorate.consensus.microraft.Simulation;
+import io.quorate.consensus.transport.ReusableArray;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -85,6 +86,22 @@ class PeerFrameCodecTest {
 
   private static byte[] encode(PeerFrame frame) {
     return Simulation.bytes(PeerFrameCodec.encode(HEADER, frame));
+  }
+
+  @Test
+  void decodedFrameSurvivesReuseOfItsArray() throws IOException {
+    var array = new ReusableArray();
+    byte[] entry = new byte[20_000];
+    Arrays.fill(entry, (byte) 7);
+    var shorter = new PeerFrame.ProposeRequest(2, new byte[10_000]);
+    ByteBuffer first = PeerFrameCodec.encode(HEADER, new PeerFrame.ProposeRequest(1, entry), array);
+    var decoded = (PeerFrame.ProposeRequest) PeerFrameCodec.decode(first, "").frame();
+
+    ByteBuffer second = PeerFrameCodec.encode(HEADER, shorter, array);
+
+    assertThat(second.array()).isSameAs(first.array());
+    assertThat(second).isEqualTo(PeerFrameCodec.encode(HEADER, shorter));
+    assertThat(decoded.entry()).isEqualTo(entry);
   }
 
   @Test

@@ -2,10 +2,10 @@ package io.quorate.consensus.microraft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.consensus.microraft.Simulation;
 import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.frame.PeerFrameCodec;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,9 +27,8 @@ class PeerLinkTest {
 
   private void receiveFrame(long clusterHash, long targetIncarnation) {
     context.frameListener.accept(
-        Simulation.bytes(
-            PeerFrameCodec.encode(
-                new PeerFrameCodec.Header(clusterHash, 2, 0x22, targetIncarnation), FRAME)));
+        PeerFrameCodec.encode(
+            new PeerFrameCodec.Header(clusterHash, 2, 0x22, targetIncarnation), FRAME));
   }
 
   @Test
@@ -43,7 +42,7 @@ class PeerLinkTest {
 
   @Test
   void dropsUndecodableFrame() {
-    context.frameListener.accept(new byte[] {1, 2, 3});
+    context.frameListener.accept(ByteBuffer.wrap(new byte[] {1, 2, 3}));
     receiveFrame(0, 11);
 
     assertThat(delivered).hasSize(1);

@@ -49,7 +49,7 @@ public final class TestContext implements RaftContext, Transport {
   @Nullable RaftNodeImpl node;
   boolean stopped;
   boolean connected = true;
-  Consumer<byte[]> frameListener = frame -> {};
+  Consumer<ByteBuffer> frameListener = frame -> {};
 
   /** Runs tasks inline, and timers when the test advances the clock. */
   static final class ManualExecutor implements RaftExecutor {
@@ -157,7 +157,7 @@ public final class TestContext implements RaftContext, Transport {
   }
 
   @Override
-  public void start(Consumer<byte[]> frames, Consumer<Integer> lost, Consumer<Integer> gone) {
+  public void start(Consumer<ByteBuffer> frames, Consumer<Integer> lost, Consumer<Integer> gone) {
     frameListener = frames;
   }
 
