@@ -66,7 +66,7 @@ public final class WarmUp {
     this.https = https;
     this.etcdPort = etcdPort;
     this.clock = clock;
-    startedWhileLoading = false;
+    startedWhileLoading = coordinator.loadProgress().isPresent();
     boolean enabled =
         configuration.http().warmUp().isPositive() && configuration.cluster().all().size() > 1;
     endMs = enabled ? Long.MAX_VALUE : Long.MIN_VALUE;
