@@ -1,5 +1,6 @@
 package io.quorate.server.limit;
 
+import io.quorate.server.env.Environment;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -11,7 +12,12 @@ import java.util.concurrent.locks.LockSupport;
  * requests. Thread-safe.
  */
 public final class ConcurrencyLimiter {
+  private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
   private final Semaphore permits;
+
+  /** Real time: it matters only under contention, which the single-threaded simulation lacks. */
+  private volatile long sliceStartNanos = Environment.SYSTEM.nanoTime();
 
   /**
    * @param maxConcurrency the number of threads that may hold a permit at a time
@@ -56,9 +62,13 @@ public final class ConcurrencyLimiter {
 
   /**
    * Parks briefly to let newer requests run first: the releasing thread has scheduled this one on
-   * its own carrier thread, ahead of them.
+   * its own carrier thread, ahead of them. The permit is unused meanwhile, so short tasks share a
+   * time slice. Otherwise a busy scheduler would pass only a few of them per second.
    */
-  private static void yieldToNewerThreads() {
-    LockSupport.parkNanos(1);
+  private void yieldToNewerThreads() {
+    if (Environment.SYSTEM.nanoTime() - sliceStartNanos >= TIME_SLICE_NANOS) {
+      LockSupport.parkNanos(1);
+      sliceStartNanos = Environment.SYSTEM.nanoTime();
+    }
   }
 }

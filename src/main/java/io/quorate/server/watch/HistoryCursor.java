@@ -109,7 +109,11 @@ public final class HistoryCursor {
   private Batch next(State state, long untilZxid, boolean readable, int maxEvents, long maxBytes) {
     var batch = new ArrayList<TreeEvent>();
     long bytes = 0;
-    History.Entries entries = state.history().from(position.zxid());
+    boolean isEntryRead = position.equals(EventPosition.after(position.zxid()));
+    History.Entries entries =
+        state
+            .history()
+            .from(isEntryRead ? Math.min(position.zxid(), untilZxid) + 1 : position.zxid());
     while (remainder != null || entries.nextOffset() && entries.zxid() <= untilZxid) {
       List<TreeEvent> events = remainder == null ? entries.value().events() : remainder.events;
       int i = remainder == null ? 0 : remainder.nextIndex;

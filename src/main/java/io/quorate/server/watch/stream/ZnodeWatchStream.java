@@ -50,7 +50,7 @@ public final class ZnodeWatchStream {
   private static final int REMAINDER_DIVISOR = 16;
 
   /** Limits how many streams read the history concurrently. */
-  private static final ConcurrencyLimiter HISTORY_READ_LIMITER = ConcurrencyLimiter.forHalfOfCpus();
+  static final ConcurrencyLimiter HISTORY_READ_LIMITER = ConcurrencyLimiter.forHalfOfCpus();
 
   private final Sources sources;
   private final WatchTable watches;
@@ -462,13 +462,16 @@ public final class ZnodeWatchStream {
   }
 
   private Optional<HistoryCursor.Batch> readBatch(long untilZxid) {
-    boolean isLimited = !isAtStart;
+    boolean isLimited =
+        !isAtStart && cursor.position().compareTo(EventPosition.after(untilZxid)) < 0;
     isAtStart = false;
     if (isLimited) {
       HISTORY_READ_LIMITER.acquire();
     }
     try {
-      return cursor.next(watches.dispatchedState(), untilZxid, MAX_BATCH_EVENTS, MAX_BATCH_BYTES);
+      return queue.isClosed()
+          ? Optional.of(new HistoryCursor.Batch(List.of(), false))
+          : cursor.next(watches.dispatchedState(), untilZxid, MAX_BATCH_EVENTS, MAX_BATCH_BYTES);
     } finally {
       if (isLimited) {
         HISTORY_READ_LIMITER.release();

@@ -2,6 +2,7 @@ package io.quorate.server.watch.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.mockito.Mockito.mock;
 
 import io.quorate.Seeds;
 import io.quorate.server.history.HistoricalTrees;
@@ -30,6 +31,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -74,6 +76,38 @@ class ZnodeWatchStreamTest {
       names = {"DROPPED", "DUPLICATED", "BEFORE_START"})
   void injectedFaultIsDetected(Fault fault) {
     assertThatThrownBy(() -> runScenario(4711, 600, fault)).isInstanceOf(AssertionError.class);
+  }
+
+  @Test
+  void resumedStreamThatMissedNothingDoesNotWaitForHistoryReaders() throws Exception {
+    int permits = 0;
+    try (var member = TestServer.start()) {
+      var since = EventPosition.after(member.streamSources().watches().dispatchedState().zxid());
+      ZnodeWatchStream stream =
+          ZnodeWatchStream.open(
+                  member.streamSources(),
+                  new WatchSpec(ZPath.of("/a"), Scope.NODE, since, false),
+                  ANYONE,
+                  mock())
+              .orElseThrow();
+      while (ZnodeWatchStream.HISTORY_READ_LIMITER.acquire(Duration.ZERO)) {
+        permits++;
+      }
+
+      Thread.startVirtualThread(
+          new FutureTask<>(
+              () -> {
+                stream.run();
+                return true;
+              }));
+
+      assertThat(stream.whenCaughtUp()).succeedsWithin(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      stream.close();
+    } finally {
+      for (; permits > 0; permits--) {
+        ZnodeWatchStream.HISTORY_READ_LIMITER.release();
+      }
+    }
   }
 
   /** Events accumulate for a client that does not read until they are evicted from the history. */
