@@ -22,6 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Many clients, each with a session and an event stream, on a port that they fill. */
@@ -135,6 +136,25 @@ class FleetTest {
     poll.socket.close();
     awaitPolls(64);
     server.http().put("/znodes/busy", "new");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"6000, 64", "6200, 65"})
+  void pollIsParkedOnlyIfItsHeadersFit(int paddingBytes, int requestsInFlight) throws IOException {
+    openPolls("/znodes/padded", 64);
+    String etag = server.http().get("/znodes/padded").header("ETag");
+    var poll = new Connection("127.0.0.1");
+
+    poll.send(
+        "GET /znodes/padded",
+        "If-None-Match: %s\r\nPrefer: wait=60\r\nX: %s\r\n"
+            .formatted(etag, "x".repeat(paddingBytes)),
+        "");
+
+    awaitPolls(65);
+    await().until(() -> port().requestCount() == requestsInFlight);
+    server.http().put("/znodes/padded", "new");
+    assertThat(poll.receive().text()).isEqualTo("new");
   }
 
   @Test
