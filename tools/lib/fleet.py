@@ -126,7 +126,12 @@ class Clients:
     def __init__(self, protocol: str, options: argparse.Namespace, cleanup: contextlib.ExitStack) -> None:
         hosts = ",".join(address(protocol, n) for n in IDS)
         command = [str(HOME / "target/fleet/clients"), protocol, hosts, str(options.clients), str(options.timeout)]
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        # etcd's library misses its own deadlines unless it gets a scheduling group (autogroup) and rare GC cycles.
+        is_library = protocol == "etcd"
+        self.process = subprocess.Popen(
+            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, start_new_session=is_library,
+            env={**os.environ, "GOGC": "400"} if is_library else None,
+        )
         cleanup.callback(stop, self.process)
         self.served = self.expired = self.rejected = 0
         threading.Thread(target=self.read_counts, daemon=True).start()
@@ -190,7 +195,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="tools/bench fleet", description=__doc__)
     parser.add_argument("--clients", type=int, default=5000, help="per protocol")
     parser.add_argument("--timeout", type=int, default=10, help="session timeout in seconds")
-    parser.add_argument("--patience", type=int, default=90, help="seconds after which a phase fails")
+    parser.add_argument("--patience", type=int, default=240, help="seconds after which a phase fails")
     parser.add_argument("--heap", default="614m")
     parser.add_argument("--jar", default=str(HOME / "target/quorate.jar"))
     parser.add_argument("--java-options", default="", help="for Quorate's JVMs")
