@@ -30,7 +30,8 @@ PROTOCOLS = {
     "quorate": ["http", "websocket", "zookeeper", "grpc", "etcd"], "zookeeper": ["zookeeper"], "etcd": ["grpc", "etcd"],
 }
 PORTS = {
-    "http": 14000, "websocket": 14000, "zookeeper": 14010, "grpc": 14020, "etcd": 14020, "peer": 14030, "election": 14040,
+    "http": 14000, "websocket": 14000, "zookeeper": 14010, "grpc": 14020, "etcd": 14020,
+    "peer": 14030, "election": 14040,
 }
 IDS = (1, 2, 3)
 
