@@ -3,6 +3,8 @@ package io.quorate.server.expiry;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tracks whether heartbeats and keep-alives may be waiting to be received, because a member is
@@ -22,7 +24,11 @@ public final class HeartbeatBacklog {
   /** Interval between the reports of a member that has a backlog. */
   public static final long REPORT_INTERVAL_MS = VALIDITY_MS / 4;
 
+  private static final long LOG_INTERVAL_MS = 60_000;
+  private static final Logger LOG = LoggerFactory.getLogger(HeartbeatBacklog.class);
+
   private final LongSupplier monotonicMs;
+  private volatile long nextLogMs = Long.MIN_VALUE;
   private final Set<Startup> startups = ConcurrentHashMap.newKeySet();
   private volatile long overloadedUntilMs = Long.MIN_VALUE;
   private volatile long reportedUntilMs = Long.MIN_VALUE;
@@ -50,7 +56,14 @@ public final class HeartbeatBacklog {
 
   /** Records that this member has delayed or rejected a client for lack of capacity. */
   public void onOverload() {
-    overloadedUntilMs = monotonicMs.getAsLong() + VALIDITY_MS;
+    long nowMs = monotonicMs.getAsLong();
+    overloadedUntilMs = nowMs + VALIDITY_MS;
+    if (nowMs >= nextLogMs) {
+      nextLogMs = nowMs + LOG_INTERVAL_MS;
+      LOG.info(
+          "Session and lease timeouts are suspended while this member is overloaded: maxSeconds={}",
+          ExpiryQueue.MAX_SUSPENSION_SECONDS);
+    }
   }
 
   /** On the leader: records another member's report of a backlog. */
