@@ -34,6 +34,7 @@ class LimitsPageTest {
       suspension of a session | server/expiry/ExpiryQueue MAX_SUSPENSION_SECONDS
       HTTP connections | protocol/http/connection/ConnectionBudget CONNECTIONS_HEAP_PERCENT CONNECTION_BYTES TLS_CONNECTION_BYTES
       HTTP requests in flight | protocol/http/connection/ConnectionBudget TOTAL_HEAP_PERCENT REQUEST_BYTES HEARTBEAT_RESERVE_DIVISOR
+      reserve for probes | protocol/http/connection/ConnectionBudget MAX_PROBERS CONNECTIONS_PER_PROBER
       waiting long polls | protocol/http/connection/LongPoll MAX_WAITING_THREADS
       wait of an HTTP request | protocol/http/connection/RequestScheduler MIN_OVERLOAD_REQUESTS MAX_WAIT_MS
       new etcd connections | protocol/etcd/BoundPort BACKLOG

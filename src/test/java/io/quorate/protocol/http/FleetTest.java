@@ -58,6 +58,8 @@ class FleetTest {
   @Tag("campaign")
   void admittedClientsKeepTheirSessionsAndExcessClientsAreRejected() throws IOException {
     Prerequisite.LINUX.assume(); // elsewhere, only 127.0.0.1 is configured
+    probeLiveness();
+    await().until(() -> port().getConnectionCount() == 1);
     var fleet = new ArrayList<Client>();
     for (int i = 0; i < CLIENTS; i++) {
       fleet.add(new Client(i));
@@ -72,6 +74,8 @@ class FleetTest {
       assertThat(rejected.header("Retry-After")).isEqualTo("1");
     }
     assertThat(server.member.coordinator().heartbeatBacklog().existsLocally()).isTrue();
+
+    probeLiveness();
 
     List<Client> survivors = fleet.subList(0, CLIENTS / 2);
     for (int round = 0; round < 3; round++) {
@@ -169,6 +173,12 @@ class FleetTest {
     } finally {
       start();
     }
+  }
+
+  private void probeLiveness() throws IOException {
+    var probe = new Connection("127.0.3.1");
+    assertThat(probe.call("GET /actuator/health/liveness", "", "").status()).isEqualTo(200);
+    probe.socket.close();
   }
 
   private List<Connection> openPolls(String target, int count) throws IOException {

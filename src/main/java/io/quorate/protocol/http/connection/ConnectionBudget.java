@@ -1,7 +1,9 @@
 package io.quorate.protocol.http.connection;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Limits the heap that the connections of one HTTP port use. A connection is charged what it costs
@@ -30,6 +32,11 @@ final class ConnectionBudget {
   /** Only heartbeats may use the last 1/16 of the budget. */
   private static final int HEARTBEAT_RESERVE_DIVISOR = 16;
 
+  /** Limit on the addresses whose liveness probes are admitted to a full port. */
+  static final int MAX_PROBERS = 8;
+
+  static final int CONNECTIONS_PER_PROBER = 4;
+
   private final long connectionBytes;
   private final long requestBytes;
   private final long maxBytes;
@@ -37,6 +44,7 @@ final class ConnectionBudget {
 
   // Guarded by this.
   private final Map<String, Usage> usageByClient = new HashMap<>();
+  private final Set<String> probers = new HashSet<>();
   private int connections;
   private int requests;
 
@@ -80,7 +88,21 @@ final class ConnectionBudget {
   synchronized Admission admitConnection(String client) {
     long free = Math.min(maxConnections - connections, freeBytes() / connectionBytes);
     Usage usage = usageByClient.get(client);
-    return admission(usage == null ? 0 : usage.connections, free);
+    int held = usage == null ? 0 : usage.connections;
+    return held < CONNECTIONS_PER_PROBER && probers.contains(client)
+        ? Admission.ADMITTED
+        : admission(held, free);
+  }
+
+  /**
+   * Reserves connections for the sender of a liveness probe, which would otherwise restart a full
+   * member. The first senders keep their reserve, because an orchestrator probes before it routes
+   * clients.
+   */
+  synchronized void onLivenessProbe(String client) {
+    if (probers.size() < MAX_PROBERS) {
+      probers.add(client);
+    }
   }
 
   synchronized void addConnection(String client) {

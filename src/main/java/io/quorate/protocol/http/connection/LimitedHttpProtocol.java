@@ -125,6 +125,10 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       processor.timeSlice.throttle();
       request.setAttribute(PROCESSOR_ATTRIBUTE, processor);
       processor.head = ParkedRequest.encodeHead(request.getCoyoteRequest());
+      if (String.valueOf(request.getRequestURI()).endsWith("/health/liveness")) {
+        processor.protocol.endpoint.budget.onLivenessProbe(
+            ClientName.network(request.getPeerAddr()));
+      }
       if (processor.resumed != null) {
         request.setAttribute(ParkedRequest.ATTRIBUTE, processor.resumed);
         processor.resumed.onEnded();
@@ -145,7 +149,10 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
         new ConnectionBudget(
             heapBytes / ports, isSSLEnabled(), getMaxHttpRequestHeaderSize(), maxConnections);
     // At its own limit, Tomcat would leave new connections waiting, without a response.
-    setMaxConnections(endpoint.budget.maxConnections() + 1);
+    setMaxConnections(
+        endpoint.budget.maxConnections()
+            + ConnectionBudget.MAX_PROBERS * ConnectionBudget.CONNECTIONS_PER_PROBER
+            + 1);
     if (!isSSLEnabled()) {
       endpoint.getSocketProperties().setAppReadBufSize(ShrinkableBuffers.IDLE_READ_BYTES);
       endpoint.getSocketProperties().setAppWriteBufSize(ShrinkableBuffers.IDLE_WRITE_BYTES);

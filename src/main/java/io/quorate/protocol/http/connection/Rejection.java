@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 
 /** The responses of a port without capacity. Sending one needs no parsed request. */
 enum Rejection {
-  TOO_MANY_CONNECTIONS("this member has no capacity for another connection of this client"),
+  TOO_MANY_CONNECTIONS("this member's connection limit, or this client's share of it, is reached"),
   TOO_MANY_REQUESTS("this member has no capacity for another request of this client in flight"),
   OVERLOADED("this member is overloaded and could not start the request in time");
 

@@ -34,6 +34,22 @@ class ConnectionBudgetTest {
   }
 
   @Test
+  void fullPortAdmitsAFewConnectionsOfTheFirstProbers() {
+    for (int i = 0; i < budget.maxConnections(); i++) {
+      budget.addConnection("c" + i);
+    }
+
+    for (int i = 0; i < 20; i++) {
+      budget.onLivenessProbe("p" + i);
+      int admitted = 0;
+      for (; budget.admitConnection("p" + i) == Admission.ADMITTED; admitted++) {
+        budget.addConnection("p" + i);
+      }
+      assertThat(admitted).isEqualTo(i < 8 ? 4 : 0);
+    }
+  }
+
+  @Test
   void oneClientCannotTakeAllRequests() {
     fill(i -> "greedy", RequestPriority.HEARTBEAT);
 
