@@ -12,11 +12,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members replicate on 127.0.0.3, which only Linux has, and serve clients on 127.0.0.1. */
 @Requires(Prerequisite.LINUX)
+@Tag("campaign")
 class AdvertisedAddressesIT {
   private final int[] peerPorts = MemberProcess.freePorts(2);
   private final int[] etcdPorts = MemberProcess.freePorts(2);

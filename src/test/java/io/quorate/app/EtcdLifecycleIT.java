@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * class cache makes the server's classes present from JVM startup.
  */
 @Requires(Prerequisite.LINUX)
+@Tag("campaign")
 class EtcdLifecycleIT {
   private static final String SERVER_THREAD_PREFIX = "vert";
   private static final Duration TIMEOUT = Duration.ofSeconds(90);

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Starts members from translated etcd flags, and monitors them as an etcd cluster. */
+@Tag("campaign")
 class EtcdOperationsIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
@@ -80,7 +81,6 @@ class EtcdOperationsIT {
    * replicating this value would make the result depend on the machine's load.
    */
   @Test
-  @Tag("campaign")
   void requestLimitFollowsSettings() throws Exception {
     try (var member = start(0, 1)) {
       member.awaitReady();

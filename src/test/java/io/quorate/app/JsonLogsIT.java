@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +42,7 @@ class JsonLogsIT {
   }
 
   @Test
+  @Tag("campaign")
   void failedStartIsReportedInOneLogstashLine() throws Exception {
     try (var member = start("logstash", List.of("--quorate.id=0"))) {
       assertThat(member.awaitExit(TIMEOUT)).isNotZero();

@@ -76,6 +76,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void policyIsSetExplainedAndRemoved() throws Exception {
     put("/ruled", "x");
     open("/ruled");
@@ -94,6 +95,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void lockoutPolicyRequiresConfirmation() throws Exception {
     put("/frozen", "x");
     open("/frozen");
@@ -137,6 +139,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void lockShowsHolderAndWaiterAndCanBeReleased() throws Exception {
     postText("/locks/till", "{\"owner\":\"web-1\",\"ttl\":\"60s\"}");
     client.sendAsync(
@@ -162,6 +165,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void queueShowsItsDepth() throws Exception {
     postText("/queues/parcels", "two pens");
     postText("/queues/parcels", "ink");
@@ -173,6 +177,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void missingZnodeAppearsWhenCreated() throws Exception {
     open("/expected");
     browser.await("document.querySelector('.absent h1')?.textContent === 'Znode not found'");
@@ -184,6 +189,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void missingZnodeIsCreatedWithItsParents() throws Exception {
     open("/deep/down/here");
 
@@ -207,6 +213,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void conflictingEditShowsBothVersions() throws Exception {
     put("/contested", "one\ntwo\nthree");
     open("/contested");
@@ -228,6 +235,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void concurrentChangeIsMergedWithConflictMarkers() throws Exception {
     put("/shared", "host=a\nport=1\nzone=x\n");
     open("/shared");
@@ -258,6 +266,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void concurrentlySetPolicyIsNotOverwritten() throws Exception {
     put("/ruled-twice", "x");
     open("/ruled-twice");
@@ -280,6 +289,7 @@ class ConsoleIT {
 
   /** A terminal interprets pasted control characters as keystrokes. */
   @Test
+  @Tag("campaign")
   void copyableCommandsEscapeControlCharacters() throws Exception {
     put("/pasted", "a\u0003\nrm -r b");
     open("/pasted");
@@ -294,6 +304,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void bytesAreShownAndWrittenAsHex() throws Exception {
     put("/bytes", "");
     open("/bytes");
@@ -308,6 +319,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void childrenAreCreatedAndSubtreesDeleted() throws Exception {
     put("/made", "");
     open("/made");
@@ -333,6 +345,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void ephemeralChildIsDeletedWhenPageCloses() throws Exception {
     put("/here", "");
     open("/here");
@@ -499,6 +512,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void expiredTokenPromptsForSignIn() throws Exception {
     put("/tokens", "x");
     open("/tokens");
@@ -523,6 +537,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void aclEditReplacesTheLoadedVersion() throws Exception {
     put("/guarded", "");
     open("/guarded");
@@ -542,6 +557,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void keyboardAloneNavigatesAndEdits() throws Exception {
     put("/keys", "");
     put("/keys/a", "first");
@@ -570,6 +586,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void menuStaysOpenWhenChildIsCreated() throws Exception {
     put("/busy", "");
     open("/busy");
@@ -609,6 +626,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("campaign")
   void layoutFitsPhoneViewport() throws Exception {
     put("/atlas", "{\"scale\":1000,\"title\":\"Atlas\",\"sheets\":[\"north\",\"south\"]}");
     for (String name : List.of("north", "south", "legend")) {

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.http.HttpRequest;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the console's pages other than the tree, and its subtree operations, in a real browser. */
+@Tag("campaign")
 class ConsolePagesIT extends ConsoleTestBase {
   @Test
   void queryResultIsShownAsTableAndChart() throws Exception {

@@ -36,6 +36,7 @@ class ArchiveSimulationTest {
   }
 
   @Test
+  @Tag("campaign")
   void seedGivesTheSameTraceWithOtherKeys() {
     var first = new ArchiveSimulationRunner(errorAppender, dir);
     var second = new ArchiveSimulationRunner(errorAppender, dir);

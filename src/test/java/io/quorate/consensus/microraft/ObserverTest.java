@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -104,6 +105,7 @@ class ObserverTest {
    * Of the 12 observers, 8 have their own zone and 4 share one, in which 3 are fed by the fourth.
    */
   @Test
+  @Tag("campaign")
   void twelveObserversKeepUpAndRecoverAfterLogCompaction() {
     List<Integer> far = List.of(12, 13, 14, 15);
     simulation.createMembers(3, 12);

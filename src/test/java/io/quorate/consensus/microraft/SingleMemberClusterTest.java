@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -136,6 +137,7 @@ class SingleMemberClusterTest {
   }
 
   @Test
+  @Tag("campaign")
   void entryCountTriggersCheckpointBeforeProposalsBlock() throws Exception {
     RecordingLogConsumer.Checkpoint checkpoint = new RecordingLogConsumer.Checkpoint();
     RecordingLogConsumer consumer = new RecordingLogConsumer(checkpoint);

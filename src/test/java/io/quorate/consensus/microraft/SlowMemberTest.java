@@ -87,6 +87,7 @@ class SlowMemberTest extends SimulatedClusterTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void leaderRestartsFromCheckpointTakenWhileLogIsPinned() {
     SimMember slow = startSlowTransfer();
     long snapshotIndex = nodeOf(leader()).state().log().snapshotIndex();

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -51,6 +52,7 @@ class CorruptLogTest extends WriteAheadLogTestBase {
   }
 
   @Test
+  @Tag("campaign")
   void bitFlipInLastRecordIsReportedAsTornTail() throws IOException {
     WriteAheadLog log = open();
     append(log, 1, 3);

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests {@code /migration} on a member that follows a ZooKeeper ensemble. */
 class MigrationHttpTest {
   @Test
+  @Tag("campaign")
   void digestMismatchIsReportedAndBlocksCutover() throws Exception {
     try (var ensemble = new FakeEnsemble(9);
         var server = WebServer.start()) {

@@ -134,6 +134,7 @@ class MirrorKeysHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void standbyRejectsKeyAndLeaseWrites() {
     submit(source, new KeyCommand.Grant(7, 600));
     submit(source, put("a", "1", 7));
@@ -325,6 +326,7 @@ class MirrorKeysHttpTest {
   }
 
   @Test
+  @Tag("campaign")
   void keyFeedRequiresOperatorOfSource() {
     source.close();
     source = WebServer.start(WebServer.SETTINGS, "--quorate.operators=digest:" + WebServer.SUPER);

@@ -3,6 +3,7 @@ package io.quorate.migration.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.Seeds;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs fixed seeds; {@code tools/simulate --suite mirror} runs new ones. */
@@ -26,6 +27,7 @@ class MirrorSimulationTest {
   }
 
   @Test
+  @Tag("campaign")
   void seedGivesTheSameTraceAgain() {
     var first = new MirrorSimulationRunner();
     var second = new MirrorSimulationRunner();

@@ -13,6 +13,7 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("campaign")
 class MirroredRulesTest {
   private static RawHttpClient operator(WebServer server) {
     return server.http().as("admin:secret").with("Content-Type", "application/json");
@@ -23,7 +24,6 @@ class MirroredRulesTest {
   }
 
   @Test
-  @Tag("campaign")
   void promotionCopiesTheLatestRulesAndPurges() {
     try (WebServer source = WebServer.start();
         WebServer standby = WebServer.start()) {
@@ -83,7 +83,6 @@ class MirroredRulesTest {
   }
 
   @Test
-  @Tag("campaign")
   void standbyCopiesDataBeyondAQuotaAndEnforcesItAfterPromotion() {
     try (WebServer source = WebServer.start();
         WebServer standby = WebServer.start()) {

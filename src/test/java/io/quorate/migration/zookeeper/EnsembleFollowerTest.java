@@ -189,6 +189,7 @@ class EnsembleFollowerTest {
   }
 
   @Test
+  @Tag("campaign")
   void cutoverFromVersion34IsBlockedUnlessLeaderStepsDown() throws Exception {
     migrations.abandon().join();
     ensemble.omitMembership();

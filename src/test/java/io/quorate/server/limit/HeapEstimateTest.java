@@ -25,9 +25,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the estimates of admission with the real memory usage of {@link ExtremeWorkloads}. */
+@Tag("campaign")
 class HeapEstimateTest {
   private static final HeapSize HEAP = new HeapSize(1 << 30, 0);
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();

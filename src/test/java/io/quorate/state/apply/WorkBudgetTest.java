@@ -99,6 +99,7 @@ class WorkBudgetTest {
   }
 
   @Test
+  @Tag("campaign")
   void longAclCheckedAgainstManyIdentitiesExceedsBudget() {
     var entries = new ArrayList<Acl.Entry>();
     for (int i = 0; i < 999; i++) {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class KeySpaceTest {
@@ -302,6 +303,7 @@ class KeySpaceTest {
   }
 
   @Test
+  @Tag("campaign")
   void txnThatUndoesTooManyPutsIsRejected() {
     KeySpace keys = KeySpace.EMPTY;
     for (int i = 0; i < 500 * RevisionIndex.VERSIONS_PER_ENTRY; i++) {

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -139,12 +140,18 @@ class ZooVectorTest {
     assertThat(comparisons[0]).isLessThan(1_000);
   }
 
+  @Test
+  @Tag("campaign")
+  void randomOperationsMatchTreeMapWithManyKeys() {
+    randomOperationsMatchTreeMap(30_000, true);
+  }
+
   /**
    * Alternates between growing and shrinking, so that the tree gains and loses levels. Covers small
    * and large key spaces, and both the built-in byte order and a custom comparator.
    */
   @ParameterizedTest
-  @CsvSource({"40, true", "1000, true", "1000, false", "30000, true"})
+  @CsvSource({"40, true", "1000, true", "1000, false"})
   void randomOperationsMatchTreeMap(int keySpace, boolean builtInOrder) {
     System.out.println("ZooVectorTest seed " + SEED + " (-Dquorate.seed=)");
     var random = new Random(SEED + keySpace);
