@@ -203,6 +203,7 @@ class SignInIT {
   }
 
   @Test
+  @Tag("exclusive") // a starting JVM must send its first request before its token expires
   void watchLockAndDraftOutlastThreeTokensAndAnOutageUntilRevocation() throws Exception {
     Child login = beginCliSignIn("login");
     configureProvider(SHORT_TOKENS);
