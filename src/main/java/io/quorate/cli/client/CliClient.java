@@ -149,11 +149,18 @@ public final class CliClient {
           error,
           status(),
           error.code().equals("HTTP" + status())
-              ? "request failed with HTTP status " + status() + quotedBody()
+              ? describeHttpError()
               : translateRemedies(String.valueOf(error.getMessage())) + " (" + error.code() + ")");
     }
 
-    /** Quotes a proxy's error page, or the plain-text response of a port that expects TLS. */
+    /** Describes an error that has no code, because a proxy or Tomcat itself has responded. */
+    private String describeHttpError() {
+      String body = quotedBody();
+      return status() == 400 && body.contains("requires TLS")
+          ? raw.uri().getAuthority() + " requires TLS: use https:// in --server or QUORATE_SERVER"
+          : "request failed with HTTP status " + status() + body;
+    }
+
     private String quotedBody() {
       String text;
       try {

@@ -48,6 +48,17 @@ class CliClientTest {
   }
 
   @Test
+  void plaintextRequestToTlsPortNamesTheRemedy() throws IOException {
+    var rejected = MockResponse.of(400, "Bad Request\r\nThis port requires TLS.\r\n");
+    try (var member = new MockMember(request -> rejected)) {
+      Result failed = CliTestBase.runAt(member.url(), "get", "/shop");
+
+      assertThat(failed.status()).isEqualTo(CliException.EXIT_FAILED);
+      assertThat(failed.err()).contains("requires TLS: use https:// in --server or QUORATE_SERVER");
+    }
+  }
+
+  @Test
   void serverUrlMayHavePathPrefix() throws IOException {
     try (var proxy = new MockMember(request -> MockResponse.of(200, "blue"))) {
       Result read = CliTestBase.runAt(proxy.url() + "/quorate/", "get", "/shop/");
