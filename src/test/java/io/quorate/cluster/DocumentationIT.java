@@ -90,8 +90,8 @@ class DocumentationIT {
     List<Step> steps = parseSteps(readFile(page));
     var script =
         new StringBuilder(
-            "unset JAVA_TOOL_OPTIONS; export QUORATE_SERVER=http://127.0.0.1:%s TMPDIR=%s\n"
-                .formatted(member.httpPort(), dir));
+            "unset JAVA_TOOL_OPTIONS; export QUORATE_SERVER=http://127.0.0.1:%s\n"
+                .formatted(member.httpPort()));
     script.append("quorate() { %s \"$@\"; }\n".formatted(MemberProcess.program()));
     for (Step step : steps) {
       script.append(
