@@ -13,13 +13,15 @@ import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.TreeEvent;
 import io.quorate.state.tree.ZPath;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -28,17 +30,22 @@ import org.slf4j.LoggerFactory;
 import org.springframework.web.socket.TextMessage;
 import tools.jackson.databind.JsonNode;
 
-/** The watch subscriptions of one WebSocket. Each has its own event stream and virtual thread. */
+/** The watch subscriptions of one WebSocket. Each has its own event stream. */
 final class Subscriptions {
   static final int MAX_SUBSCRIPTIONS = 1_000;
   private static final Set<String> SUBSCRIBE_FIELDS =
       Set.of("op", "id", "path", "depth", "since", "include", "initial", "cluster", "window");
+
+  /** A paused subscription is woken when it resumes, so any long delay serves. */
+  private static final long PAUSED_NANOS = TimeUnit.HOURS.toNanos(1);
+
   private static final Logger LOG = LoggerFactory.getLogger(Subscriptions.class);
 
   private final HttpAuthenticator httpAuthenticator;
   private final AdmissionControl admissionControl;
   private final WatchStreams streams;
   private final VirtualThreadExecutor executor;
+  private final SubscriptionScheduler scheduler;
   private final FrameWriter writer;
   private final Supplier<HttpCaller> caller;
   private final Map<String, Subscription> active = new ConcurrentHashMap<>();
@@ -60,7 +67,6 @@ final class Subscriptions {
     void close() {
       sink.unsubscribed = true;
       stream.close();
-      sink.resumed.countDown();
     }
   }
 
@@ -78,6 +84,7 @@ final class Subscriptions {
     this.admissionControl = admissionControl;
     this.streams = streams;
     this.executor = executor;
+    this.scheduler = new SubscriptionScheduler(executor);
     this.writer = writer;
     this.caller = caller;
   }
@@ -135,6 +142,9 @@ final class Subscriptions {
   private void start(String id, Subscription subscription) {
     if (closed || active.putIfAbsent(id, subscription) != null) {
       respondError(id, Problem.badArguments("a subscription with this id already exists"));
+    } else if (step(id, subscription) == SubscriptionScheduler.DONE) {
+      // The first step writes nothing. It reserves the stream's memory and pins its snapshot.
+      respondError(id, WatchStreams.tooManyStreams());
     } else {
       // Queue the response first, so that it precedes events and the response to a later ping.
       var response = SocketMessages.of(id, "subscribed");
@@ -145,7 +155,9 @@ final class Subscriptions {
         response.put("window", subscription.sink.windowBytes);
       }
       writer.respond(response);
-      executor.execute(() -> run(id, subscription));
+      var task = scheduler.newTask(() -> step(id, subscription));
+      subscription.sink.task = task;
+      task.start();
     }
   }
 
@@ -156,19 +168,37 @@ final class Subscriptions {
     return Detail.of((include.isArray() ? include.path(0) : include).asString(""));
   }
 
-  /** Writes the events of one subscription, on that subscription's thread. */
-  private void run(String id, Subscription subscription) {
+  /** One step of a {@link SubscriptionScheduler.Task}. */
+  private long step(String id, Subscription subscription) {
+    Sink sink = subscription.sink;
+    ZnodeWatchStream stream = subscription.stream;
+    if (closed) {
+      subscription.close();
+    }
     try {
-      if (!closed) {
-        subscription.stream.run();
+      if (sink.isPaused()) {
+        return PAUSED_NANOS;
       }
+      if (sink.hasBacklog()) {
+        sink.write(sink.backlog.remove());
+      } else if (!stream.tryPrepareStep()) {
+        return stream.nextRetryNanos();
+      } else if (!stream.step() && !sink.isPaused() && !sink.hasBacklog()) {
+        active.remove(id, subscription);
+        return SubscriptionScheduler.DONE;
+      }
+      return 0;
     } catch (IOException e) {
       LOG.debug("WebSocket client disconnected", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } finally {
-      active.remove(id, subscription);
+    } catch (RuntimeException e) {
+      LOG.error("Watch subscription failed", e);
+      writer.push(SocketMessages.error(id, e));
     }
+    active.remove(id, subscription);
+    subscription.close();
+    return 0; // the next step releases the stream's memory
   }
 
   /** Continues a paused subscription. Only an error has a response. */
@@ -177,7 +207,8 @@ final class Subscriptions {
     if (subscription == null) {
       throw new Problem(404, "NOWATCHER", "no such subscription");
     }
-    subscription.sink.resumed.countDown();
+    subscription.sink.paused = false;
+    subscription.sink.onActivity();
     writer.releasePermit();
   }
 
@@ -265,11 +296,14 @@ final class Subscriptions {
     /** The subscription pauses after this many bytes; 0 without flow control. */
     private final int windowBytes;
 
-    /** Confined to the subscription's thread. */
+    /** The frames of a step that follow a pause. Confined to the scheduler's thread. */
+    private final Queue<Supplier<Map<String, Object>>> backlog = new ArrayDeque<>(0);
+
+    /** Confined to the scheduler's thread. */
     private long bytesSincePause;
 
-    /** Ends the latest pause. */
-    private volatile CountDownLatch resumed = new CountDownLatch(0);
+    private volatile boolean paused;
+    private volatile SubscriptionScheduler.@Nullable Task task;
 
     /** Set when the subscription is closed; checked before each frame is written. */
     private volatile boolean unsubscribed;
@@ -312,6 +346,31 @@ final class Subscriptions {
       send(() -> SocketMessages.lagging(id, sent, resume));
     }
 
+    @Override
+    public void onActivity() {
+      SubscriptionScheduler.Task started = task;
+      if (started != null) {
+        started.wake();
+      }
+    }
+
+    @Override
+    public boolean hasBacklog() {
+      return !unsubscribed && !backlog.isEmpty();
+    }
+
+    boolean isPaused() {
+      return !unsubscribed && paused;
+    }
+
+    private void send(Supplier<Map<String, Object>> message) throws IOException {
+      if (isPaused() || hasBacklog()) {
+        backlog.add(message);
+      } else {
+        write(message);
+      }
+    }
+
     /**
      * Sends a frame, or ends the subscription if the socket's token has expired without being
      * refreshed.
@@ -320,7 +379,7 @@ final class Subscriptions {
      * client is in memory. Nothing is sent after an unsubscribe, because the client may reuse the
      * ID.
      */
-    private void send(Supplier<Map<String, Object>> message) throws IOException {
+    private void write(Supplier<Map<String, Object>> message) throws IOException {
       try {
         httpAuthenticator.requireUnexpiredToken(caller.get());
       } catch (Problem e) {
@@ -340,22 +399,9 @@ final class Subscriptions {
       admissionControl.throttleOutbound(caller.get(), sentBytes[0]);
       bytesSincePause += sentBytes[0];
       if (windowBytes > 0 && bytesSincePause >= windowBytes) {
-        pause();
-      }
-    }
-
-    /** Blocks like a write to a client that does not read, but only for this subscription. */
-    private void pause() throws IOException {
-      bytesSincePause = 0;
-      resumed = new CountDownLatch(1);
-      writer.write(() -> unsubscribed ? null : FrameWriter.text(SocketMessages.of(id, "paused")));
-      try {
-        if (!unsubscribed) {
-          resumed.await();
-        }
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new IOException("interrupted while paused", e);
+        bytesSincePause = 0;
+        paused = true;
+        writer.write(() -> unsubscribed ? null : FrameWriter.text(SocketMessages.of(id, "paused")));
       }
     }
 

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.watch;
 
 import io.quorate.protocol.http.connection.VirtualThreadExecutor;
 import io.quorate.protocol.http.exchange.HttpCaller;
+import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
@@ -89,8 +90,7 @@ final class WatchStreams implements SmartLifecycle {
         .clientMemory()
         .open(caller.client(), Kind.WATCHES)
         .hasCapacityFor(ZnodeWatchStream.OVERHEAD_BYTES)) {
-      return CompletableFuture.failedFuture(
-          Problems.throttled("this client has too many watch streams, or is not reading them"));
+      return CompletableFuture.failedFuture(tooManyStreams());
     }
     Function<State, Optional<ZnodeWatchStream>> openStream =
         state ->
@@ -106,6 +106,10 @@ final class WatchStreams implements SmartLifecycle {
     return ready.isDone()
         ? ready.thenApply(openStream)
         : ready.thenApplyAsync(openStream, executor);
+  }
+
+  static Problem tooManyStreams() {
+    return Problems.throttled("this client has too many watch streams, or is not reading them");
   }
 
   /** Returns the ID of this cluster; empty until this member has joined it. */

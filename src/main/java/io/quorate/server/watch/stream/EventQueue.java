@@ -48,6 +48,7 @@ final class EventQueue implements WatchTable.Subscriber {
   private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final ClientMemoryBudget.Account account;
+  private final Runnable activityListener;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition activity = lock.newCondition();
 
@@ -60,9 +61,16 @@ final class EventQueue implements WatchTable.Subscriber {
   private long queuedBytes;
   private long writingBytes;
   private long reservedBytes;
+  private long backoffNanos = INITIAL_BACKOFF_NANOS;
 
-  EventQueue(ClientMemoryBudget.Account account) {
+  EventQueue(ClientMemoryBudget.Account account, Runnable activityListener) {
     this.account = account;
+    this.activityListener = activityListener;
+  }
+
+  private void signalActivity() {
+    activity.signal();
+    activityListener.run();
   }
 
   // Called on the applier thread
@@ -78,7 +86,7 @@ final class EventQueue implements WatchTable.Subscriber {
         overflowCount++;
         cancelSubscription();
       }
-      activity.signal();
+      signalActivity();
     } finally {
       lock.unlock();
     }
@@ -89,7 +97,7 @@ final class EventQueue implements WatchTable.Subscriber {
     lock.lock();
     try {
       cancelSubscription();
-      activity.signal();
+      signalActivity();
     } finally {
       lock.unlock();
     }
@@ -123,7 +131,7 @@ final class EventQueue implements WatchTable.Subscriber {
     lock.lock();
     try {
       closed = true;
-      activity.signal();
+      signalActivity();
     } finally {
       lock.unlock();
     }
@@ -160,7 +168,7 @@ final class EventQueue implements WatchTable.Subscriber {
         future.complete(Long.MAX_VALUE);
       } else {
         caughtUpWaiters.add(future);
-        activity.signal();
+        signalActivity();
       }
     } finally {
       lock.unlock();
@@ -173,7 +181,7 @@ final class EventQueue implements WatchTable.Subscriber {
     lock.lock();
     try {
       woken = true;
-      activity.signal();
+      signalActivity();
     } finally {
       lock.unlock();
     }
@@ -320,6 +328,7 @@ final class EventQueue implements WatchTable.Subscriber {
         return false;
       }
       writingBytes = weightBytes;
+      backoffNanos = INITIAL_BACKOFF_NANOS;
       return true;
     } finally {
       lock.unlock();
@@ -330,11 +339,21 @@ final class EventQueue implements WatchTable.Subscriber {
   void awaitCapacity(long weightBytes) throws InterruptedException {
     lock.lock();
     try {
-      long backoffNanos = INITIAL_BACKOFF_NANOS;
       while (!closed && !tryBeginWrite(weightBytes)) {
-        activity.awaitNanos(backoffNanos);
-        backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
+        activity.awaitNanos(nextBackoffNanos());
       }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns the delay before a failed {@link #tryBeginWrite} is retried. */
+  long nextBackoffNanos() {
+    lock.lock();
+    try {
+      long delayNanos = backoffNanos;
+      backoffNanos = Math.min(2 * delayNanos, MAX_BACKOFF_NANOS);
+      return delayNanos;
     } finally {
       lock.unlock();
     }

@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A stalled client retains only a few events and no old state; see {@link EventQueue} and {@link
  * InitialEvents}.
  *
- * <p>A single sender thread calls {@link #run}, and only that thread writes to the sink.
+ * <p>A single sender thread calls {@link #run} or {@link #step}, and only that thread writes to the
+ * sink.
  */
 public final class ZnodeWatchStream {
   /** Fixed overhead that an open stream reserves from its client's memory budget. */
@@ -128,6 +129,14 @@ public final class ZnodeWatchStream {
 
     /** Called when no further event is ready. */
     void flush() throws IOException;
+
+    /** Reports that a step may be ready. Called on any thread, under locks; must not block. */
+    default void onActivity() {}
+
+    /** Returns whether the sink holds unsent events, which stay charged until the next step. */
+    default boolean hasBacklog() {
+      return false;
+    }
   }
 
   /** The shared components that supply a stream's events and limit its memory. */
@@ -185,7 +194,7 @@ public final class ZnodeWatchStream {
     this.bookmarkRequested = spec.snapshot && initial == null;
     this.watchAccount = sources.clientMemory.open(reader.client, Kind.WATCHES);
     this.eventAccount = sources.clientMemory.open(reader.client, Kind.EVENTS);
-    this.queue = new EventQueue(eventAccount);
+    this.queue = new EventQueue(eventAccount, sink::onActivity);
   }
 
   /**
@@ -354,6 +363,11 @@ public final class ZnodeWatchStream {
     return phase != Phase.IDLE || !queue.isIdle() || nanosUntilBookmark() <= 0;
   }
 
+  /** Returns when to retry a failed {@link #tryPrepareStep}, unless there is activity earlier. */
+  public long nextRetryNanos() {
+    return awaitedBytes >= 0 ? queue.nextBackoffNanos() : Math.max(0, nanosUntilBookmark());
+  }
+
   private Phase start() throws IOException {
     if (!watchAccount.tryReserve(OVERHEAD_BYTES + 2L * path.toString().length())) {
       return Phase.ENDED;
@@ -411,7 +425,7 @@ public final class ZnodeWatchStream {
       sink.onEvent(event, true);
       bookmarkIfDue(event.position());
     }
-    queue.endWrite();
+    endWrite();
     bookmarkIfDue(chunk.position());
     if (chunk.hasMore()) {
       return Phase.SNAPSHOT;
@@ -497,7 +511,7 @@ public final class ZnodeWatchStream {
       }
       send(event);
     }
-    queue.endWrite();
+    endWrite();
     bookmarkIfDue(cursor.position());
     sink.flush();
   }
@@ -545,9 +559,10 @@ public final class ZnodeWatchStream {
         cursor.advanceTo(event.position());
         send(event);
       }
-      queue.endWrite();
+      endWrite();
       return Phase.LIVE;
     }
+    endWrite(); // of a backlog that the sink has now sent
     sink.flush();
     if (!queue.isLive()) {
       return Phase.HISTORY;
@@ -564,6 +579,12 @@ public final class ZnodeWatchStream {
       sink.flush();
     }
     return Phase.IDLE;
+  }
+
+  private void endWrite() {
+    if (!sink.hasBacklog()) {
+      queue.endWrite();
+    }
   }
 
   private long nanosUntilBookmark() {

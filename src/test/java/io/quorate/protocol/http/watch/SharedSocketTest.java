@@ -2,9 +2,15 @@ package io.quorate.protocol.http.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import io.quorate.client.Quorate;
 import io.quorate.client.Watch;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Flow control and heartbeats, with which a client's watches and sessions share a WebSocket. */
@@ -33,6 +39,55 @@ class SharedSocketTest extends WatchTestBase {
           .extracting(frame -> frame.path("id").asString())
           .containsOnly("fast");
     }
+  }
+
+  @Test
+  void pauseWithinSnapshotKeepsTheOrderOfFrames() throws Exception {
+    for (String name : List.of("a", "b", "c")) {
+      http().put("/znodes/ordered/" + name + "?parents=true", "");
+    }
+    try (var client = new FrameClient(server.port, "/watch")) {
+      client
+          .send(
+              "{'op':'subscribe','id':'s','path':'/ordered','depth':'1','initial':'snapshot','window':1}")
+          .await("paused");
+
+      for (int i = 0; i < 3; i++) {
+        client.send("{'op':'resume','id':'s'}").await("paused");
+      }
+
+      assertThat(client.received)
+          .extracting(frame -> frame.path("path").asString(frame.path("op").asString()))
+          .containsExactly(
+              "subscribed",
+              "/ordered",
+              "paused",
+              "/ordered/a",
+              "paused",
+              "/ordered/b",
+              "paused",
+              "/ordered/c",
+              "paused");
+    }
+  }
+
+  /** A thread's stack would cost twice as much as a subscription is charged. */
+  @Test
+  void subscriptionsHaveNoThreadsOfTheirOwn(@TempDir Path directory) throws Exception {
+    Path dump = directory.resolve("threads");
+    try (var client = new FrameClient(server.port, "/watch")) {
+      for (int i = 0; i < 200; i++) {
+        client.send("{'op':'subscribe','id':'" + i + "','path':'/shared'}");
+      }
+      client.send("{'op':'ping'}").await("pong");
+
+      ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+          .dumpThreads(dump.toString(), HotSpotDiagnosticMXBean.ThreadDumpFormat.TEXT_PLAIN);
+    }
+
+    assertThat(Files.readString(dump).split("\\R#"))
+        .filteredOn(stack -> stack.contains("http.watch.Subscription"))
+        .hasSizeBetween(1, 199);
   }
 
   @Test
