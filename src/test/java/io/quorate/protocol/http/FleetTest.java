@@ -7,6 +7,9 @@ import static org.awaitility.Awaitility.await;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.connection.LimitedHttpProtocol;
 import io.quorate.protocol.http.connection.LongPoll;
+import io.quorate.server.overload.ClientMemory;
+import io.quorate.server.overload.ClientMemoryBudget;
+import io.quorate.server.overload.RequestClass;
 import io.quorate.server.recipes.RecipeService;
 import io.quorate.testing.Prerequisite;
 import java.io.BufferedInputStream;
@@ -191,6 +194,24 @@ class FleetTest {
       assertThat(poll.receive().text()).isEqualTo("old");
     }
     operator().put("/znodes/idle", "new");
+  }
+
+  @Test
+  void readOfFutureZxidLeavesMemoryForOtherRequests() throws IOException {
+    grant("/future", "read");
+    ClientMemory memory = server.bean(ClientMemoryBudget.class).memory();
+    long othersBytes = memory.freeBufferBytes(RequestClass.WAITING, false) + (1 << 20);
+    var reader = new Connection("127.0.0.1");
+    String read = "GET /znodes/future?consistency=session";
+
+    memory.addRequestOverhead(othersBytes);
+    try {
+      assertThat(reader.call(read, "Quorate-Min-Zxid: 0x1\r\n", "").status()).isEqualTo(200);
+      assertThat(reader.call(read, "Quorate-Min-Zxid: 0x7fffffffffffffff\r\n", "").status())
+          .isEqualTo(429);
+    } finally {
+      memory.addRequestOverhead(-othersBytes);
+    }
   }
 
   @Test

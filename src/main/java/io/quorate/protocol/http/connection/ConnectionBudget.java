@@ -105,7 +105,8 @@ final class ConnectionBudget {
         && (canPark || hasMemoryToWait());
   }
 
-  private boolean hasMemoryToWait() {
+  /** Returns whether another request may wait with its buffers. */
+  boolean hasMemoryToWait() {
     return memory.freeBufferBytes(RequestClass.WAITING, false) >= 0;
   }
 

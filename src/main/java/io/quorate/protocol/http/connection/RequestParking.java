@@ -61,6 +61,18 @@ public final class RequestParking implements SmartLifecycle {
   }
 
   /**
+   * Admits a request that is about to wait on its thread, and so keeps its buffers.
+   *
+   * @throws NoCapacityException if it would take the memory of requests that need no wait
+   */
+  public static void requireMemoryToWait(HttpServletRequest request) {
+    HttpProcessor processor = HttpProcessor.of(request);
+    if (processor != null && !processor.budget().hasMemoryToWait()) {
+      throw new NoCapacityException();
+    }
+  }
+
+  /**
    * Parks a request, whose response is discarded from then on. The caller must then throw a {@link
    * ParkedRequest.ParkedException}, and {@linkplain ParkedRequest#wake wake} the request later.
    *

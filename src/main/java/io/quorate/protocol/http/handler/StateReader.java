@@ -3,6 +3,7 @@ package io.quorate.protocol.http.handler;
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.protocol.http.connection.ParkedRequest;
+import io.quorate.protocol.http.connection.RequestParking;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -60,6 +61,10 @@ public final class StateReader {
             ? -1
             : RequestTarget.duration(MAX_STALENESS, maxStaleness.trim()).toMillis();
     sessionTokens.sessionOf(request);
+    if (consistency instanceof Consistency.Session(long minZxid)
+        && minZxid > coordinator.state().zxid()) {
+      RequestParking.requireMemoryToWait(request);
+    }
     State state = await(coordinator.read(consistency));
     if (maxStaleness != null) {
       requireFresh(state, maxStalenessMs);

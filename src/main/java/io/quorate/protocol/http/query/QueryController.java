@@ -72,6 +72,7 @@ class QueryController implements QueryApi {
     SecretMask mask = masks.forListing(target, caller);
     // Read the state only after acquiring a permit, so that a queued request does not pin a state.
     return executor.runWithPermit(
+        request,
         () -> execute(query, stateReader.state(request, target), caller, mask, request, isCsv));
   }
 
