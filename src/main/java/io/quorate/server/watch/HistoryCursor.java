@@ -173,6 +173,6 @@ public final class HistoryCursor {
   /** Estimates the heap that an event retains while it is queued. */
   public static long weightBytes(TreeEvent event) {
     Znode node = event.node();
-    return 128L + (node == null ? 0 : node.dataLength());
+    return 128L + event.path().toString().length() + (node == null ? 0 : node.dataLength());
   }
 }

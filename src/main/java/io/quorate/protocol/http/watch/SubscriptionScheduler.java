@@ -63,12 +63,15 @@ final class SubscriptionScheduler {
       schedule(0);
     }
 
-    /** Makes the next step due now, also if a step is running. */
+    /**
+     * Makes the next step due now, also if a step is running. A waiting task goes ahead of the busy
+     * ones, so that snapshots do not delay live events.
+     */
     void wake() {
       lock.lock();
       try {
         if (!isReady && tasks.remove(this)) {
-          schedule(0);
+          enqueue(0);
         }
         isReady = true;
       } finally {
@@ -76,14 +79,18 @@ final class SubscriptionScheduler {
       }
     }
 
+    private void enqueue(long newDueNanos) {
+      dueNanos = newDueNanos;
+      sequence = ++lastSequence;
+      tasks.add(this);
+      scheduled.signal();
+    }
+
     private void schedule(long delayNanos) {
       lock.lock();
       try {
         isReady |= delayNanos == 0;
-        dueNanos = elapsedNanos() + (isReady ? 0 : delayNanos);
-        sequence = ++lastSequence;
-        tasks.add(this);
-        scheduled.signal();
+        enqueue(elapsedNanos() + (isReady ? 0 : delayNanos));
         if (!hasThread) {
           hasThread = true;
           executor.execute(SubscriptionScheduler.this::run);

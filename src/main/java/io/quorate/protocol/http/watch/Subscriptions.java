@@ -39,6 +39,8 @@ final class Subscriptions {
   /** A paused subscription is woken when it resumes, so any long delay serves. */
   private static final long PAUSED_NANOS = TimeUnit.HOURS.toNanos(1);
 
+  private static final int QUANTUM_STEPS = 128;
+
   private static final Logger LOG = LoggerFactory.getLogger(Subscriptions.class);
 
   private final HttpAuthenticator httpAuthenticator;
@@ -155,7 +157,7 @@ final class Subscriptions {
         response.put("window", subscription.sink.windowBytes);
       }
       writer.respond(response);
-      var task = scheduler.newTask(() -> step(id, subscription));
+      var task = scheduler.newTask(() -> runQuantum(id, subscription));
       subscription.sink.task = task;
       task.start();
     }
@@ -168,7 +170,20 @@ final class Subscriptions {
     return Detail.of((include.isArray() ? include.path(0) : include).asString(""));
   }
 
-  /** One step of a {@link SubscriptionScheduler.Task}. */
+  /**
+   * Sends one batch of a snapshot or of the history, or as many live events as a batch may have.
+   */
+  private long runQuantum(String id, Subscription subscription) {
+    for (int steps = 1; ; steps++) {
+      long delayNanos = step(id, subscription);
+      boolean sendsSingleFrames = subscription.stream.isLive() || subscription.sink.hasBacklog();
+      if (delayNanos != 0 || !sendsSingleFrames || steps == QUANTUM_STEPS) {
+        return delayNanos;
+      }
+    }
+  }
+
+  /** Returns the delay before the next step, or {@link SubscriptionScheduler#DONE}. */
   private long step(String id, Subscription subscription) {
     Sink sink = subscription.sink;
     ZnodeWatchStream stream = subscription.stream;
@@ -352,6 +367,11 @@ final class Subscriptions {
       if (started != null) {
         started.wake();
       }
+    }
+
+    @Override
+    public boolean canPause() {
+      return windowBytes > 0;
     }
 
     @Override

@@ -29,8 +29,8 @@ final class EventQueue implements WatchTable.Subscriber {
   static final long MAX_BYTES = 2L << 20;
 
   /**
-   * Buffered bytes up to this size are not charged to the budget, because an idle stream uses as
-   * much.
+   * Buffered bytes up to this size are not charged, so that small events flow while the budget is
+   * exhausted. Live events are shared by all streams, and a connection writes one batch at a time.
    */
   private static final long UNCHARGED_BYTES = 16 << 10;
 
@@ -48,7 +48,7 @@ final class EventQueue implements WatchTable.Subscriber {
   private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final ClientMemoryBudget.Account account;
-  private final Runnable activityListener;
+  private final ZnodeWatchStream.Sink sink;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition activity = lock.newCondition();
 
@@ -61,16 +61,20 @@ final class EventQueue implements WatchTable.Subscriber {
   private long queuedBytes;
   private long writingBytes;
   private long reservedBytes;
+
+  /** A batch that a pause may retain is charged even below {@link #UNCHARGED_BYTES}. */
+  private long pausableBytes;
+
   private long backoffNanos = INITIAL_BACKOFF_NANOS;
 
-  EventQueue(ClientMemoryBudget.Account account, Runnable activityListener) {
+  EventQueue(ClientMemoryBudget.Account account, ZnodeWatchStream.Sink sink) {
     this.account = account;
-    this.activityListener = activityListener;
+    this.sink = sink;
   }
 
   private void signalActivity() {
     activity.signal();
-    activityListener.run();
+    sink.onActivity();
   }
 
   // Called on the applier thread
@@ -320,11 +324,11 @@ final class EventQueue implements WatchTable.Subscriber {
   boolean tryBeginWrite(long weightBytes) {
     lock.lock();
     try {
+      pausableBytes = sink.canPause() ? weightBytes : 0;
       if (!resizeReservation(queuedBytes + weightBytes)) {
         // Release the previous write's reservation. Otherwise two streams of one client could
         // deadlock, each holding the memory that the other needs.
-        writingBytes = 0;
-        resizeReservation(queuedBytes);
+        endWrite();
         return false;
       }
       writingBytes = weightBytes;
@@ -363,6 +367,7 @@ final class EventQueue implements WatchTable.Subscriber {
     lock.lock();
     try {
       writingBytes = 0;
+      pausableBytes = 0;
       resizeReservation(queuedBytes);
     } finally {
       lock.unlock();
@@ -373,7 +378,7 @@ final class EventQueue implements WatchTable.Subscriber {
     long chargedBytes = bytes * COPIES_PER_EVENT;
     long targetBytes =
         chargedBytes <= UNCHARGED_BYTES
-            ? 0
+            ? pausableBytes
             : (chargedBytes + RESERVATION_UNIT_BYTES - 1)
                 / RESERVATION_UNIT_BYTES
                 * RESERVATION_UNIT_BYTES;

@@ -2,6 +2,7 @@ package io.quorate.server.watch.stream;
 
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
+import io.quorate.server.watch.HistoryCursor;
 import io.quorate.server.watch.WatchTable.Scope;
 import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.TreeEvent;
@@ -78,7 +79,7 @@ final class InitialEvents implements AutoCloseable {
    * A chunk of the snapshot, with several small events or one large event.
    *
    * @param position the position of the last visited znode
-   * @param weightBytes the total data size of {@code events}
+   * @param weightBytes the heap that {@code events} retain
    * @param hasMore whether further chunks follow
    * @param isAccessChanged whether other policies applied than to the previous chunk
    */
@@ -133,8 +134,8 @@ final class InitialEvents implements AutoCloseable {
           lastVisited = path;
           int ordinal = visitedCount++;
           if (ordinal >= skip && view.canRead(identities, path, node)) {
-            progress.bytes += node.dataLength();
             events.add(event(path, node, ordinal));
+            progress.bytes += HistoryCursor.weightBytes(events.getLast());
           }
           return true;
         };

@@ -133,6 +133,11 @@ public final class ZnodeWatchStream {
     /** Reports that a step may be ready. Called on any thread, under locks; must not block. */
     default void onActivity() {}
 
+    /** Returns whether the sink has flow control, and so may get a backlog. */
+    default boolean canPause() {
+      return false;
+    }
+
     /** Returns whether the sink holds unsent events, which stay charged until the next step. */
     default boolean hasBacklog() {
       return false;
@@ -194,7 +199,7 @@ public final class ZnodeWatchStream {
     this.bookmarkRequested = spec.snapshot && initial == null;
     this.watchAccount = sources.clientMemory.open(reader.client, Kind.WATCHES);
     this.eventAccount = sources.clientMemory.open(reader.client, Kind.EVENTS);
-    this.queue = new EventQueue(eventAccount, sink::onActivity);
+    this.queue = new EventQueue(eventAccount, sink);
   }
 
   /**
@@ -361,6 +366,11 @@ public final class ZnodeWatchStream {
       return queue.isClosed() || queue.tryBeginWrite(awaitedBytes);
     }
     return phase != Phase.IDLE || !queue.isIdle() || nanosUntilBookmark() <= 0;
+  }
+
+  /** Returns whether the next step sends at most one event, and not a batch. */
+  public boolean isLive() {
+    return phase == Phase.LIVE || phase == Phase.IDLE;
   }
 
   /** Returns when to retry a failed {@link #tryPrepareStep}, unless there is activity earlier. */

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import io.quorate.client.Quorate;
 import io.quorate.client.Watch;
+import io.quorate.server.overload.ClientMemory;
+import io.quorate.server.overload.ClientMemoryBudget;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -88,6 +91,22 @@ class SharedSocketTest extends WatchTestBase {
     assertThat(Files.readString(dump).split("\\R#"))
         .filteredOn(stack -> stack.contains("http.watch.Subscription"))
         .hasSizeBetween(1, 199);
+  }
+
+  @Test
+  void pausedSnapshotOfEmptyZnodesIsCharged() throws Exception {
+    ClientMemory memory = server.bean(ClientMemoryBudget.class).memory();
+    http().put("/znodes/charged/child?parents=true", "");
+
+    try (var client = new FrameClient(server.port, "/watch")) {
+      client
+          .send(
+              "{'op':'subscribe','id':'s','path':'/charged','depth':'1','initial':'snapshot','window':1}")
+          .await("paused");
+
+      assertThat(memory.usedBytes(ClientMemory.Kind.EVENTS)).isPositive();
+    }
+    Awaitility.await().until(() -> memory.usedBytes(ClientMemory.Kind.EVENTS) == 0);
   }
 
   @Test

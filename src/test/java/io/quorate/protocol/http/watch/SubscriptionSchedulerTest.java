@@ -31,13 +31,14 @@ class SubscriptionSchedulerTest {
   }
 
   @Test
-  void wakeEndsDelay() {
+  void wokenTaskGoesAheadOfBusyOnes() {
     start('a', step -> step == 1 ? NEVER : DONE);
     start('b', step -> wakeFirstTask(DONE));
+    start('c', step -> DONE);
 
     threads.removeFirst().run();
 
-    assertThat(steps).hasToString("aba");
+    assertThat(steps).hasToString("abac");
   }
 
   @Test
