@@ -87,7 +87,8 @@ final class ConnectionBudget {
 
   /** Returns whether over 75 % of the connections or of the memory are in use. */
   synchronized boolean isNearLimit() {
-    return connections > 3 * freeConnections() || !hasMemoryToWait();
+    return connections > 3 * freeConnections()
+        || memory.freeBufferBytes(RequestClass.WAITING, false) < 0;
   }
 
   /**
@@ -102,12 +103,14 @@ final class ConnectionBudget {
     long freeForClient = Math.max(0, 2 * (free - 1) - (usage == null ? 0 : usage.connections)) / 3;
     return parked / PARKED_PER_FREE_CONNECTION <= free
         && (usage == null || usage.parked / PARKED_PER_FREE_CONNECTION <= freeForClient)
-        && (canPark || hasMemoryToWait());
+        && (canPark || hasMemoryToWait(client));
   }
 
-  /** Returns whether another request may wait with its buffers. */
-  boolean hasMemoryToWait() {
-    return memory.freeBufferBytes(RequestClass.WAITING, false) >= 0;
+  /** Returns whether an admitted request of {@code client} may wait with its buffers. */
+  synchronized boolean hasMemoryToWait(String client) {
+    Usage usage = usageByClient.get(client);
+    long free = memory.freeBufferBytes(RequestClass.WAITING, false) / requestBytes;
+    return admission(usage == null ? 0 : usage.requests, free) == Admission.ADMITTED;
   }
 
   /** Returns whether {@code client} may open a connection. */

@@ -32,7 +32,9 @@ public final class RequestClassifier {
       return RequestClass.ORDINARY;
     }
     String headers = line[2].toLowerCase(Locale.ROOT);
-    if (headers.contains("\nupgrade: websocket")) {
+    if (line[0].equals("GET")
+        && line[1].contains("/watch")
+        && headers.contains("\nupgrade: websocket")) {
       return RequestClass.HEARTBEAT; // the session's heartbeats wait for the socket
     }
     int routeStart = Math.max(line[1].indexOf(SESSIONS + "0x"), line[1].indexOf(ACTUATOR));

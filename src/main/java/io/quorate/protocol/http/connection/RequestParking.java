@@ -67,7 +67,10 @@ public final class RequestParking implements SmartLifecycle {
    */
   public static void requireMemoryToWait(HttpServletRequest request) {
     HttpProcessor processor = HttpProcessor.of(request);
-    if (processor != null && !processor.budget().hasMemoryToWait()) {
+    HttpConnection connection = processor == null ? null : processor.connection();
+    if (processor != null
+        && connection != null
+        && !processor.budget().hasMemoryToWait(connection.client)) {
       throw new NoCapacityException();
     }
   }

@@ -72,6 +72,11 @@ public final class StateReader {
     return state;
   }
 
+  /** Returns the local state, which is no older than any that {@link #state} has returned. */
+  public State latestState() {
+    return await(coordinator.read(Consistency.LOCAL));
+  }
+
   private static Consistency consistency(HttpServletRequest request, RequestTarget target) {
     String header = request.getHeader("Quorate-Min-Zxid");
     long minZxid = header == null ? 0 : RequestTarget.zxid("Quorate-Min-Zxid", header.trim());

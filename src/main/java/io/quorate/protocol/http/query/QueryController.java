@@ -70,10 +70,11 @@ class QueryController implements QueryApi {
     Query query = parseQuery(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     SecretMask mask = masks.forListing(target, caller);
-    // Read the state only after acquiring a permit, so that a queued request does not pin a state.
+    // The wait for consistency must not hold a permit, and the wait for a permit must not pin a
+    // state.
+    stateReader.state(request, target);
     return executor.runWithPermit(
-        request,
-        () -> execute(query, stateReader.state(request, target), caller, mask, request, isCsv));
+        request, () -> execute(query, stateReader.latestState(), caller, mask, request, isCsv));
   }
 
   private Response execute(

@@ -64,6 +64,16 @@ class ConnectionBudgetTest {
   }
 
   @Test
+  void waitsWithBuffersLeaveRequestsForTheirAddress() {
+    while (budget.hasMemoryToWait("balancer")) {
+      assertThat(budget.tryAddRequest("balancer", RequestClass.ORDINARY))
+          .isEqualTo(Admission.ADMITTED);
+    }
+
+    assertThat(fill(i -> "balancer", RequestClass.ORDINARY)).isGreaterThan(300);
+  }
+
+  @Test
   void largeBodiesOfManyClientsLeaveMemoryForSmallRequests() {
     var memory = new ClientMemory(512 << 20);
     var port = new ConnectionBudget(memory, false, 32 << 10, Integer.MAX_VALUE);

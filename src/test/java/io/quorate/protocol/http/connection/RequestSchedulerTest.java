@@ -133,6 +133,7 @@ class RequestSchedulerTest {
     "GET /actuator/health/liveness HTTP/1.1, Host: a, PROBE",
     "DELETE /sessions/0x1 HTTP/1.1, Host: a, RELEASE",
     "GET /watch HTTP/1.1, Upgrade: websocket, HEARTBEAT",
+    "PUT /znodes/a HTTP/1.1, Upgrade: websocket, ORDINARY",
     "DELETE /locks/a HTTP/1.1, Prefer: wait=5, RELEASE",
     "POST /queues/a?take=1 HTTP/1.1, Prefer: wait=5, WAITING",
     "POST /sessions HTTP/1.1, Host: a, ORDINARY",
