@@ -6,6 +6,7 @@ import io.quorate.cli.client.CliClient.Response;
 import io.quorate.cli.client.CliException;
 import java.time.Duration;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,7 @@ public final class SubtreeFollower {
   private final String root;
   private final Consumer<String> log;
   private final CliClient client;
+  private final Supplier<Duration> splay;
 
   /** Null until a read has succeeded. */
   private @Nullable Version version;
@@ -41,8 +43,17 @@ public final class SubtreeFollower {
   private record Version(String cluster, String etag) {}
 
   public SubtreeFollower(CliClient client, String root, Consumer<String> log) {
+    this(client, root, () -> Duration.ZERO, log);
+  }
+
+  /**
+   * @param splay supplies the delay for each change; the first snapshot has none
+   */
+  public SubtreeFollower(
+      CliClient client, String root, Supplier<Duration> splay, Consumer<String> log) {
     this.client = client;
     this.root = root;
+    this.splay = splay;
     this.log = log;
   }
 
@@ -94,7 +105,7 @@ public final class SubtreeFollower {
             "the response has no ETag; upgrade the member, or check the proxy");
       }
       if (!polled.equals(version)) {
-        pending = read(version == null ? polled : awaitQuietPeriod(polled));
+        pending = read(version == null ? polled : awaitSplay(awaitQuietPeriod(polled)));
       }
       return true;
     } catch (CliException e) {
@@ -120,6 +131,17 @@ public final class SubtreeFollower {
       latest = poll(previous, 0);
     }
     return latest;
+  }
+
+  /** Precedes the read, so that a change that is reverted meanwhile is never delivered. */
+  private Version awaitSplay(Version settled) throws InterruptedException {
+    Duration delay = splay.get();
+    if (delay.isZero()) {
+      return settled;
+    }
+    Thread.sleep(delay);
+    Version latest = poll(settled, 0);
+    return latest.equals(settled) ? settled : awaitQuietPeriod(latest);
   }
 
   private Version poll(@Nullable Version known, int waitSeconds) {

@@ -61,4 +61,9 @@ public record SubtreeSnapshot(String root, List<Entry> entries) {
     }
     return new SubtreeSnapshot(root, List.copyOf(entries));
   }
+
+  /** Whether the subtree has nothing but folders without values. An empty leaf is a value. */
+  public boolean isEmpty() {
+    return entries.stream().allMatch(entry -> entry.isFolder() && entry.data().length == 0);
+  }
 }
