@@ -4,9 +4,13 @@ import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliClient.Response;
 import io.quorate.cli.client.CliException;
+import io.quorate.cli.subtree.SubtreeSnapshot.Entry;
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +39,9 @@ public final class SubtreeFollower {
 
   /** A snapshot that the consumer has not accepted yet. */
   private @Nullable SubtreeSnapshot pending;
+
+  /** The folders of the latest snapshot that had a value. */
+  private Set<String> folders = Set.of();
 
   private String lastProblem = "";
   private int failureCount;
@@ -65,7 +72,25 @@ public final class SubtreeFollower {
   private SubtreeSnapshot read(Version polled) {
     SubtreeSnapshot snapshot = SubtreeSnapshot.read(client, root);
     version = polled; // not newer than the snapshot, so no change is missed
-    return snapshot;
+    return withRecreatedFolders(snapshot);
+  }
+
+  /**
+   * A folder that was deleted and created again looks like an empty value. It must not make a
+   * subtree without values count as filled.
+   */
+  private SubtreeSnapshot withRecreatedFolders(SubtreeSnapshot snapshot) {
+    List<Entry> entries = snapshot.entries();
+    if (entries.stream().anyMatch(entry -> entry.data().length > 0)) {
+      folders =
+          entries.stream().filter(Entry::isFolder).map(Entry::name).collect(Collectors.toSet());
+      return snapshot;
+    }
+    return new SubtreeSnapshot(
+        root,
+        entries.stream()
+            .map(entry -> folders.contains(entry.name()) ? entry.asFolder() : entry)
+            .toList());
   }
 
   /**

@@ -21,7 +21,11 @@ public record SubtreeSnapshot(String root, List<Entry> entries) {
    * @param name the path relative to the root, such as {@code db/url}
    * @param isFolder whether the znode has children, or once had some and has no value
    */
-  public record Entry(String path, String name, byte[] data, boolean isFolder, boolean isSecret) {}
+  public record Entry(String path, String name, byte[] data, boolean isFolder, boolean isSecret) {
+    Entry asFolder() {
+      return new Entry(path, name, data, true, isSecret);
+    }
+  }
 
   /**
    * Reads the subtree at the normalized path {@code root}.
