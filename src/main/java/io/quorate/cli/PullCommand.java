@@ -3,6 +3,7 @@ package io.quorate.cli;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.RemoteZnode;
 import io.quorate.cli.subtree.DirectoryUpdate;
+import io.quorate.cli.subtree.FileStager;
 import io.quorate.cli.subtree.PullManifest;
 import io.quorate.cli.subtree.SubtreeFollower;
 import io.quorate.cli.subtree.SubtreeSnapshot;
@@ -11,6 +12,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -19,8 +21,8 @@ import picocli.CommandLine.Parameters;
     name = "pull",
     description = {
       "Write a subtree to a directory, one file per znode.",
-      "Files are replaced atomically, and secrets get mode 0600. Only files that pull wrote are"
-          + " deleted."
+      "Files are replaced atomically, and keep their permissions unless they are secrets. Only"
+          + " files that pull wrote are deleted."
     },
     footer = "Example: quorate pull /config/nginx conf.d --watch --exec 'nginx -s reload'")
 final class PullCommand extends CliCommand {
@@ -47,6 +49,9 @@ final class PullCommand extends CliCommand {
       description = "Kill CMD after this time (default: 60s).")
   String execTimeout;
 
+  @Mixin SplayOption splay = new SplayOption();
+  @Mixin SecretModeOption secretMode = new SecretModeOption();
+
   private Optional<ShellCommand> reload = Optional.empty();
   private boolean hasPrinted;
 
@@ -58,14 +63,16 @@ final class PullCommand extends CliCommand {
     }
     long timeoutMs = TimeOption.positiveMillis("--exec-timeout", execTimeout);
     reload = Optional.ofNullable(exec).map(line -> new ShellCommand("--exec", line, timeoutMs));
-    var follower = new SubtreeFollower(client(), root, this::warn);
+    var follower =
+        new SubtreeFollower(client(), root, splay.delays("--watch", watches), this::warn);
+    var stager = new FileStager(directory, secretMode.permissions(), this::warnOnce);
     SubtreeSnapshot only = watches ? null : SubtreeSnapshot.read(client(), root);
     try (var manifest = new PullManifest(directory, root);
         var onSignal = new ShutdownAction(() -> reload.ifPresent(ShellCommand::cancel))) {
       if (only != null) {
-        update(manifest, only);
+        update(manifest, stager, only);
       } else {
-        follower.follow(snapshot -> update(manifest, snapshot));
+        follower.follow(snapshot -> update(manifest, stager, snapshot));
       }
     } catch (IOException e) {
       throw CliException.of(e);
@@ -73,9 +80,10 @@ final class PullCommand extends CliCommand {
     return Cli.EXIT_OK;
   }
 
-  private void update(PullManifest manifest, SubtreeSnapshot snapshot) {
+  private void update(PullManifest manifest, FileStager stager, SubtreeSnapshot snapshot) {
     try {
-      DirectoryUpdate.Result result = DirectoryUpdate.apply(manifest, snapshot, this::warnOnce);
+      DirectoryUpdate.Result result =
+          DirectoryUpdate.apply(manifest, stager, snapshot, this::warnOnce);
       if (!hasPrinted || result.written() + result.deleted() > 0) {
         hasPrinted = true;
         print(result, "%d written, %d deleted".formatted(result.written(), result.deleted()));

@@ -73,8 +73,62 @@ class PullCommandTest extends CliTestBase {
   }
 
   @Test
+  void secretModeAppliesToUnchangedSecrets() throws Exception {
+    set("password", "x");
+    runOk("rule", "/shop/password", "--secret");
+    pull();
+
+    runOk("pull", "/shop", dir.toString(), "--secret-mode=0440");
+
+    assertThat(mode("password")).isEqualTo("r--r-----");
+    assertThat(runOk("pull", "/shop", dir.toString(), "--secret-mode=440")).startsWith("0 written");
+    pull();
+    assertThat(mode("password")).isEqualTo("rw-------");
+  }
+
+  @Test
+  @Requires(Prerequisite.POSIX_ACLS)
+  void secretDisablesInheritedAclWithWarning() throws Exception {
+    set("password", "x");
+    runOk("rule", "/shop/password", "--secret");
+    new ProcessBuilder("setfacl", "-dm", "u:1001:rx", dir.toString()).start().waitFor();
+
+    assertThat(run("pull", "/shop", dir.toString()).err()).contains("--secret-mode 0640");
+
+    assertThat(mode("password")).isEqualTo("rw-------");
+  }
+
+  @Test
+  void invalidOptionsNameTheRemedy() {
+    for (String mode : List.of("", "64", "0680", "4640", "0040", "g+r")) {
+      assertThat(runFailing("pull", "/shop", dir.toString(), "--secret-mode", mode))
+          .contains("such as 0640");
+    }
+    assertThat(runFailing("pull", "/shop", dir.toString(), "--splay=5s")).contains("add --watch");
+    assertThat(run("pull", "/shop", dir.toString(), "--splay=-5s").err()).contains("such as 30s");
+    assertThat(dir).isEmptyDirectory();
+  }
+
+  @Test
+  void subtreeWithOnlyFoldersKeepsFiles() {
+    set("db/url", "x");
+    pull();
+
+    runOk("delete", "/shop/db/url");
+    assertThat(failedPull()).contains("/shop is empty");
+    runOk("delete", "/shop/db");
+    set("db", "");
+    assertThat(failedPull()).contains("/shop is empty");
+    assertThat(dir.resolve("db/url")).hasContent("x");
+    set("db/url", "");
+    pull();
+
+    assertThat(dir.resolve("db/url")).isEmptyFile();
+  }
+
+  @Test
   void onlyPulledFilesAreDeleted() throws Exception {
-    List.of("shared/a", "gone/a", "emptied/a").forEach(name -> set(name, "1"));
+    List.of("kept", "shared/a", "gone/a", "emptied/a").forEach(name -> set(name, "1"));
     pull();
     Files.writeString(dir.resolve("shared/local"), "mine");
     List.of("shared", "gone", "emptied/a")

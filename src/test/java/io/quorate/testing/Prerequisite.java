@@ -31,6 +31,7 @@ public enum Prerequisite {
   C_COMPILER("a C compiler: put cc on the PATH"),
   UNIX_TOOLS("bash, tar and gzip on a Unix system: install them"),
   LINUX("Linux: run the build there"),
+  POSIX_ACLS("POSIX ACLs in the temporary directory, and setpriv: install acl and util-linux"),
   IPV6("IPv6: enable the loopback address ::1"),
   HOST_NAME("a host name that resolves: add it to /etc/hosts"),
   ROOT("root: run the build as root"),
@@ -111,6 +112,9 @@ public enum Prerequisite {
           !OS.WINDOWS.isCurrentOs()
               && succeeds("command -v bash && command -v tar && command -v gzip");
       case LINUX -> OS.LINUX.isCurrentOs();
+      case POSIX_ACLS ->
+          succeeds(
+              "command -v setpriv && f=$(mktemp) && trap 'rm $f' EXIT && setfacl -m u:1001:r $f");
       case IPV6 -> canBindIpv6Loopback();
       case HOST_NAME -> resolvesHostName();
       case ROOT -> succeeds("[ $(id -u) = 0 ]");

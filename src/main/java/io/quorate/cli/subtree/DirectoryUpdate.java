@@ -8,27 +8,18 @@ import io.quorate.cli.subtree.SubtreeSnapshot.Entry;
 import io.quorate.storage.files.AtomicFiles;
 import io.quorate.storage.files.DirectorySync;
 import java.io.IOException;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFileAttributeView;
-import java.nio.file.attribute.PosixFileAttributes;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.text.Normalizer;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -40,11 +31,10 @@ import java.util.stream.Stream;
  * conflict or a full disk changes nothing. No symbolic link below the directory is followed.
  */
 public final class DirectoryUpdate {
-  private static final Set<PosixFilePermission> SECRET_MODE =
-      PosixFilePermissions.fromString("rw-------");
   private static final int MAX_NAME_BYTES = 255;
 
   private final PullManifest manifest;
+  private final FileStager stager;
   private final Path directory;
   private final boolean isPosix;
 
@@ -60,24 +50,21 @@ public final class DirectoryUpdate {
   /** The numbers of files, without directories. */
   public record Result(int written, int deleted) {}
 
-  private DirectoryUpdate(PullManifest manifest) {
+  private DirectoryUpdate(PullManifest manifest, FileStager stager) {
     this.manifest = manifest;
+    this.stager = stager;
     directory = manifest.directory();
     isPosix = directory.getFileSystem().supportedFileAttributeViews().contains("posix");
   }
 
   public static Result apply(
-      PullManifest manifest, SubtreeSnapshot snapshot, Consumer<String> warnings)
+      PullManifest manifest, FileStager stager, SubtreeSnapshot snapshot, Consumer<String> warnings)
       throws IOException {
-    if (snapshot.entries().isEmpty() && !manifest.names().isEmpty()) {
-      throw CliException.failed(
-          "%s is empty, so every file would be deleted; delete them and %s if that is intended"
-              .formatted(snapshot.root(), manifest.directory().resolve(PullManifest.NAME)));
-    }
-    var update = new DirectoryUpdate(manifest);
+    var update = new DirectoryUpdate(manifest, stager);
     Path staging = manifest.clearStaging();
     try {
       update.findWanted(snapshot, warnings);
+      update.requireRemainingFile(snapshot.root());
       update.findObsolete();
       update.stageChanges(staging);
       return update.commit();
@@ -134,6 +121,15 @@ public final class DirectoryUpdate {
     return file;
   }
 
+  private void requireRemainingFile(String root) {
+    if (wanted.keySet().stream().allMatch(name -> name.endsWith("/"))
+        && !manifest.names().stream().allMatch(name -> name.endsWith("/"))) {
+      throw CliException.failed(
+          "%s is empty, so every file would be deleted; delete them and %s if that is intended"
+              .formatted(root, directory.resolve(PullManifest.NAME)));
+    }
+  }
+
   private void findObsolete() throws IOException {
     for (String name : manifest.names()) {
       Path file = resolve(name);
@@ -156,7 +152,7 @@ public final class DirectoryUpdate {
       }
       if (exists
           && manifest.names().contains(named.getKey())
-          && (isDirectory || isCurrent(file, entry))) {
+          && (isDirectory || stager.isCurrent(file, entry))) {
         continue;
       }
       if (Files.isDirectory(parent(file)) && !Files.isWritable(parent(file))) {
@@ -166,7 +162,7 @@ public final class DirectoryUpdate {
         newDirectories.add(file);
       } else {
         Path staged = staging.resolve(Integer.toString(stagedByTarget.size()));
-        stage(staged, file, entry);
+        stager.stage(staged, file, entry);
         stagedByTarget.put(file, staged);
       }
     }
@@ -184,36 +180,6 @@ public final class DirectoryUpdate {
           }
         }
       }
-    }
-  }
-
-  private boolean isCurrent(Path file, Entry entry) throws IOException {
-    return Files.size(file) == entry.data().length
-        && Arrays.equals(Files.readAllBytes(file), entry.data())
-        && !(isPosix
-            && entry.isSecret()
-            && !SECRET_MODE.containsAll(Files.getPosixFilePermissions(file)));
-  }
-
-  /** Other users cannot enter the staging directory, so the mode can be set after the creation. */
-  private void stage(Path staged, Path file, Entry entry) {
-    try (FileChannel channel =
-        FileChannel.open(staged, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      if (isPosix && Files.isRegularFile(file)) {
-        PosixFileAttributes old = Files.readAttributes(file, PosixFileAttributes.class);
-        var attributes = Files.getFileAttributeView(staged, PosixFileAttributeView.class);
-        attributes.setPermissions(old.permissions());
-        attributes.setGroup(old.group());
-        attributes.setOwner(old.owner());
-      }
-      if (isPosix && entry.isSecret()) {
-        Files.setPosixFilePermissions(staged, SECRET_MODE);
-      }
-      Channels.newOutputStream(channel).write(entry.data());
-      channel.force(true);
-    } catch (IOException e) {
-      throw CliException.failed(
-          "cannot write %s, or keep its owner: %s".formatted(file, CliException.reason(e)));
     }
   }
 

@@ -103,6 +103,8 @@ public final class PullManifest implements Closeable {
         Files.delete(staged);
       }
     }
+    Files.delete(staging); // a recursive chmod or setfacl may have opened it to other users
+    ensurePrivateDirectory(staging);
     return staging;
   }
 
