@@ -1,4 +1,8 @@
 import { QuorateError } from './error.js';
+import { Stopwatch } from './time.js';
+
+/** Shorter than the interval of bookmarks, so that an idle watch checks at each one. */
+export const TOKEN_CHECK_INTERVAL_MS = 5_000;
 
 /**
  * Builds the `Authorization` header. Error messages never contain credentials.
@@ -39,6 +43,46 @@ export function authFailure(cause, { isTimeout, outcome }) {
     return new QuorateError('AUTHFAILED', cause.message, { status: cause.status, outcome, cause });
   }
   return new QuorateError('AUTHFAILED', `no token: the auth function ${isTimeout ? 'did not return in time' : 'failed'}`, { outcome, cause });
+}
+
+/** Notices a new token for the event streams of a client, without delaying them. */
+export class TokenMonitor {
+  #source;
+  /** @type {string | undefined} */
+  #latest;
+  #sinceCall = new Stopwatch();
+  #isRefreshing = false;
+
+  /** @param {() => Promise<string>} source */
+  constructor(source) {
+    this.#source = source;
+  }
+
+  /** @returns {Promise<string>} the `Authorization` header */
+  async fetch() {
+    this.#sinceCall = new Stopwatch();
+    this.#latest = await this.#source();
+    return this.#latest;
+  }
+
+  /**
+   * Whether the `auth` function has since returned another token. Calls it in the background if no request has.
+   *
+   * @param {string | undefined} sent
+   * @returns {boolean}
+   */
+  isSuperseded(sent) {
+    if (!this.#isRefreshing && this.#sinceCall.elapsedMs >= TOKEN_CHECK_INTERVAL_MS) {
+      this.#refresh();
+    }
+    return this.#latest !== sent;
+  }
+
+  async #refresh() {
+    this.#isRefreshing = true;
+    await this.fetch().catch(() => {}); // The reconnect after the expiry reports it.
+    this.#isRefreshing = false;
+  }
 }
 
 /** Decides whether watches and waits outlast a missing or rejected token. */

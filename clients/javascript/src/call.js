@@ -33,6 +33,7 @@ const KEY = 'Idempotency-Key';
 /**
  * @typedef {object} Stream
  * @property {Response} response
+ * @property {string} [authorization] the header of the request
  * @property {AbortSignal} signal aborted by `end`, by the request's signal, and when the client closes
  * @property {() => void} fail fails over to the next member
  * @property {() => void} end
@@ -273,7 +274,7 @@ export class Call {
       if (this.#request.stream && statusOf(response) < 300) {
         isStream = true;
         onAbort([signal], () => response.body?.cancel().catch(() => {})); // fails while a reader holds the lock
-        return { status: response.status, response, signal, end, fail: () => members.failOver(member) };
+        return { status: response.status, response, authorization: headers.Authorization, signal, end, fail: () => members.failOver(member) };
       }
       const chunks = [];
       for await (const chunk of chunksOf(response, signal)) {

@@ -1,5 +1,5 @@
 import { abortable } from './abort.js';
-import { authFailure } from './auth.js';
+import { TOKEN_CHECK_INTERVAL_MS, authFailure } from './auth.js';
 import { QuorateError } from './error.js';
 import { Stopwatch, after, retryAfterMs, sleep } from './time.js';
 
@@ -40,6 +40,9 @@ export function within(timeoutMs, signal, promise) {
 /** One watch on the shared WebSocket, with its buffered events. */
 class Subscription {
   id;
+  /** @type {string | undefined} the socket's credentials when it subscribed, whose permissions it keeps */
+  authorization;
+  sinceSubscribed = new Stopwatch();
   #connection;
   #origin;
   #buffer = [];
@@ -401,7 +404,24 @@ export class Connection extends EventTarget {
     this.#setState('live');
   }
 
-  #sendSubscribe({ id, query, position }) {
+  /**
+   * Subscribes again if the socket has a new token, which applies only to later subscriptions. Call it after a message,
+   * when the position is recent.
+   *
+   * @param {Subscription} subscription
+   */
+  #renew(subscription) {
+    const { id, authorization, sinceSubscribed } = subscription;
+    if (authorization !== this.#authorization && sinceSubscribed.elapsedMs >= TOKEN_CHECK_INTERVAL_MS && this.#subscriptions.has(id)) {
+      this.#send({ op: 'unsubscribe', id });
+      this.begin(subscription);
+    }
+  }
+
+  #sendSubscribe(subscription) {
+    const { id, query, position } = subscription;
+    subscription.authorization = this.#authorization;
+    subscription.sinceSubscribed = new Stopwatch();
     this.#send({ op: 'subscribe', id, ...query, ...(position && { since: position }) });
   }
 
@@ -433,12 +453,14 @@ export class Connection extends EventTarget {
     switch (frame.op) {
       case 'event':
         subscription.enqueue(frame, chars);
+        this.#renew(subscription);
         break;
       case 'bookmark':
         subscription.onBookmark(frame, chars);
         if (frame.stale && subscription.takesBookmarks) {
           this.#fail();
         }
+        this.#renew(subscription);
         break;
       case 'subscribed':
         subscription.onSubscribed(frame);

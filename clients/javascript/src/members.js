@@ -1,5 +1,5 @@
 import { parseAddresses } from './address.js';
-import { TokenState, authorizationOf } from './auth.js';
+import { TokenMonitor, TokenState, authorizationOf } from './auth.js';
 import { Call } from './call.js';
 import { QuorateError } from './error.js';
 import { STATUS } from './http.js';
@@ -47,6 +47,10 @@ export class Members {
     this.logger = options.logger && guarded(options.logger);
     this.state = new ConnectionState(this.addresses, this.logger);
     this.authorization = authorizationOf(options, parsed.find((each) => each.login)?.login);
+    if (typeof this.authorization === 'function') {
+      this.tokenMonitor = new TokenMonitor(this.authorization);
+      this.authorization = () => this.tokenMonitor.fetch();
+    }
     this.tokenState = new TokenState({ ...options, logger: this.logger });
     if (globalThis.document && this.addresses.every((address) => new URL(address).origin === location.origin)) {
       this.headers[STATUS] = '200';

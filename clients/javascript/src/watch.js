@@ -1,13 +1,17 @@
 import { onAbort } from './abort.js';
+import { TOKEN_CHECK_INTERVAL_MS } from './auth.js';
 import { within } from './connection.js';
 import { bytesOf } from './data.js';
 import { QuorateError, closedError } from './error.js';
 import { chunksOf } from './http.js';
 import { Origin } from './origin.js';
-import { after, backoffMs, sleep } from './time.js';
+import { Stopwatch, after, backoffMs, sleep } from './time.js';
 
 /** A member sends a bookmark every 10 s, so a stream that is idle for this long is considered dead. */
 export const IDLE_TIMEOUT_MS = 25_000;
+
+/** A cache stays current for this long while its stream is opened again with a new token. */
+const RENEWAL_TIMEOUT_MS = 5_000;
 
 /** Internal option: the watch also yields `{type: 'bookmark', position, stale}` and `{type: 'interrupted'}`. */
 export const BOOKMARKS = Symbol('bookmarks');
@@ -142,12 +146,14 @@ export class Watch {
     let subscription = await attempt(false);
     if (!subscription) {
       // A WebSocket does not reveal why it failed. This request outlasts an outage, or reports the exact error.
-      const stream = await this.#openEventStream();
+      let stream = await this.#openEventStream(Infinity);
       try {
         subscription = await attempt(true);
-        yield* subscription ? [] : this.#read(stream);
+        while (!subscription && stream && (yield* this.#read(stream))) {
+          stream = await this.#openEventStream(RENEWAL_TIMEOUT_MS).catch(() => {}); // The next attempt outlasts or reports it.
+        }
       } finally {
-        stream.end();
+        stream?.end();
       }
     }
     if (subscription) {
@@ -171,23 +177,31 @@ export class Watch {
     }
   }
 
-  /** @returns {Promise<import('./call.js').Stream>} */
-  #openEventStream() {
+  /**
+   * @param {number} withinMs
+   * @returns {Promise<import('./call.js').Stream>}
+   */
+  #openEventStream(withinMs) {
     return this.#members.send('GET', '/watch', {
       query: { ...this.#query, since: this.#position },
       stream: true,
       signal: this.#closed.signal,
-      withinMs: Infinity,
+      withinMs,
     });
   }
 
-  /** @param {import('./call.js').Stream} stream */
+  /**
+   * Returns true if it closed the stream because the client has a new token, whose permissions may differ.
+   *
+   * @param {import('./call.js').Stream} stream
+   */
   async *#read(stream) {
     if (stream.response.headers.get('Content-Type')?.startsWith('text/html')) {
       stream.end();
       throw new QuorateError('BADRESPONSE', 'the response is not an event stream: check that the address leads to a member', { status: stream.status });
     }
     const { headers } = stream.response;
+    const sinceOpened = new Stopwatch();
     let failure = this.#origin.checkStream(headers.get('Quorate-Cluster'), headers.get('Quorate-Access'));
     try {
       for await (const message of failure ? [] : messages(stream)) {
@@ -203,6 +217,10 @@ export class Watch {
         if (event.stale) {
           break;
         }
+        // A stream makes progress even if the `auth` function returns a new token for each call.
+        if (sinceOpened.elapsedMs >= TOKEN_CHECK_INTERVAL_MS && this.#members.tokenMonitor?.isSuperseded(stream.authorization)) {
+          return true;
+        }
       }
     } catch (e) {
       this.#members.logger?.debug?.(`Watch interrupted: path=${this.#query.path}, reason=${e?.message}`);
@@ -215,6 +233,7 @@ export class Watch {
     if (!this.#closed.signal.aborted) {
       stream.fail();
     }
+    return false;
   }
 
   async *#shared(next) {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { connect } from '../index.js';
 import { eventually } from './support/fake.js';
 
@@ -163,6 +164,40 @@ test('a socket whose token has expired is replaced by one with the current token
   assert.deepEqual([first.sent[0].authorization, second.sent[0].authorization], ['Bearer old', 'Bearer new']);
   assert.equal((await watch.next()).value.position, '0x6.0');
   await q.close();
+});
+
+test('a watch resumes with a new token, on a new socket if the token lacks an identity', async (t) => {
+  let token = 'staff';
+  const q = await client({ auth: () => token });
+  t.after(() => q.close());
+  const watch = q.watch('/guarded', { since: '0x5' });
+  const first = await nextSocket();
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'], now: Date.now() });
+  const rotate = async (next) => {
+    token = next;
+    t.mock.timers.tick(10_000);
+    await setImmediate();
+  };
+  first.open();
+  first.receive({ op: 'authenticated' });
+  const { id } = first.subscription('/guarded');
+
+  await rotate('payments');
+  first.receive({ id, op: 'bookmark', pos: '0x6' });
+  first.receive({ id, op: 'event', event: 'changed', path: '/guarded', pos: '0x7.0' });
+
+  assert.deepEqual(first.sent.slice(-3).map(({ op }) => op), ['authenticate', 'unsubscribe', 'subscribe']);
+  assert.equal(first.subscription('/guarded').since, '0x6');
+
+  await rotate('guest');
+  t.mock.timers.reset();
+  first.receive({ op: 'error', status: 403, code: 'NOAUTH' });
+  const second = await nextSocket();
+  second.open();
+  second.change('/guarded', '0x8.0');
+
+  assert.equal(second.sent[0].authorization, 'Bearer guest');
+  assert.equal((await watch.next()).value.position, '0x8.0');
 });
 
 test('a watch on a socket outlasts a failing auth function and a rejected token', async () => {

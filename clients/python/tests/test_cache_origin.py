@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import itertools
+import time
 import unittest
+from collections.abc import Iterator
+from unittest import mock
 
 import quorate
 from fake import FakeMember, Received, Reply
 from members import eventually
+from quorate import _auth, _events
 from test_watches import bookmark, event
 
 
@@ -29,3 +34,24 @@ class CacheOriginTest(unittest.TestCase):
 
     def test_other_read_access_reloads_the_cache(self) -> None:
         self.check_reload("Quorate-Access")
+
+    def test_new_token_with_the_same_access_keeps_the_cache_current(self) -> None:
+        def stream(request: Received) -> Iterator[bytes]:
+            yield b": 0x5\n\n"
+            if "since=" not in request.target:
+                yield event("created", "/t", "0x5.1", initial=True)
+            while True:
+                yield bookmark("0x5")
+                time.sleep(0.01)
+
+        tokens = map(str, itertools.count())
+        changes: list[bool] = []
+        with FakeMember(lambda request: Reply(200, stream(request) if "/watch" in request.target else b"")) as member:
+            with quorate.connect(member.address, auth=lambda: next(tokens)) as client, client.cache("/t") as cache:
+                cache.on_current(changes.append)
+
+                with mock.patch.object(_auth, "TOKEN_CHECK_SECONDS", 0.02):
+                    with mock.patch.object(_events, "TOKEN_CHECK_SECONDS", 0):
+                        self.assertTrue(eventually(lambda: sum("since=0x5" in r.target for r in member.requests) > 2))
+
+                self.assertEqual([], changes)

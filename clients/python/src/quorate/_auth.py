@@ -4,15 +4,20 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import contextlib
 import inspect
 from collections.abc import Awaitable
 from typing import Callable, Optional, Union
 
+from . import _clock
 from ._errors import NotAllowedError, QuorateError
-from ._runtime import BlockingCall, log
+from ._runtime import BlockingCall, Interrupted, log, race, spawn
 
 Credentials = Union[None, str, tuple[str, str], Callable[[], str]]
 AsyncCredentials = Union[Credentials, Callable[[], Awaitable[str]]]
+
+# Shorter than the interval of bookmarks, so that an idle watch checks at each one.
+TOKEN_CHECK_SECONDS = 5.0
 
 
 class Authorization:
@@ -24,9 +29,11 @@ class Authorization:
         self.function: Optional[BlockingCall[str]] = None
         self._was_accepted = False
         self._is_failing = False
+        self._latest = ""
+        self._checked_at = _clock.now()
         if callable(auth):
             loop = _running_loop()
-            self.function = BlockingCall("quorate-auth", lambda: _call(auth, loop))
+            self.function = BlockingCall("quorate-auth", lambda: self._remember(_call(auth, loop)))
         elif isinstance(auth, str):
             self.fixed = _bearer(auth)
         elif auth is not None:
@@ -51,6 +58,24 @@ class Authorization:
             self._is_failing = True
             log.warning("Waiting for a valid token: reason=%s", reason)
         return is_transient
+
+    def is_superseded(self, sent: str) -> bool:
+        """Whether the function has since returned another token. Calls it in the background if no request has."""
+        if self.function is None:
+            return False
+        if _clock.now() - self._checked_at >= TOKEN_CHECK_SECONDS:
+            self._checked_at = _clock.now()
+            spawn(_refresh(self.function))
+        return self._latest != sent
+
+    def _remember(self, header: str) -> str:
+        self._latest, self._checked_at = header, _clock.now()
+        return header
+
+
+async def _refresh(function: BlockingCall[str]) -> None:
+    with contextlib.suppress(QuorateError, Interrupted):  # The reconnect after the expiry reports a failure.
+        await race(function(), TOKEN_CHECK_SECONDS)
 
 
 def _is_final(cause: Optional[BaseException]) -> bool:

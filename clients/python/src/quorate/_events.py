@@ -9,13 +9,18 @@ import math
 from collections.abc import AsyncIterator, Awaitable
 from typing import Any, Callable, NamedTuple, Optional, Union
 
-from ._errors import HistoryError, UnavailableError
+from . import _clock
+from ._auth import TOKEN_CHECK_SECONDS
+from ._errors import HistoryError, QuorateError, UnavailableError
 from ._http import Connection, Request, Response
 from ._members import Call, Members, Stream, backoff, target
 from ._runtime import Deadline, Interrupted, Signal, log, sleep
 
 # A member sends a bookmark every 10 s, so a stream that is idle for this long is considered dead.
 IDLE_TIMEOUT_SECONDS = 20.0
+
+# A cache stays current for this long while its stream is opened again with a new token.
+RENEWAL_TIMEOUT_SECONDS = 5.0
 
 
 class Event(NamedTuple):
@@ -55,6 +60,10 @@ class _Restart(Exception):
     """The stream must be opened again."""
 
 
+class _NewToken(Exception):
+    """The client has a new token, whose permissions may differ from those of the stream."""
+
+
 class EventStream:
     """Reads a watch in the background loop, failing over between members.
 
@@ -71,6 +80,8 @@ class EventStream:
         self._depth = str(depth)
         self._snapshot = snapshot
         self._origin: dict[str, str] = {}  # the headers of the stream that `position` is from
+        self._authorization = ""  # of the current stream
+        self._opened_at = 0.0
         self._known: dict[str, int] = {}  # a hash of each delivered znode
         self._seen: Optional[set[str]] = None  # the paths seen so far in the current snapshot
 
@@ -84,17 +95,23 @@ class EventStream:
         self._deliver, self._observer = deliver, observer or Observer()
         first = Deadline(self._members.timeout if timeout is None else timeout)
         failures = 0
+        renewed: Optional[tuple[Response, int, Stream]] = None
         with contextlib.suppress(Interrupted):
             while True:
-                head, member, connection = await self._open(math.inf if self.opened.is_set else first.left)
-                before, reason = self.position, "the stream ended"
+                head, member, connection = renewed or await self._open(math.inf if self.opened.is_set else first.left)
+                before, reason, renewed = self.position, "the stream ended", None
                 try:
-                    await self._read(connection, head)
+                    with contextlib.closing(connection):
+                        await self._read(connection, head)
+                except _NewToken:
+                    with contextlib.suppress(QuorateError):  # The next attempt outlasts or reports it.
+                        renewed = await self._open(RENEWAL_TIMEOUT_SECONDS)
+                    continue
                 except (OSError, ValueError, _Restart) as e:
                     reason = str(e)
                 finally:
-                    connection.close()
-                    self._observer.on_current(False)
+                    if renewed is None or not self.position:
+                        self._observer.on_current(False)
                 log.debug("Watch interrupted: path=%s, reason=%s", self._path, reason)
                 if not self.opened.is_set and first.left == 0:
                     raise UnavailableError(f"cannot open an event stream: {reason}", "UNAVAILABLE")
@@ -113,6 +130,7 @@ class EventStream:
             call = Call(self._members, Request("GET", resource), timeout, expect=(200,), stop=[self.closed])
             head, member, connection = await call.open_stream(watch)
             if self._continues(head):
+                self._authorization, self._opened_at = call.sent_authorization, _clock.now()
                 return head, member, connection
             connection.close()
             raise HistoryError("the position belongs to another cluster: start a new watch", "GONE", 410)
@@ -140,6 +158,7 @@ class EventStream:
             self._on_start(head.header("Quorate-Zxid"))
             async for frame in stream.messages(IDLE_TIMEOUT_SECONDS, *stop):
                 await self._on_message(frame.get("event", "bookmark"), frame)
+                self._check_token()
 
     def _on_start(self, zxid: str) -> None:
         if not self.position and not self._snapshot:
@@ -155,6 +174,7 @@ class EventStream:
                 kind = value.decode()
             elif name == b"data" and kind != "lagging":  # The stream ends after "lagging"; the watch fails over.
                 await self._on_message(kind, json.loads(value))
+                self._check_token()
             elif not name and value.startswith(b"0x"):
                 self._on_start(value.decode())
 
@@ -176,6 +196,12 @@ class EventStream:
             self._observer.on_current(not message.get("stale"))
         if message.get("stale"):
             raise _Restart("the member is not caught up")
+
+    def _check_token(self) -> None:
+        """Follows a message, so that a stream makes progress even if each call returns a new token."""
+        is_check_due = _clock.now() - self._opened_at >= TOKEN_CHECK_SECONDS
+        if is_check_due and self._members.authorization.is_superseded(self._authorization):
+            raise _NewToken
 
     def _event(self, kind: str, message: dict[str, Any], position: str) -> Optional[Event]:
         """Returns ``None`` for a znode that is unchanged since the previous snapshot."""

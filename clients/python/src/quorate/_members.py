@@ -191,7 +191,7 @@ class Call:
         self._key = uuid.uuid4().hex if self._is_write and not is_idempotent and not has_key else ""
         self._is_token_optional = is_token_optional and members.authorization.is_bearer
         self._is_first_attempt = True
-        self._sent_authorization = ""
+        self.sent_authorization = ""
         self._is_repeatable = True
         self._may_be_applied = False
         self._watch: Optional[Frame] = None
@@ -270,7 +270,7 @@ class Call:
             return await self._rejected(index, response, earlier)
         if self._expect and response.status not in self._expect:
             raise bad_response(request.method, response.status, f"has status {response.status}")
-        if self._sent_authorization:
+        if self.sent_authorization:
             self._members.authorization.on_accepted()
         self._members.state.responded(self._members.addresses[index])
         return response
@@ -324,9 +324,9 @@ class Call:
             headers.append(("Idempotency-Key", self._key))
         if self._wait:
             headers.append(("Prefer", f"wait={self._wait}"))
-        self._sent_authorization = await self._authorization()
-        if self._sent_authorization:
-            headers.append(("Authorization", self._sent_authorization))
+        self.sent_authorization = await self._authorization()
+        if self.sent_authorization:
+            headers.append(("Authorization", self.sent_authorization))
         return self._request._replace(headers=headers)
 
     async def _authorization(self) -> str:
@@ -382,11 +382,11 @@ class Call:
         self._may_be_applied = earlier or (self._is_write and problem.may_be_applied)
         reason = f"responded with {status}: {problem.detail}"
         is_about_session = response.headers.get("www-authenticate") == "Quorate-Session"
-        if self._sent_authorization and status == 401 and problem.code != "NOAUTH" and not is_about_session:
+        if self.sent_authorization and status == 401 and problem.code != "NOAUTH" and not is_about_session:
             if self._is_token_optional:
                 return await self._attempt(index)
             self._await_new_token(problem.detail, None)
-        elif self._is_token_optional and not self._sent_authorization and status < 500 and not problem.is_from_member:
+        elif self._is_token_optional and not self.sent_authorization and status < 500 and not problem.is_from_member:
             self._is_token_optional = False  # A proxy requires it.
             return await self._attempt(index)
         if status in (502, 503, 504) or (status in (404, 408, 500) and not problem.is_from_member):

@@ -48,6 +48,9 @@ public final class TokenServer implements AutoCloseable {
   /** Member of the group {@code payments}. */
   public static final String WEB = "web";
 
+  /** Gets tokens with the subject of {@link #WEB}, and no group. */
+  public static final String WEB_WITHOUT_GROUP = "ungrouped";
+
   /** Gets tokens that expired 1 hour ago. */
   public static final String EXPIRED = "late";
 
@@ -122,7 +125,7 @@ public final class TokenServer implements AutoCloseable {
     @Bean
     RegisteredClientRepository clients() {
       return new InMemoryRegisteredClientRepository(
-          List.of(WEB, EXPIRED, WRONG_ISSUER, WRONG_AUDIENCE, TYPED).stream()
+          List.of(WEB, WEB_WITHOUT_GROUP, EXPIRED, WRONG_ISSUER, WRONG_AUDIENCE, TYPED).stream()
               .map(Provider::client)
               .toList());
     }
@@ -151,6 +154,9 @@ public final class TokenServer implements AutoCloseable {
               .issuedAt(issuedAt)
               .notBefore(issuedAt)
               .expiresAt(issuedAt.plus(Duration.ofHours(1)));
+        }
+        if (client.equals(WEB_WITHOUT_GROUP)) {
+          context.getClaims().subject(WEB).claims(claims -> claims.remove("groups"));
         }
         if (client.equals(TYPED)) {
           context.getJwsHeader().type("at+jwt");

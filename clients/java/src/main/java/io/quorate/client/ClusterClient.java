@@ -89,14 +89,9 @@ final class ClusterClient implements AutoCloseable {
    *
    * @param fallbackMember a member on which the watch cannot use the shared WebSocket
    */
-  WatchStream watch(Map<String, Object> query, OptionalInt fallbackMember) {
+  WatchStream watch(
+      Map<String, Object> query, Map<String, String> headers, OptionalInt fallbackMember) {
     int member = connectionTracker.currentMember();
-    Map<String, String> headers;
-    try {
-      headers = credentials.headers(timeout.toMillis());
-    } catch (InterruptedException e) {
-      throw interruptedError();
-    }
     var request = Request.of("GET", "/watch").headers(headers);
     query.forEach(request::with);
     Optional<WatchStream> shared =

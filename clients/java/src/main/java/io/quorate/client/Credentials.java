@@ -23,13 +23,18 @@ import java.util.function.Supplier;
 final class Credentials {
   static final String HEADER = "Authorization";
 
+  /** Shorter than the interval of bookmarks, so that an idle watch checks at each one. */
+  static final long TOKEN_CHECK_INTERVAL_MS = 5_000;
+
   private final Map<String, String> headers;
   private final Optional<Supplier<String>> tokenSupplier;
   private final Consumer<QuorateException> failureListener;
   private final AtomicBoolean isFailing = new AtomicBoolean();
   private volatile boolean wasAccepted;
+  private volatile Optional<String> latestToken = Optional.empty();
+  private volatile Stopwatch sinceSupplierCall = Stopwatch.begin();
 
-  /** The latest call of the supplier for {@link #headersIfAvailable}. Guarded by this. */
+  /** The latest call of the supplier that may outlast its caller. Guarded by this. */
   private Future<String> optionalToken = CompletableFuture.completedFuture("");
 
   /**
@@ -81,6 +86,17 @@ final class Credentials {
     return others;
   }
 
+  /**
+   * Whether the supplier has since returned another token than that in {@code sentHeaders}. Calls
+   * the supplier in the background if no request has done so lately.
+   */
+  boolean isSuperseded(Map<String, String> sentHeaders) {
+    if (tokenSupplier.isPresent() && sinceSupplierCall.elapsedMs() >= TOKEN_CHECK_INTERVAL_MS) {
+      var unused = sharedCall();
+    }
+    return latestToken.filter(token -> !token.equals(sentHeaders.get(HEADER))).isPresent();
+  }
+
   boolean isBearer() {
     return tokenSupplier.isPresent() || headers.getOrDefault(HEADER, "").startsWith("Bearer ");
   }
@@ -117,8 +133,15 @@ final class Credentials {
   }
 
   private Future<String> callSupplier() {
-    var token = new FutureTask<>(() -> bearer(tokenSupplier.orElseThrow().get()));
+    sinceSupplierCall = Stopwatch.begin();
+    var token = new FutureTask<>(this::fetchToken);
     Thread.ofVirtual().name("quorate-token").start(token);
+    return token;
+  }
+
+  private String fetchToken() {
+    String token = bearer(tokenSupplier.orElseThrow().get());
+    latestToken = Optional.of(token);
     return token;
   }
 

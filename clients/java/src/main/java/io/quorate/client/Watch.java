@@ -46,6 +46,14 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   /** The headers of the stream that {@link #position} is from. */
   private final Map<String, String> origin = new HashMap<>();
 
+  /** The credentials of the current stream, which determine its permissions. */
+  private Map<String, String> sentHeaders = Map.of();
+
+  private Stopwatch sinceOpened = Stopwatch.begin();
+
+  /** Whether to resume with the client's new token once the received messages are consumed. */
+  private boolean hasOldToken;
+
   /** Counts the consecutive streams that no member accepted. */
   private final Backoff backoff;
 
@@ -174,14 +182,19 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
         if (e.errorCode() != ErrorCode.AUTHFAILED) {
           throw e;
         }
+        onInterrupted.run();
         backOffForNewToken(e);
         continue;
       }
       Optional<EventStream.Message> message =
-          current.next(Math.min(ACCEPT_TIMEOUT_MS, remainingMs));
+          current.next(hasOldToken ? 0 : Math.min(ACCEPT_TIMEOUT_MS, remainingMs));
       if (message.isPresent()) {
         requireContinuity(current, message.get());
         position = message.get().id().or(() -> position);
+        // A stream makes progress even if the supplier returns a new token for each call.
+        hasOldToken =
+            sinceOpened.elapsedMs() >= Credentials.TOKEN_CHECK_INTERVAL_MS
+                && cluster.credentials.isSuperseded(sentHeaders);
         if (!message.get().isChange() && message.get().hasFlag("stale")) {
           onMemberStale(current);
         }
@@ -190,6 +203,9 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
       if (current.hasEnded()
           || current.idleMs() >= (current.isAccepted() ? IDLE_TIMEOUT_MS : ACCEPT_TIMEOUT_MS)) {
         onStreamBroken(current);
+      } else if (hasOldToken) {
+        current.close();
+        stream = Optional.empty();
       } else if (remainingMs == 0) {
         break;
       }
@@ -259,7 +275,14 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
       query.put("initial", "snapshot");
     }
     position.ifPresent(last -> query.put("since", last));
-    WatchStream opened = cluster.watch(query, fallbackMember);
+    try {
+      sentHeaders = cluster.credentials.headers(cluster.timeout.toMillis());
+    } catch (InterruptedException e) {
+      throw ClusterClient.interruptedError();
+    }
+    WatchStream opened = cluster.watch(query, sentHeaders, fallbackMember);
+    sinceOpened = cluster.stopwatches.get();
+    hasOldToken = false;
     fallbackMember = OptionalInt.empty();
     stream = Optional.of(opened);
     if (closed) {

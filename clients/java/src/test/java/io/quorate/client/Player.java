@@ -4,7 +4,9 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,11 +52,22 @@ public final class Player {
           Path.of(System.getenv("QUORATE_CERTIFICATE")),
           Path.of(System.getenv("QUORATE_KEY")));
     }
+    if (System.getenv("QUORATE_TOKEN_FILE") != null) {
+      connection.auth(Player::readToken);
+    }
     try (var q = connection.connectLater()) {
       var player = new Player(q);
       for (String line = in.readLine(); line != null; line = in.readLine()) {
         out.println(player.respond(List.of(line.trim().split("\\s+"))));
       }
+    }
+  }
+
+  private static String readToken() {
+    try {
+      return Files.readString(Path.of(System.getenv("QUORATE_TOKEN_FILE")));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
