@@ -231,7 +231,15 @@ class PullCommandTest extends CliTestBase {
     String exec = "test -e %s/ok && echo reloaded $(cat %s/*)".formatted(outside, dir);
     try (var cli =
         new CliProcess(
-            outside, url(), "pull", "/shop", dir.toString(), "--watch", "--exec", exec)) {
+            outside,
+            url(),
+            "pull",
+            "/shop",
+            dir.toString(),
+            "--watch",
+            "--splay=50ms",
+            "--exec",
+            exec)) {
       cli.awaitOutput("--exec failed");
       assertThat(failedPull()).contains("another quorate pull");
       Files.createFile(outside.resolve("ok"));
