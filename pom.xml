@@ -639,6 +639,8 @@
               <!-- Netty keeps ready sockets in an array of its own, inside the JDK's selector: 5 % more writes.
                    quorate pull copies POSIX ACLs with the system calls in sun.nio.fs. -->
               <Add-Opens>java.base/sun.nio.ch java.base/sun.nio.fs</Add-Opens>
+              <!-- Otherwise Netty frees each direct buffer by closing a shared arena, which is a handshake with all threads. -->
+              <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
             </manifestEntries>
           </archive>
         </configuration>
