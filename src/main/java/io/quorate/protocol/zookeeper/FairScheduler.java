@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * #ROUND_NS} of work, connections with more to do are queued. The loop polls its sockets between
  * rounds and replies to pings then, regardless of the queue.
  *
+ * <p>Connections with a single request get every second slice. Behind 1,000 connections that
+ * pipeline, such a request would outlast its client's read timeout.
+ *
  * <p>Confined to the event loop's thread.
  */
 final class FairScheduler {
@@ -30,7 +33,9 @@ final class FairScheduler {
   private final LongSupplier clockNs;
   private final Runnable overloadListener;
   private final ArrayDeque<QueuedTask> runQueue = new ArrayDeque<>();
+  private final ArrayDeque<QueuedTask> singleRequestQueue = new ArrayDeque<>();
   private final ArrayDeque<Runnable> lowPriorityQueue = new ArrayDeque<>();
+  private boolean prefersSingleRequest;
   private boolean inSlice;
   private boolean mayRun;
   private boolean scheduled;
@@ -60,8 +65,8 @@ final class FairScheduler {
       return false;
     }
     inSlice = true;
-    mayRun = runQueue.isEmpty() && roundElapsedNs < ROUND_NS;
-    sliceNs = Math.clamp(TARGET_LATENCY_NS / (1 + runQueue.size()), MIN_SLICE_NS, MAX_SLICE_NS);
+    mayRun = waitingCount() == 0 && roundElapsedNs < ROUND_NS;
+    sliceNs = Math.clamp(TARGET_LATENCY_NS / (1 + waitingCount()), MIN_SLICE_NS, MAX_SLICE_NS);
     sliceStartNs = clockNs.getAsLong();
     nowNs = sliceStartNs;
     return true;
@@ -91,6 +96,12 @@ final class FairScheduler {
     scheduleRound();
   }
 
+  /** Like {@link #enqueue}, for a connection that has no more than one request. */
+  void enqueueSingleRequest(Runnable task) {
+    singleRequestQueue.add(new QueuedTask(task, clockNs.getAsLong()));
+    scheduleRound();
+  }
+
   /**
    * Queues a step of a long-running task. One such step runs per round, and more only if no other
    * connection is waiting.
@@ -111,19 +122,33 @@ final class FairScheduler {
   private void runRound() {
     scheduled = false;
     roundElapsedNs = 0;
-    QueuedTask oldest = runQueue.peek();
-    if (oldest != null
-        && TimeUnit.NANOSECONDS.toMillis(clockNs.getAsLong() - oldest.enqueuedNs)
-            >= OverloadState.OVERLOAD_DELAY_MS) {
+    if (isLate(runQueue.peek()) || isLate(singleRequestQueue.peek())) {
       overloadListener.run();
     }
     runSlice(lowPriorityQueue.poll());
-    while (roundElapsedNs < ROUND_NS && !(runQueue.isEmpty() && lowPriorityQueue.isEmpty())) {
-      runSlice(runQueue.isEmpty() ? lowPriorityQueue.poll() : runQueue.remove().task);
+    while (roundElapsedNs < ROUND_NS && (waitingCount() > 0 || !lowPriorityQueue.isEmpty())) {
+      runSlice(waitingCount() == 0 ? lowPriorityQueue.poll() : takeNext());
     }
-    if (!runQueue.isEmpty() || !lowPriorityQueue.isEmpty()) {
+    if (waitingCount() > 0 || !lowPriorityQueue.isEmpty()) {
       scheduleRound();
     }
+  }
+
+  private int waitingCount() {
+    return runQueue.size() + singleRequestQueue.size();
+  }
+
+  private boolean isLate(@Nullable QueuedTask queued) {
+    return queued != null
+        && TimeUnit.NANOSECONDS.toMillis(clockNs.getAsLong() - queued.enqueuedNs)
+            >= OverloadState.OVERLOAD_DELAY_MS;
+  }
+
+  private Runnable takeNext() {
+    prefersSingleRequest = !prefersSingleRequest;
+    boolean takesSingleRequest =
+        runQueue.isEmpty() || (prefersSingleRequest && !singleRequestQueue.isEmpty());
+    return (takesSingleRequest ? singleRequestQueue : runQueue).remove().task;
   }
 
   private void runSlice(@Nullable Runnable task) {

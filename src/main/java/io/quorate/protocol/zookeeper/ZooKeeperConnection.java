@@ -322,8 +322,24 @@ final class ZooKeeperConnection extends ByteToMessageDecoder implements Connecti
   public void scheduleSlice() {
     if (!sliceScheduled) {
       sliceScheduled = true;
-      scheduler().enqueue(this::runSlice);
+      if (hasSingleRequest()) {
+        scheduler().enqueueSingleRequest(this::runSlice);
+      } else {
+        scheduler().enqueue(this::runSlice);
+      }
     }
+  }
+
+  /** Whether the session has no more than one request, either pending or still in the buffer. */
+  private boolean hasSingleRequest() {
+    RequestProcessor processor = requestProcessor;
+    if (processor == null) {
+      return false;
+    }
+    ByteBuf in = internalBuffer();
+    return in.readableBytes() < 4
+        ? processor.pendingCount() <= 1
+        : processor.pendingCount() == 0 && in.readableBytes() - 4 <= in.getInt(in.readerIndex());
   }
 
   @Override

@@ -58,6 +58,19 @@ class FairSchedulerTest {
   }
 
   @Test
+  void singleRequestsAlternateWithPipeliningConnections() {
+    for (int i = 0; i < 3; i++) {
+      scheduler.enqueue(() -> log.add("pipelined"));
+    }
+    scheduler.enqueueSingleRequest(() -> log.add("single"));
+    scheduler.enqueueSingleRequest(() -> log.add("single"));
+
+    loop.remove().run();
+
+    assertThat(log).containsExactly("single", "pipelined", "single", "pipelined", "pipelined");
+  }
+
+  @Test
   void slicesShrinkToMeetTargetLatencyUnderLoad() {
     int count = 1_000;
     for (int i = 0; i < count; i++) {
