@@ -9,8 +9,8 @@ RUN adduser -D -u 10001 quorate && mkdir /data && chown quorate /data
 COPY --from=build /quorate/target/quorate.jar /packed/quorate.jar
 RUN java -Djarmode=tools -jar /packed/quorate.jar extract --destination /app && rm -r /packed
 # The JVM reads a flags file first, so JDK_JAVA_OPTIONS overrides these defaults.
-# AlwaysActAsServerClassMachine selects G1 on small machines too. UseG1GC would conflict with a collector that the user sets.
-RUN printf '%s\n' MaxRAMPercentage=60 +AlwaysActAsServerClassMachine +UseCompactObjectHeaders +UseTransparentHugePages >/app/jvm.flags
+COPY tools/lib/launcher.sh /app/
+RUN . /app/launcher.sh && printf '%s\n' $quorate_container_options | sed 's/^-XX://' >/app/jvm.flags
 ENV MALLOC_ARENA_MAX=2
 # Listen on all interfaces: a container's ports are reachable only if they are published.
 ENV QUORATE_LISTEN=0.0.0.0

@@ -5,22 +5,26 @@
 # With answers_first=yes, for a command, nothing is waited for: what is missing is made behind it, for the next ones.
 
 jar=$here/target/quorate.jar
-[ -f "$jar" ] || (cd "$here" && ./mvnw -q -B -DskipTests package)
+[ -f "$jar" ] || (cd "$here" && ./mvnw -q -B -DskipTests package >&2)
 app=$here/target/app
 commands=$app/commands
 
-options=()
+[ -n "${quorate_kind:-}" ] || . "$here/tools/lib/launcher.sh"
 modern=""
 quorate_java_major "$JAVA_HOME"
-if [ "$major" -ge 25 ]; then
-  modern=yes
-  options=(-XX:+UseCompactObjectHeaders) # a znode takes 15 % less heap
-fi
+[ "$major" -lt 25 ] || modern=yes
 
-quick=(${options[@]+"${options[@]}"} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC)
-
-# AlwaysActAsServerClassMachine selects G1 on small machines too. UseG1GC would conflict with a collector that the user sets.
-[ "$major" -gt 25 ] || options+=(-XX:+AlwaysActAsServerClassMachine) # later JDKs deprecate it
+is_supported() {
+  case $1 in
+    -XX:+UseCompactObjectHeaders) [ -n "$modern" ] ;;
+    -XX:+AlwaysActAsServerClassMachine) [ "$major" -le 25 ] ;; # later JDKs deprecate it
+    # Where they are off, the JVM's warning would break a JSON log.
+    -XX:+UseTransparentHugePages) grep -qsE '\[(always|madvise)]' /sys/kernel/mm/transparent_hugepage/enabled ;;
+  esac
+}
+options=() quick=()
+for jvm_option in $quorate_member_options; do ! is_supported "$jvm_option" || options+=("$jvm_option"); done
+for jvm_option in $quorate_command_options; do ! is_supported "$jvm_option" || quick+=("$jvm_option"); done
 
 is_unpacked() { [ "$app/unpacked" -nt "$jar" ]; }
 
@@ -62,13 +66,14 @@ if is_unpacked && is_trained; then
 elif [ -n "${answers_first:-}" ]; then
   (
     trap '' INT HUP
+    for descriptor in $(tr , ' ' <<<"${quorate_descriptors:-}"); do [ "$descriptor" -le 2 ] || eval "exec $descriptor>&-"; done
     while kill -0 $$ && [ "$SECONDS" -lt 60 ]; do sleep 0.5; done # first the command, which this shell becomes
     renice -n 19 -p "$BASHPID"
     prepare_once -n
   ) </dev/null >/dev/null 2>&1 &
 else
   is_trained || echo "quorate: building the AOT cache for faster startup (once per build); this takes a while" >&2
-  prepare_once
+  prepare_once >&2
 fi
 whole_jar=$app/quorate.jar command_jar=$commands/quorate.jar
 if ! is_unpacked; then
@@ -76,8 +81,4 @@ if ! is_unpacked; then
 elif [ -n "$modern" ]; then
   [ ! -f "$app/quorate.aot" ] || options+=(-XX:AOTCache="$app/quorate.aot")
   [ ! -f "$app/commands.aot" ] || quick+=(-XX:AOTCache="$app/commands.aot")
-fi
-# Fewer page faults: see docs/internals/decisions.md. Where they are off, the JVM's warning would break a JSON log.
-if grep -qsE '\[(always|madvise)]' /sys/kernel/mm/transparent_hugepage/enabled; then
-  options+=(-XX:+UseTransparentHugePages)
 fi

@@ -1,0 +1,71 @@
+# The part that all launchers share, in POSIX shell. Edit only tools/lib/launcher.sh: LauncherTest generates the copies in
+# deploy/. Names have a prefix, because an assignment would change a variable that the caller exports to a wrapped program.
+
+# AlwaysActAsServerClassMachine selects G1 on small machines too. UseG1GC would conflict with a collector that the user sets.
+# An AOT cache works only with the object headers and the native access that record-classes has built it with.
+quorate_member_options='-XX:+UseCompactObjectHeaders -XX:+AlwaysActAsServerClassMachine -XX:+UseTransparentHugePages'
+quorate_container_options="-XX:MaxRAMPercentage=60 $quorate_member_options"
+quorate_command_options='-XX:+UseCompactObjectHeaders -XX:TieredStopAtLevel=1 -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED'
+# A wrapper's heap grows only with its live data. Without UsePerfData, tools that attach to every JVM do not send it SIGQUIT.
+quorate_wrapper_options='-Xms8m -Xmn2m -XX:-UsePerfData'
+
+# quorate_scan ARGUMENT…: sets quorate_kind to member, offline (may open a data directory), wrapper (runs a program) or command.
+# For the first two, sets quorate_data and quorate_config. A program's arguments are never read, with or without "--".
+quorate_scan() {
+  quorate_kind=member quorate_data='' quorate_config='' quorate_option=''
+  for quorate_word; do
+    [ "$quorate_word" != -- ] || break
+    case $quorate_option$quorate_word in
+      --data-dir | --quorate.data-dir | --config | --port | --listen | --server | --user | --output | -o)
+        quorate_option=$quorate_word=
+        continue
+        ;;
+    esac
+    quorate_word=$quorate_option$quorate_word quorate_option=''
+    case $quorate_kind:$quorate_word in
+      *:--data-dir=* | *:--quorate.data-dir=*) quorate_data=${quorate_word#*=} ;;
+      *:--config=*) quorate_config=${quorate_word#*=} ;;
+      *:--help | *:-h | member:--version) quorate_kind='command' && break ;;
+      offline:* | *:--* | *:-o* | *:server) ;;
+      *:restore | *:recover | *:migrate) quorate_kind=offline ;;
+      *:run | *:register | *:lock | *:lead | *:pull) quorate_kind=wrapper && break ;;
+      *) quorate_kind='command' && break ;;
+    esac
+  done
+  case $quorate_kind in command | wrapper) quorate_data='' quorate_config='' ;; esac
+}
+
+# Whether the scanned arguments need all of the server's classes and options.
+quorate_needs_server() {
+  [ "$quorate_kind" = member ] || [ -n "$quorate_data" ]
+}
+
+# Sets the JVM's environment. Call it after quorate_scan, and before changing any variable.
+quorate_prepare() {
+  [ "$quorate_kind" != wrapper ] || quorate_prepare_wrapper
+  # Cron and containers set no locale, so Java would decode file names and arguments as ASCII.
+  case ${LC_ALL:-${LC_CTYPE:-${LANG:-}}} in
+    '' | C | POSIX) export LC_ALL=C.UTF-8 ;;
+  esac
+  # Limit glibc's malloc arenas; otherwise each thread may retain freed memory.
+  export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
+}
+
+# Records what the launcher or the JVM will change. CallerState.java restores it for the program.
+quorate_prepare_wrapper() {
+  for quorate_word in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS LC_ALL MALLOC_ARENA_MAX QUORATE_SERVER; do
+    eval "export QUORATE_CALLER_$quorate_word=\"\${$quorate_word+=\$$quorate_word}\""
+  done
+  unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
+  quorate_command_options="$quorate_command_options $quorate_wrapper_options"
+  [ -r /proc/self/status ] || return 0
+  quorate_descriptors=''
+  for quorate_word in /proc/self/fd/*; do
+    # The shell itself has opened the directory and the script.
+    [ ! -L "$quorate_word" ] || [ "$quorate_word" -ef "$0" ] || quorate_descriptors=$quorate_descriptors${quorate_word##*/},
+  done
+  # Bash ignores SIGQUIT, except in a subshell.
+  quorate_ignored=$( (while read -r key value; do [ "$key" != SigIgn: ] || echo "$value"; done </proc/self/status) && :)
+  quorate_command_options="$quorate_command_options -XX:-MaxFDLimit -Dquorate.caller.descriptors=$quorate_descriptors"
+  quorate_command_options="$quorate_command_options -Dquorate.caller.ignored-signals=$quorate_ignored"
+}
