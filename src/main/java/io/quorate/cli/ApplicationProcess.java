@@ -2,27 +2,26 @@ package io.quorate.cli;
 
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.ProcessArguments;
+import io.quorate.cli.process.SignalForwarder;
+import io.quorate.cli.process.Signals;
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
-import sun.misc.Signal;
-import sun.misc.SignalHandler;
 
 /**
  * The child process of {@code run} or {@code register}. It receives this process's signals, and
  * determines its exit status, so that a service manager can treat the two as one. Thread-safe.
  */
 final class ApplicationProcess implements AutoCloseable {
-  /** The JVM reserves QUIT and USR2. */
-  private static final List<String> FORWARDED_SIGNALS = List.of("HUP", "USR1");
-
   private final List<String> command;
   private final long stopTimeoutMs;
-  private final Map<Signal, SignalHandler> previousHandlers = new HashMap<>();
+  private final int stopSignal;
+  private final SignalForwarder signals;
   private final ShutdownAction shutdownAction;
+  private final Object stopLock = new Object();
   private volatile boolean isShuttingDown;
 
   // Guarded by this.
@@ -35,26 +34,38 @@ final class ApplicationProcess implements AutoCloseable {
         defaultValue = "30s",
         paramLabel = "DURATION",
         converter = TimeOption.class,
-        description = "Time between SIGTERM and SIGKILL when COMMAND is stopped (default: 30s).")
+        description =
+            "Time between the stop signal and SIGKILL when COMMAND is stopped (default: 30s).")
     String timeout;
+
+    @Option(
+        names = "--stop-signal",
+        defaultValue = "TERM",
+        paramLabel = "SIGNAL",
+        description = "Signal that stops COMMAND, such as QUIT for nginx (default: TERM).")
+    String signal;
+
+    int signalNumber() {
+      try {
+        return Signals.parse(signal);
+      } catch (IllegalArgumentException e) {
+        throw CliException.failed(
+            "--stop-signal: unknown signal " + signal + "; use a name such as QUIT, or a number");
+      }
+    }
   }
 
   /**
-   * @param beforeShutdown runs after SIGTERM or SIGINT, before the child is stopped
+   * @param beforeShutdown runs after SIGTERM, SIGINT or the stop signal, before the child is
+   *     stopped
    */
   ApplicationProcess(List<String> command, StopOption stop, Runnable beforeShutdown) {
-    ProcessArguments.requirePassable(command);
+    ProcessArguments.requireWrappable(command);
     this.command = command;
     stopTimeoutMs = TimeOption.millis(stop.timeout);
+    stopSignal = stop.signalNumber();
+    signals = new SignalForwarder(() -> currentTree().map(ProcessTree::root), stopSignal);
     shutdownAction = new ShutdownAction(() -> shutDown(beforeShutdown));
-    for (String name : FORWARDED_SIGNALS) {
-      try {
-        var signal = new Signal(name);
-        previousHandlers.put(signal, Signal.handle(signal, this::forward));
-      } catch (IllegalArgumentException e) {
-        // Windows has no such signal.
-      }
-    }
   }
 
   /** Starts the command with additional environment variables. */
@@ -62,10 +73,8 @@ final class ApplicationProcess implements AutoCloseable {
     if (isShuttingDown) {
       throw CliException.failed("terminated before " + command.getFirst() + " started");
     }
-    var builder = new ProcessBuilder(command).inheritIO();
-    builder.environment().putAll(variables);
     try {
-      tree = new ProcessTree(builder);
+      tree = new ProcessTree(command, variables);
     } catch (IOException e) {
       throw CliException.failed(command.getFirst() + " cannot be run: " + e.getMessage());
     }
@@ -79,21 +88,15 @@ final class ApplicationProcess implements AutoCloseable {
     }
   }
 
-  private synchronized void stopTree() {
-    if (tree != null) {
-      tree.stop(stopTimeoutMs);
+  /** Does not hold the monitor, so that signals still reach a command that is slow to stop. */
+  private void stopTree() {
+    synchronized (stopLock) {
+      currentTree().ifPresent(started -> started.stop(stopSignal, stopTimeoutMs));
     }
   }
 
-  private synchronized void forward(Signal signal) {
-    if (tree != null && tree.root().isAlive()) {
-      try { // Java itself can send only TERM and KILL.
-        String kill = "kill -s " + signal.getName() + " " + tree.root().pid();
-        new ProcessBuilder(ProcessArguments.shell(kill)).inheritIO().start();
-      } catch (IOException e) {
-        SupervisedProcess.printNotice("cannot forward " + signal + ": " + e.getMessage());
-      }
-    }
+  private synchronized Optional<ProcessTree> currentTree() {
+    return Optional.ofNullable(tree);
   }
 
   private void shutDown(Runnable beforeShutdown) {
@@ -103,6 +106,7 @@ final class ApplicationProcess implements AutoCloseable {
     } finally {
       stopTree();
     }
+    signals.close();
     synchronized (this) {
       if (tree != null && !tree.root().isAlive()) {
         Runtime.getRuntime().halt(tree.root().exitValue());
@@ -114,6 +118,6 @@ final class ApplicationProcess implements AutoCloseable {
   @Override
   public void close() {
     shutdownAction.close();
-    previousHandlers.forEach(Signal::handle);
+    signals.close();
   }
 }

@@ -60,7 +60,7 @@ final class LockCommands {
 
     /** Runs the child process once {@code acquirer} succeeds, and returns the exit status. */
     int run(String ttl, String path, Quorate.Line acquirer) {
-      ProcessArguments.requirePassable(command);
+      ProcessArguments.requireWrappable(command);
       Duration timeout = Duration.ofMillis(TimeOption.millis(ttl));
       Quorate quorate =
           client()

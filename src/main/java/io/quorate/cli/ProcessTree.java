@@ -1,11 +1,17 @@
 package io.quorate.cli;
 
+import io.quorate.cli.client.ProcessArguments;
+import io.quorate.cli.process.ChildProcesses;
+import io.quorate.cli.process.ProcStat;
+import io.quorate.cli.process.Signals;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -43,10 +49,23 @@ final class ProcessTree {
   /** The processes when {@link #stop} began. Some servers overwrite their environment. */
   private volatile List<ProcessHandle> known = List.of();
 
+  /** Starts an auxiliary process. */
   ProcessTree(ProcessBuilder builder) throws IOException {
-    // Append the marker: with nested lock commands, the process belongs to both trees.
-    builder.environment().merge(MARKER_VARIABLE, marker, (outer, inner) -> outer + " " + inner);
-    root = builder.start();
+    builder.environment().put(MARKER_VARIABLE, markers());
+    root = ChildProcesses.start(builder);
+  }
+
+  /** Starts a wrapped program with additional environment variables. */
+  ProcessTree(List<String> command, Map<String, String> variables) throws IOException {
+    var marked = new HashMap<>(variables);
+    marked.put(MARKER_VARIABLE, markers());
+    root = ChildProcesses.wrap(command, marked, ProcessArguments.environmentCharset());
+  }
+
+  /** With nested commands, a process belongs to both trees. */
+  private String markers() {
+    String outer = System.getenv(MARKER_VARIABLE);
+    return outer == null ? marker : outer + " " + marker;
   }
 
   /** Monotonic time in milliseconds, the clock for all deadlines of this class. */
@@ -68,23 +87,6 @@ final class ProcessTree {
       ancestor = ancestor.get().parent();
     }
     return false;
-  }
-
-  /** The state and session ID from {@code /proc/PID/stat}. */
-  private record ProcStat(char state, String session) {
-    static Optional<ProcStat> of(long pid) {
-      String line = readProcFile(pid, "stat");
-      // The preceding field, the process name, can contain any character.
-      String[] fields = line.substring(line.lastIndexOf(')') + 1).strip().split(" ");
-      return fields.length < 4
-          ? Optional.empty()
-          : Optional.of(new ProcStat(fields[0].charAt(0), fields[3]));
-    }
-
-    /** Whether the process is a zombie, which stays listed until its parent reaps it, or dead. */
-    boolean hasExited() {
-      return state == 'Z' || state == 'X';
-    }
   }
 
   /**
@@ -145,9 +147,14 @@ final class ProcessTree {
    * interrupted.
    */
   void stop(long timeoutMs) {
+    stop(Signals.TERM, timeoutMs);
+  }
+
+  /** Like {@link #stop(long)}, with another signal for the root. */
+  void stop(int signal, long timeoutMs) {
     long killDeadlineMs = nowMs() + timeoutMs;
     known = running();
-    root.destroy();
+    Signals.send(root, signal);
     try {
       root.waitFor(timeoutMs, TimeUnit.MILLISECONDS);
       terminate(() -> killDeadlineMs);

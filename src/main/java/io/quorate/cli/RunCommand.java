@@ -1,10 +1,14 @@
 package io.quorate.cli;
 
 import io.quorate.cli.client.CliException;
+import io.quorate.cli.client.ProcessArguments;
 import io.quorate.cli.client.RemoteZnode;
+import io.quorate.cli.process.CallerState;
+import io.quorate.cli.process.ChildProcesses;
 import io.quorate.cli.subtree.EnvironmentMapping;
 import io.quorate.cli.subtree.SubtreeFollower;
 import io.quorate.cli.subtree.SubtreeSnapshot;
+import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +44,13 @@ final class RunCommand extends CliCommand {
   @Option(names = "--restart", description = "Restart COMMAND when a variable changes.")
   boolean restarts;
 
+  @Mixin SplayOption splay = new SplayOption();
+
+  @Option(
+      names = "--no-supervise",
+      description = "Replace this process with COMMAND, so that no JVM keeps running.")
+  boolean replacesProcess;
+
   @Option(
       names = "--allow",
       paramLabel = "VARIABLE",
@@ -57,16 +68,44 @@ final class RunCommand extends CliCommand {
     if (command.isEmpty()) {
       throw CliException.failed("COMMAND is missing, as in: quorate run " + path + " -- ./server");
     }
+    if (replacesProcess) {
+      requireReplaceable();
+    }
     String root = RemoteZnode.normalizePath(path);
-    var follower = new SubtreeFollower(client(), root, this::warn);
+    var follower =
+        new SubtreeFollower(client(), root, splay.delays("--restart", restarts), this::warn);
     accept(restarts ? follower.read() : SubtreeSnapshot.read(client(), root));
+    if (replacesProcess) {
+      replaceProcess();
+    }
     try (var application = new ApplicationProcess(command, stop, () -> {})) {
       return restarts ? supervise(application, follower) : application.start(variables).waitFor();
     }
   }
 
+  private void requireReplaceable() {
+    for (String option : List.of("--restart", "--splay", "--stop-signal", "--stop-timeout")) {
+      if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
+        throw CliException.failed(option + " needs a supervisor; remove it or --no-supervise");
+      }
+    }
+    if (!CallerState.isRestorable()) {
+      throw CliException.failed(
+          "--no-supervise needs Linux on x86-64 or AArch64, and a launcher instead of java -jar;"
+              + " use the quorate command or tools/quorate, or remove the option");
+    }
+  }
+
+  private void replaceProcess() {
+    try {
+      ChildProcesses.exec(command, variables, ProcessArguments.environmentCharset());
+    } catch (IOException e) {
+      throw CliException.failed(command.getFirst() + " cannot be run: " + e.getMessage());
+    }
+  }
+
   private void accept(SubtreeSnapshot snapshot) {
-    if (snapshot.entries().isEmpty() && !variables.isEmpty()) {
+    if (snapshot.isEmpty() && !variables.isEmpty()) {
       throw CliException.failed(path + " is empty, so the command keeps its variables");
     }
     variables = EnvironmentMapping.variables(snapshot, allowed, this::warnOnce);

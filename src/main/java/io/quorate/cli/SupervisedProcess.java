@@ -3,6 +3,8 @@ package io.quorate.cli;
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.ControlCharacters;
+import io.quorate.cli.process.SignalForwarder;
+import io.quorate.cli.process.Signals;
 import io.quorate.client.Holding;
 import io.quorate.client.Holding.Cause;
 import io.quorate.client.Holding.Loss;
@@ -10,6 +12,7 @@ import io.quorate.client.Quorate;
 import io.quorate.client.QuorateException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -30,6 +33,9 @@ final class SupervisedProcess implements AutoCloseable {
 
   /** Time between SIGTERM and SIGKILL when another client may already hold the lock. */
   private static final long GRACE_PERIOD_MS = 2_000;
+
+  /** The exit status after SIGHUP. Like Ctrl-C, it terminates the background processes too. */
+  private static final int HANGUP_STATUS = 129;
 
   private final Quorate quorate;
   private final Thread shutdownHook = new Thread(this::onShutdown, "quorate-leave");
@@ -81,15 +87,23 @@ final class SupervisedProcess implements AutoCloseable {
     holding.onLost(this::killDeadlineMs);
     String name = command.getFirst();
     String fencingToken = "0x" + Long.toHexString(holding.fence());
-    var builder = new ProcessBuilder(command).inheritIO();
-    builder.environment().put("QUORATE_FENCE", fencingToken);
     // The value of the header Quorate-Holding, with the same hexadecimal token as QUORATE_FENCE.
-    builder
-        .environment()
-        .put("QUORATE_HOLDING", CliClient.target("", holding.path()) + "@" + fencingToken);
+    String header = CliClient.target("", holding.path()) + "@" + fencingToken;
     try {
-      ProcessTree tree = start(builder, name);
-      Optional<Loss> loss = awaitExitOrLoss(tree, holding, name);
+      ProcessTree tree;
+      Optional<Loss> loss;
+      try (var signals = new SignalForwarder(this::root, Signals.TERM)) {
+        tree = start(command, Map.of("QUORATE_FENCE", fencingToken, "QUORATE_HOLDING", header));
+        loss = awaitRoot(tree, holding);
+        if (loss.isPresent()
+            || signals.isInterrupted()
+            || tree.root().exitValue() == HANGUP_STATUS) {
+          tree.terminate(this::killDeadlineMs);
+        }
+      }
+      if (loss.isEmpty()) {
+        loss = awaitBackground(tree, holding, name);
+      }
       if (loss.isPresent()) {
         tree.terminate(this::killDeadlineMs);
         throw CliException.failed(holding.describe(loss.get()) + "; " + name + " was terminated");
@@ -103,11 +117,16 @@ final class SupervisedProcess implements AutoCloseable {
     }
   }
 
-  private synchronized ProcessTree start(ProcessBuilder builder, String name) throws IOException {
+  private synchronized Optional<Process> root() {
+    return Optional.ofNullable(processTree).map(ProcessTree::root);
+  }
+
+  private synchronized ProcessTree start(List<String> command, Map<String, String> variables)
+      throws IOException {
     if (shuttingDown) {
-      throw CliException.failed("terminated before " + name + " started");
+      throw CliException.failed("terminated before " + command.getFirst() + " started");
     }
-    processTree = new ProcessTree(builder);
+    processTree = new ProcessTree(command, variables);
     return processTree;
   }
 
@@ -123,10 +142,10 @@ final class SupervisedProcess implements AutoCloseable {
   }
 
   /**
-   * Waits for the child and its background processes to exit and returns empty, or returns the loss
-   * of the lock if that happens first.
+   * Waits for the child to exit and returns empty, or returns the loss of the lock if that happens
+   * first.
    */
-  private static Optional<Loss> awaitExitOrLoss(ProcessTree tree, Holding holding, String name)
+  private static Optional<Loss> awaitRoot(ProcessTree tree, Holding holding)
       throws InterruptedException {
     while (!tree.root().waitFor(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS)) {
       Optional<Loss> loss = holding.loss();
@@ -134,6 +153,12 @@ final class SupervisedProcess implements AutoCloseable {
         return loss;
       }
     }
+    return Optional.empty();
+  }
+
+  /** Like {@link #awaitRoot}, for the processes that the child has left in the background. */
+  private static Optional<Loss> awaitBackground(ProcessTree tree, Holding holding, String name)
+      throws InterruptedException {
     long noticeAtMs = ProcessTree.nowMs() + NOTICE_DELAY_MS;
     for (List<ProcessHandle> background = tree.background();
         !background.isEmpty();

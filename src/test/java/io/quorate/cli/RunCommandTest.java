@@ -111,6 +111,48 @@ class RunCommandTest extends CliTestBase {
   }
 
   @Test
+  void emptyFolderDoesNotRestartCommandAndRestartUsesStopSignal() throws Exception {
+    set("db/url", "one");
+    String script =
+        "trap 'echo stop $DB_URL; exit 5' USR2; sleep 600 & echo start $DB_URL; while :; do wait; done";
+    try (var cli =
+        new CliProcess(
+            dir,
+            url(),
+            "run",
+            "/shop",
+            "--restart",
+            "--splay=50ms",
+            "--stop-signal=sigusr2",
+            "sh",
+            "-c",
+            script)) {
+      cli.awaitOutput("start one");
+
+      runOk("delete", "/shop/db/url");
+      cli.awaitOutput("keeps its variables");
+      set("db/url", "two");
+      cli.awaitOutput("start two");
+      cli.signal("TERM");
+
+      assertThat(cli.awaitExit()).isEqualTo(5);
+      assertThat(cli.output().lines().filter(line -> line.startsWith("st")))
+          .containsExactly("start one", "stop one", "start two", "stop two");
+    }
+  }
+
+  @Test
+  void optionsThatWouldHaveNoEffectAreRejected() {
+    set("a", "1");
+
+    assertThat(runFailing("run", "/shop", "--splay=1s", "true")).contains("add --restart");
+    assertThat(runFailing("run", "/shop", "--stop-signal=0", "true")).contains("unknown signal");
+    assertThat(runFailing("run", "/shop", "--no-supervise", "true")).contains("launcher");
+    assertThat(runFailing("run", "/shop", "--no-supervise", "--restart", "true"))
+        .contains("--restart needs a supervisor");
+  }
+
+  @Test
   @Tag("campaign")
   void commandThatIgnoresSigtermIsKilled() throws Exception {
     set("a", "1");

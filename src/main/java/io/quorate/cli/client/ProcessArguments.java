@@ -1,5 +1,6 @@
 package io.quorate.cli.client;
 
+import io.quorate.cli.process.CallerState;
 import java.io.File;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -41,7 +42,9 @@ public final class ProcessArguments {
 
   /** Returns the charset in which to decode a value so that a child process gets it unchanged. */
   public static Charset environmentCharset() {
-    return IS_WINDOWS ? StandardCharsets.UTF_8 : NATIVE_CHARSET;
+    return IS_WINDOWS || (!HAS_LOCALE && CallerState.isRestorable())
+        ? StandardCharsets.UTF_8
+        : NATIVE_CHARSET;
   }
 
   /** Rejects the arguments of a child process if Java would replace some of their characters. */
@@ -50,6 +53,13 @@ public final class ProcessArguments {
       throw CliException.failed(
           "non-ASCII arguments cannot be passed to the command without a locale; set"
               + " LC_ALL=C.UTF-8");
+    }
+  }
+
+  /** Like {@link #requirePassable}, for a wrapped program, which Java may not have to encode. */
+  public static void requireWrappable(List<String> command) {
+    if (!CallerState.isRestorable()) {
+      requirePassable(command);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.quorate.cli.client;
 
 import io.quorate.cli.client.TokenSource.Token;
+import io.quorate.cli.process.ChildProcesses;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -54,7 +55,7 @@ final class TokenLoaders {
     var builder = new ProcessBuilder(ProcessArguments.shell(command));
     Process process;
     try {
-      process = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
+      process = ChildProcesses.start(builder.redirectError(ProcessBuilder.Redirect.INHERIT));
     } catch (IOException e) {
       throw CliException.failed("the token command cannot be run: " + e.getMessage());
     }

@@ -1,0 +1,60 @@
+package io.quorate.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+@Requires(Prerequisite.UNIX_TOOLS)
+class LauncherTest {
+  private static final String SHARED = "tools/lib/launcher.sh";
+  private static final String BEGIN = "# BEGIN generated from " + SHARED + "\n";
+
+  @ParameterizedTest
+  @EnumSource(names = {"DEBIAN", "IMAGE"})
+  void generatedPartIsUpToDate(Launcher launcher) throws IOException {
+    Path file = Path.of(launcher.source);
+    String text = Files.readString(file);
+    assertThat(text).contains(BEGIN);
+
+    String expected =
+        text.substring(0, text.indexOf(BEGIN))
+            + BEGIN
+            + Files.readString(Path.of(SHARED))
+            + text.substring(text.indexOf("# END generated"));
+    if ("write".equals(System.getProperty("launchers"))) {
+      Files.writeString(file, expected);
+    }
+
+    assertThat(file).as("regenerate it with -Dlaunchers=write").hasContent(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "run /c -- program --data-dir D, wrapper::",
+    "lock /c program restore --data-dir=D --config C, wrapper::",
+    "--server restore -o json register web --port 1 program --data-dir D, wrapper::",
+    "set /c -- --data-dir=D, command::",
+    "restore -- --data-dir=D, offline::",
+    "restore run --quorate.data-dir D, offline:D:",
+    "--user a:b recover --data-dir=D, offline:D:",
+    "server --port 1 --data-dir run --config C, member:run:C",
+    "--quorate.id=1 --config=C, member::C",
+    "'', member::",
+    "server --data-dir D --help, command::",
+    "-V, command::"
+  })
+  void scanReadsOnlyQuoratesOwnArguments(String arguments, String expected) throws IOException {
+    String script = ". %s; quorate_scan %s; echo $quorate_kind:$quorate_data:$quorate_config";
+
+    Process shell = new ProcessBuilder("sh", "-euc", script.formatted(SHARED, arguments)).start();
+
+    assertThat(shell.inputReader().lines()).containsExactly(expected);
+  }
+}
