@@ -7,7 +7,9 @@ quorate_member_options='-XX:+UseCompactObjectHeaders -XX:+AlwaysActAsServerClass
 quorate_container_options="-XX:MaxRAMPercentage=60 $quorate_member_options"
 quorate_command_options='-XX:+UseCompactObjectHeaders -XX:TieredStopAtLevel=1 -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED'
 # A wrapper's heap grows only with its live data. Without UsePerfData, tools that attach to every JVM do not send it SIGQUIT.
-quorate_wrapper_options='-Xms8m -Xmn2m -XX:-UsePerfData'
+quorate_wrapper_options='-Xms8m -Xmn2m -XX:TrimNativeHeapInterval=10000 -XX:-UsePerfData'
+# Relocation would give each wrapper a private copy of the AOT cache.
+quorate_wrapper_options="$quorate_wrapper_options -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
 
 # quorate_scan ARGUMENT…: sets quorate_kind to member, offline (may open a data directory), wrapper (runs a program) or command.
 # For the first two, sets quorate_data and quorate_config. A program's arguments are never read, with or without "--".

@@ -18,6 +18,7 @@ is_supported() {
   case $1 in
     -XX:+UseCompactObjectHeaders) [ -n "$modern" ] ;;
     -XX:+AlwaysActAsServerClassMachine) [ "$major" -le 25 ] ;; # later JDKs deprecate it
+    -XX:TrimNativeHeapInterval=*) [ -n "$modern" ] && getconf GNU_LIBC_VERSION >/dev/null 2>&1 ;;
     # Where they are off, the JVM's warning would break a JSON log.
     -XX:+UseTransparentHugePages) grep -qsE '\[(always|madvise)]' /sys/kernel/mm/transparent_hugepage/enabled ;;
   esac

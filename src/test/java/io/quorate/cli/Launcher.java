@@ -47,7 +47,8 @@ enum Launcher {
         Files.readString(Path.of(source))
             .replaceAll("/(usr/lib|var/cache|etc)/quorate", home.toString());
     if (Runtime.version().feature() < 25) {
-      script = script.replace("-XX:+UseCompactObjectHeaders", "");
+      script =
+          script.replaceAll("-XX:(\\+UseCompactObjectHeaders|TrimNativeHeapInterval=\\d+)", "");
     }
     Path command = Files.writeString(root.resolve("tools/quorate"), script);
     assertThat(command.toFile().setExecutable(true)).isTrue();
