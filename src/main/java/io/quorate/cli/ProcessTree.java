@@ -107,8 +107,12 @@ final class ProcessTree {
    * its children exit.
    */
   List<ProcessHandle> running() {
+    Optional<ProcessHandle> top = ProcessHandle.of(root.pid()).filter(handle -> root.isAlive());
     return Stream.of(
-            Stream.of(root.toHandle()), root.descendants(), known.stream(), markedProcesses())
+            top.stream(),
+            top.stream().flatMap(ProcessHandle::descendants),
+            known.stream(),
+            markedProcesses())
         .flatMap(stream -> stream)
         .distinct()
         .filter(ProcessTree::isRunning)

@@ -6,17 +6,20 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** A child that {@link NativeProgram} has started. A thread waits until it exits. Thread-safe. */
+/**
+ * A child that {@link NativeProgram} has started. A thread waits until it exits. It has no {@link
+ * ProcessHandle}, because /proc may hide a setuid program. Thread-safe.
+ */
 final class NativeProcess extends Process {
   private static final int EINTR = 4;
   private static final int UNKNOWN_STATUS = 255;
 
-  private final ProcessHandle handle;
+  private final int pid;
   private final CountDownLatch exited = new CountDownLatch(1);
   private volatile int status = UNKNOWN_STATUS;
 
   NativeProcess(int pid) {
-    handle = ProcessHandle.of(pid).orElseThrow(); // exists until it is reaped
+    this.pid = pid;
     Thread.ofPlatform().daemon().name("quorate-wait").start(this::reap);
   }
 
@@ -36,8 +39,8 @@ final class NativeProcess extends Process {
   }
 
   @Override
-  public ProcessHandle toHandle() {
-    return handle;
+  public long pid() {
+    return pid;
   }
 
   @Override
@@ -66,7 +69,9 @@ final class NativeProcess extends Process {
 
   @Override
   public void destroy() {
-    handle.destroy();
+    if (isAlive()) {
+      Libc.call("kill", pid, Signals.TERM);
+    }
   }
 
   @Override

@@ -28,7 +28,9 @@ public final class Signals {
   public static void send(Process process, int signal) {
     if (signal == TERM) {
       process.destroy();
-    } else if (process.isAlive() && !kill(process.pid(), signal) && process.toHandle().isAlive()) {
+    } else if (process.isAlive()
+        && !kill(process.pid(), signal)
+        && ProcessHandle.of(process.pid()).isPresent()) {
       System.err.println("quorate: cannot send signal " + signal + " to process " + process.pid());
     }
   }
