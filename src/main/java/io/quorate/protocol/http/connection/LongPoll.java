@@ -22,7 +22,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -54,9 +53,6 @@ public final class LongPoll implements SmartLifecycle {
 
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(POLL_INTERVAL_MS);
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  /** Number of requests that are woken before the waking thread pauses. */
-  private static final int WAKE_BATCH_SIZE = 64;
 
   /**
    * Source: RFC 7240 §2: preference names are case-insensitive and may be spread over several
@@ -337,19 +333,10 @@ public final class LongPoll implements SmartLifecycle {
     }
   }
 
-  /**
-   * Wakes requests in batches. A carrier thread prefers the virtual threads that its current one
-   * has unparked, so the writer and new requests would otherwise queue behind thousands of long
-   * polls.
-   */
   private void drainWakeQueue() {
-    int woken = 0;
     do {
       for (Waiter next = wakeQueue.poll(); next != null; next = wakeQueue.poll()) {
         next.wake();
-        if (++woken % WAKE_BATCH_SIZE == 0) {
-          LockSupport.parkNanos(1); // resumes when a carrier thread is free
-        }
       }
       wakeScheduled.set(false);
     } while (!wakeQueue.isEmpty() && wakeScheduled.compareAndSet(false, true));
