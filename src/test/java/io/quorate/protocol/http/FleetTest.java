@@ -438,6 +438,26 @@ class FleetTest {
   }
 
   @Test
+  void streamThatWaitsForMemoryEndsWhenItsClientDisconnects() throws IOException {
+    grant("/stalled", "read");
+    operator().put("/znodes/stalled", "x".repeat(100_000));
+    ClientMemory memory = server.bean(ClientMemoryBudget.class).memory();
+    long othersBytes = memory.payloadLimitBytes();
+    var connection = new Connection("127.0.0.1");
+
+    memory.add(ClientMemory.Kind.RESPONSES, othersBytes);
+    try {
+      connection.send("GET /watch?path=/stalled&initial=snapshot", "", "");
+      connection.readUntil("\n\n");
+      connection.socket.close();
+
+      await().until(() -> memory.usedBytes(ClientMemory.Kind.WATCHES) == 0);
+    } finally {
+      memory.add(ClientMemory.Kind.RESPONSES, -othersBytes);
+    }
+  }
+
+  @Test
   void incompleteHeadersAreChargedUntilTheConnectionCloses() throws IOException {
     var connection = new Connection("127.0.0.1");
 

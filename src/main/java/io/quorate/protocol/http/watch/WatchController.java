@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -117,7 +118,7 @@ class WatchController implements WatchApi {
               if (detached == null) {
                 run(stream, sink, duration, out);
               } else {
-                detached.whenInputEnds(() -> streams.probe(stream));
+                detached.whenInputEnds(() -> streams.probe(() -> sink.probe(stream)));
                 executor.execute(() -> runDetached(stream, sink, duration, detached));
               }
             });
@@ -141,7 +142,7 @@ class WatchController implements WatchApi {
   private void run(
       ZnodeWatchStream stream, Sink sink, Optional<Duration> duration, OutputStream out)
       throws IOException {
-    sink.out = out;
+    sink.setOutput(out);
     var timer = new CompletableFuture<Boolean>();
     duration.ifPresent(
         time ->
@@ -154,6 +155,7 @@ class WatchController implements WatchApi {
       Thread.currentThread().interrupt();
     } finally {
       timer.cancel(false);
+      sink.setOutput(OutputStream.nullOutputStream());
     }
   }
 
@@ -166,6 +168,9 @@ class WatchController implements WatchApi {
     private final HttpCaller caller;
     private final Runnable authCheck;
     private final TimeSlice timeSlice = new TimeSlice();
+    private final ReentrantLock writeLock = new ReentrantLock();
+
+    /** Guarded by {@link #writeLock} once the stream has started. */
     private OutputStream out = OutputStream.nullOutputStream();
 
     /**
@@ -176,6 +181,8 @@ class WatchController implements WatchApi {
 
     /** The stream, once its duration has elapsed. Set by the timer thread. */
     private volatile @Nullable ZnodeWatchStream expired;
+
+    private volatile boolean hasStarted;
 
     /** Whether the final bookmark has been sent. */
     private boolean hasEnded;
@@ -207,10 +214,35 @@ class WatchController implements WatchApi {
       stream.requestBookmark();
     }
 
+    void setOutput(OutputStream output) {
+      writeLock.lock();
+      try {
+        out = output;
+      } finally {
+        writeLock.unlock();
+      }
+    }
+
+    /**
+     * Writes an empty comment, and closes the stream if that fails. Called on another thread,
+     * because the stream's own may wait for memory or for the history.
+     */
+    void probe(ZnodeWatchStream stream) {
+      stream.requestBookmark();
+      try {
+        if (hasStarted) { // clients take their position from the first comment
+          sendComment("");
+        }
+      } catch (IOException disconnected) {
+        stream.close();
+      }
+    }
+
     /** Writes an SSE comment, so that the client sees immediately that it is connected. */
     @Override
     public void onStart(long zxid) throws IOException {
       out.write((": " + Json.hex(zxid) + "\n\n").getBytes(StandardCharsets.UTF_8));
+      hasStarted = true;
       if (needsReset) {
         send("reset", null, Json.bytes(Map.of("zxid", Json.hex(zxid))));
       }
@@ -257,21 +289,40 @@ class WatchController implements WatchApi {
       try {
         authCheck.run();
       } catch (Problem e) {
-        out.write((": " + e.getMessage() + "\n\n").getBytes(StandardCharsets.UTF_8));
-        out.flush();
+        sendComment(String.valueOf(e.getMessage()));
         throw new IOException(e.getMessage(), e);
       }
       String head = "event: " + kind + (id == null ? "" : "\nid: " + id) + "\ndata: ";
-      out.write(head.getBytes(StandardCharsets.UTF_8));
-      out.write(json);
-      out.write('\n');
-      out.write('\n');
+      writeLock.lock();
+      try {
+        out.write(head.getBytes(StandardCharsets.UTF_8));
+        out.write(json);
+        out.write('\n');
+        out.write('\n');
+      } finally {
+        writeLock.unlock();
+      }
+      timeSlice.endTask();
+    }
+
+    private void sendComment(String text) throws IOException {
+      writeAndFlush(": " + text + "\n\n");
     }
 
     @Override
     public void flush() throws IOException {
-      out.flush();
+      writeAndFlush("");
       timeSlice.endTask();
+    }
+
+    private void writeAndFlush(String text) throws IOException {
+      writeLock.lock();
+      try {
+        out.write(text.getBytes(StandardCharsets.UTF_8));
+        out.flush();
+      } finally {
+        writeLock.unlock();
+      }
     }
   }
 }

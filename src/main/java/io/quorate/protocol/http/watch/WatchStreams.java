@@ -171,10 +171,13 @@ final class WatchStreams implements SmartLifecycle {
     }
   }
 
-  /** Ends the stream if its client has disconnected, because the second write then fails. */
-  void probe(ZnodeWatchStream stream) {
-    stream.requestBookmark();
-    probeExecutor.execute(stream::requestBookmark);
+  /** Runs {@code write} twice, because only the second write to a disconnected client fails. */
+  void probe(Runnable write) {
+    executor.execute(
+        () -> {
+          write.run();
+          probeExecutor.execute(write);
+        });
   }
 
   @Override
