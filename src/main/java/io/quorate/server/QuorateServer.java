@@ -179,7 +179,7 @@ public final class QuorateServer implements AutoCloseable {
     znodeTrimmer = new ZnodeHistoryTrimmer(heapBudget);
     closedAccess = new ClosedAccess(options.initialSettings());
     published = new PublishedState(closedAccess.enforceOn(restored.state()));
-    watches = new WatchTable(published.state());
+    watches = new WatchTable(published.state(), environment.newPriorityLock());
     batcher =
         new Batcher(
             environment,

@@ -271,6 +271,9 @@ final class WatchAttacks {
 
   private static void eventFanOut(AttackContext context) throws Exception {
     context.request(context.randomMember(), "PUT", "/znodes/popular");
+    // Connected first, because the streams may fill the port.
+    var writers =
+        List.of(context.http(context.randomMember()), context.http(context.randomMember()));
     context.runConcurrently(
         5_000,
         worker ->
@@ -285,11 +288,13 @@ final class WatchAttacks {
     context.repeat(
         2,
         worker ->
-            context.request(
-                context.randomMember(),
-                "POST",
-                "/txn",
-                txn.getBytes(StandardCharsets.UTF_8),
-                "Content-Type: application/json"));
+            writers
+                .get(worker)
+                .sendRequest(
+                    "POST",
+                    "/txn",
+                    txn.getBytes(StandardCharsets.UTF_8),
+                    "Content-Type: application/json")
+                .readResponse());
   }
 }

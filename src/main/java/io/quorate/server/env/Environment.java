@@ -8,6 +8,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import java.util.random.RandomGenerator;
 
 /**
@@ -45,6 +46,11 @@ public interface Environment {
   ExecutorService newPool(String name, int threads, long stackBytes);
 
   ExecutorService newVirtualThreadPerTaskExecutor();
+
+  /**
+   * Returns a reentrant lock at which platform threads do not wait behind queued virtual threads.
+   */
+  Lock newPriorityLock();
 
   /** See {@link CompletableFuture#delayedExecutor(long, TimeUnit)}. */
   Executor delayedExecutor(long delay, TimeUnit unit);

@@ -17,6 +17,8 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.random.RandomGenerator;
 
 /** Real threads and real time. Thread-safe. */
@@ -78,6 +80,11 @@ public record SystemEnvironment(HeapSize heap) implements Environment {
   }
 
   @Override
+  public Lock newPriorityLock() {
+    return new PriorityLock();
+  }
+
+  @Override
   public Executor delayedExecutor(long delay, TimeUnit unit) {
     return CompletableFuture.delayedExecutor(delay, unit);
   }
@@ -117,5 +124,28 @@ public record SystemEnvironment(HeapSize heap) implements Environment {
 
   private static Thread.Builder.OfPlatform daemon(String name) {
     return Thread.ofPlatform().name(name).daemon();
+  }
+
+  /**
+   * A platform thread does not stay in this lock's queue. Each virtual thread ahead of it would
+   * first need a carrier thread, and there may be thousands.
+   */
+  private static final class PriorityLock extends ReentrantLock {
+    private static final long serialVersionUID = 1L;
+    private static final long RETRY_MS = 1;
+
+    @Override
+    public void lock() {
+      if (Thread.currentThread().isVirtual()) {
+        super.lock();
+        return;
+      }
+      try {
+        while (!tryLock() && !tryLock(RETRY_MS, TimeUnit.MILLISECONDS)) {}
+      } catch (InterruptedException e) {
+        super.lock();
+        Thread.currentThread().interrupt();
+      }
+    }
   }
 }

@@ -62,8 +62,9 @@ public final class ConcurrencyLimiter {
 
   /**
    * Parks briefly to let newer requests run first: the releasing thread has scheduled this one on
-   * its own carrier thread, ahead of them. The permit is unused meanwhile, so short tasks share a
-   * time slice. Otherwise a busy scheduler would pass only a few of them per second.
+   * its own carrier thread, ahead of them, and a member with 1 CPU has no other. The permit is
+   * unused meanwhile, so short tasks share a time slice. Otherwise a busy scheduler would pass only
+   * a few of them per second.
    */
   private void yieldToNewerThreads() {
     if (Environment.SYSTEM.nanoTime() - sliceStartNanos >= TIME_SLICE_NANOS) {

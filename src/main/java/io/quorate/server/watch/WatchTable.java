@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * be missed, or overtake the response that registered the watch.
  */
 public final class WatchTable {
+  private final Lock lock;
   private final Map<ZPath, List<Subscription>> byExactPath = new HashMap<>();
   private final Map<ZPath, List<Subscription>> byAncestorPath = new HashMap<>();
 
@@ -32,7 +34,11 @@ public final class WatchTable {
 
   private long count;
 
-  public WatchTable(State state) {
+  /**
+   * @param lock must be reentrant
+   */
+  public WatchTable(State state, Lock lock) {
+    this.lock = lock;
     this.dispatchedState = new StateHolder(state);
   }
 
@@ -108,7 +114,8 @@ public final class WatchTable {
 
     /** Cancels the subscription. No event is delivered afterwards. Idempotent. */
     public void cancel() {
-      synchronized (WatchTable.this) {
+      lock.lock();
+      try {
         if (!cancelled) {
           cancelled = true;
           count--;
@@ -118,6 +125,8 @@ public final class WatchTable {
                 byAncestorPath, path, ancestorIndex, (moved, slot) -> moved.ancestorIndex = slot);
           }
         }
+      } finally {
+        lock.unlock();
       }
     }
   }
@@ -126,8 +135,13 @@ public final class WatchTable {
    * Runs {@code step} on the dispatched state while holding the lock, so that no event is
    * dispatched concurrently. The step may subscribe and cancel, but must not block.
    */
-  public synchronized <T> T atomically(Function<State, T> step) {
-    return step.apply(dispatchedState.get());
+  public <T> T atomically(Function<State, T> step) {
+    lock.lock();
+    try {
+      return step.apply(dispatchedState.get());
+    } finally {
+      lock.unlock();
+    }
   }
 
   /**
@@ -139,18 +153,23 @@ public final class WatchTable {
   }
 
   /** Returns the latest state whose events have been delivered to all subscribers. */
-  public synchronized State dispatchedState() {
-    return dispatchedState.get();
+  public State dispatchedState() {
+    return atomically(state -> state);
   }
 
-  public synchronized Subscription subscribe(ZPath path, Scope scope, Subscriber subscriber) {
-    var subscription = new Subscription(path, scope, subscriber);
-    subscription.exactIndex = add(byExactPath, subscription);
-    if (scope != Scope.NODE) {
-      subscription.ancestorIndex = add(byAncestorPath, subscription);
+  public Subscription subscribe(ZPath path, Scope scope, Subscriber subscriber) {
+    lock.lock();
+    try {
+      var subscription = new Subscription(path, scope, subscriber);
+      subscription.exactIndex = add(byExactPath, subscription);
+      if (scope != Scope.NODE) {
+        subscription.ancestorIndex = add(byAncestorPath, subscription);
+      }
+      count++;
+      return subscription;
+    } finally {
+      lock.unlock();
     }
-    count++;
-    return subscription;
   }
 
   private static int add(Map<ZPath, List<Subscription>> index, Subscription subscription) {
@@ -160,23 +179,33 @@ public final class WatchTable {
   }
 
   /** Returns the number of subscriptions. */
-  public synchronized long count() {
-    return count;
+  public long count() {
+    lock.lock();
+    try {
+      return count;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /**
    * Delivers the events of {@code changes} to the matching subscribers. {@code after} is the state
    * that includes the changes.
    */
-  public synchronized void dispatch(State after, List<HistoryEntry> changes) {
-    dispatchedState.set(after);
-    if (count == 0) {
-      return;
-    }
-    for (HistoryEntry entry : changes) {
-      for (TreeEvent event : entry.events()) {
-        deliver(event, after);
+  public void dispatch(State after, List<HistoryEntry> changes) {
+    lock.lock();
+    try {
+      dispatchedState.set(after);
+      if (count == 0) {
+        return;
       }
+      for (HistoryEntry entry : changes) {
+        for (TreeEvent event : entry.events()) {
+          deliver(event, after);
+        }
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -184,15 +213,19 @@ public final class WatchTable {
    * Replaces the dispatched state, for example after a snapshot is installed, and notifies all
    * subscribers.
    */
-  public synchronized void replaceState(State after) {
-
-    dispatchedState.set(after);
-    var subscribers = new java.util.LinkedHashSet<Subscriber>();
-    byExactPath
-        .values()
-        .forEach(list -> list.forEach(subscription -> subscribers.add(subscription.subscriber)));
-    for (Subscriber subscriber : subscribers) {
-      subscriber.onStateReplaced(after);
+  public void replaceState(State after) {
+    lock.lock();
+    try {
+      dispatchedState.set(after);
+      var subscribers = new java.util.LinkedHashSet<Subscriber>();
+      byExactPath
+          .values()
+          .forEach(list -> list.forEach(subscription -> subscribers.add(subscription.subscriber)));
+      for (Subscriber subscriber : subscribers) {
+        subscriber.onStateReplaced(after);
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -201,9 +234,14 @@ public final class WatchTable {
    * or fail {@code load}. The lock is held throughout, so that no other thread waits for the state
    * while it holds the lock.
    */
-  public synchronized void releaseDuring(CompletionStage<?> load, Runnable replace) {
-    dispatchedState.release(load);
-    replace.run();
+  public void releaseDuring(CompletionStage<?> load, Runnable replace) {
+    lock.lock();
+    try {
+      dispatchedState.release(load);
+      replace.run();
+    } finally {
+      lock.unlock();
+    }
   }
 
   private void deliver(TreeEvent event, State after) {
@@ -277,9 +315,14 @@ public final class WatchTable {
   }
 
   /** Returns the number of subscriptions per watched path, for monitoring. */
-  public synchronized Map<ZPath, Integer> countsByPath() {
-    var counts = new java.util.TreeMap<ZPath, Integer>(Comparator.naturalOrder());
-    byExactPath.forEach((path, list) -> counts.put(path, list.size()));
-    return counts;
+  public Map<ZPath, Integer> countsByPath() {
+    lock.lock();
+    try {
+      var counts = new java.util.TreeMap<ZPath, Integer>(Comparator.naturalOrder());
+      byExactPath.forEach((path, list) -> counts.put(path, list.size()));
+      return counts;
+    } finally {
+      lock.unlock();
+    }
   }
 }

@@ -16,6 +16,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -154,6 +156,11 @@ final class SimEnvironment implements Environment, Clock {
   @Override
   public ExecutorService newPool(String name, int size, long stackBytes) {
     return newExecutor(20);
+  }
+
+  @Override
+  public Lock newPriorityLock() {
+    return new ReentrantLock();
   }
 
   @Override

@@ -20,6 +20,7 @@ import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.locks.ReentrantLock;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -33,7 +34,7 @@ class ConnectionWatchesTest {
   private final List<String> events = new ArrayList<>();
   private final ClientMemory memory = new ClientMemory(4_456); // 1,000 bytes for watches
   private State state = State.initial(ClusterSettings.DEFAULT);
-  private final WatchTable table = new WatchTable(state);
+  private final WatchTable table = new WatchTable(state, new ReentrantLock());
   private final ConnectionWatches watches =
       new ConnectionWatches(
           table,

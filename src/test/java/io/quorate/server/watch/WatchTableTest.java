@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.locks.ReentrantLock;
 import org.junit.jupiter.api.Test;
 
 class WatchTableTest {
@@ -42,7 +43,7 @@ class WatchTableTest {
         seed -> {
           var random = new Random(seed);
           State state = State.initial(ClusterSettings.DEFAULT);
-          var table = new WatchTable(state);
+          var table = new WatchTable(state, new ReentrantLock());
           Map<Counter, WatchTable.Subscription> live = new HashMap<>();
           Map<Counter, Integer> expected = new HashMap<>();
           for (int step = 0; step < 400; step++) {

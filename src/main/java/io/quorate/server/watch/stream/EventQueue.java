@@ -227,6 +227,16 @@ final class EventQueue implements WatchTable.Subscriber {
     }
   }
 
+  /** Returns false after an overflow, and after the state was replaced. */
+  boolean isSubscribed() {
+    lock.lock();
+    try {
+      return subscription != null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Returns whether events are queued or the subscription is still active. */
   boolean isLive() {
     lock.lock();

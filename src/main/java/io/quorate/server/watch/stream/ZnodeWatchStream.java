@@ -79,6 +79,12 @@ public final class ZnodeWatchStream {
    */
   private boolean isAtStart;
 
+  /**
+   * Whether the next batch is unlikely to catch up, so that a subscription would only cost the
+   * applier time.
+   */
+  private boolean isBehind;
+
   /** The memory that the next step waits for; -1 if it waits for none. */
   private long awaitedBytes = -1;
 
@@ -292,10 +298,7 @@ public final class ZnodeWatchStream {
     queue.close();
   }
 
-  /**
-   * Requests a prompt bookmark. This probes the connection: the second write to a disconnected
-   * client fails.
-   */
+  /** Requests a bookmark as soon as the stream has caught up. */
   public void requestBookmark() {
     bookmarkRequested = true;
     queue.wake();
@@ -451,7 +454,10 @@ public final class ZnodeWatchStream {
    */
   private Phase sendHistoryBatch() throws IOException {
     EventPosition sent = cursor.position();
-    HistoryCursor.Batch batch = readAndReserve(queue.subscribe(watches, path, scope)).orElse(null);
+    boolean subscribes = !isBehind;
+    long untilZxid =
+        subscribes ? queue.subscribe(watches, path, scope) : watches.dispatchedState().zxid();
+    HistoryCursor.Batch batch = readAndReserve(untilZxid).orElse(null);
     if (batch == null) {
       sendLagged();
       return Phase.ENDED;
@@ -461,13 +467,14 @@ public final class ZnodeWatchStream {
       sink.flush();
       return Phase.ENDED;
     }
-    if (!batch.caughtUp()) {
+    isBehind = !batch.caughtUp();
+    if (isBehind) {
       queue.unsubscribe(); // the cursor will read these events from the history
     }
     if (batch.caughtUp() || !batch.events().isEmpty()) {
       send(batch.events());
     }
-    return batch.caughtUp() ? Phase.LIVE : Phase.HISTORY;
+    return subscribes && batch.caughtUp() ? Phase.LIVE : Phase.HISTORY;
   }
 
   /**
@@ -562,6 +569,13 @@ public final class ZnodeWatchStream {
 
   /** Sends the next event from the queue or, if there is none, a bookmark that is due. */
   private Phase sendLiveEvent() throws IOException {
+    // A large write overflows thousands of queues at once, and only the history is read with
+    // limited concurrency.
+    if (!queue.isSubscribed()
+        && HistoryCursor.isRetained(cursor.position(), watches.dispatchedState().history())) {
+      queue.unsubscribe();
+      isBehind = true;
+    }
     TreeEvent event = queue.poll();
     if (event != null) {
       // The client may already have received this event from a member that was further ahead.
