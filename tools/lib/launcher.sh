@@ -30,7 +30,7 @@ quorate_scan() {
       *:--help | *:-h | member:--version) quorate_kind='command' && break ;;
       offline:* | *:--* | *:-o* | *:server) ;;
       *:restore | *:recover | *:migrate) quorate_kind=offline ;;
-      *:run | *:register | *:lock | *:lead | *:pull) quorate_kind=wrapper && break ;;
+      *:run | *:register | *:lock | *:lead | *:pull) quorate_kind=wrapper quorate_wrapper=$quorate_word && break ;;
       *) quorate_kind='command' && break ;;
     esac
   done
@@ -53,12 +53,45 @@ quorate_prepare() {
   export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
 }
 
+# quorate_shared_options OPTIONS: prints those of a program's JVM options that describe the machine, which the wrapper may
+# need too: the JDK's system properties, and resource limits. Quotes are kept for the JVM to interpret.
+quorate_shared_options() (
+  rest="$1 " word=''
+  while [ -n "$rest" ]; do
+    plain=${rest%%[[:space:]\"\']*}
+    word=$word$plain rest=${rest#"$plain"}
+    case $rest in
+      \"*\"*) rest=${rest#?} && word=$word\"${rest%%\"*}\" rest=${rest#*\"} && continue ;;
+      \'*\'*) rest=${rest#?} && word=$word\'${rest%%\'*}\' rest=${rest#*\'} && continue ;;
+    esac
+    case ${word#[\"\']} in
+      # These open the program's ports, or load its classes.
+      -Dcom.sun.management* | -Djava.security.manager* | -Djava.system.class.loader* | -Djava.util.* | -Djava*Provider=*) ;;
+      -Djava.* | -Djavax.* | -Djdk.* | -Dsun.* | -Dcom.sun.* | -Dcom.redhat.fips* | -Dhttp* | -Dsocks* | -Duser.* | -Dfile.encoding=* | \
+        -Xmx* | -Xss* | -XX:MaxRAM=* | -XX:M??RAMPercentage=* | -XX:MaxHeapSize=* | -XX:MaxMetaspaceSize=* | \
+        -XX:CompressedClassSpaceSize=* | -XX:ReservedCodeCacheSize=* | -XX:ActiveProcessorCount=* | -XX:?UseContainerSupport | \
+        -XX:UseSVE=* | -XX:UseAVX=* | -XX:+IgnoreUnrecognizedVMOptions) printf '%s ' "$word" ;;
+      # A file is kept or withheld whole, because the JVM prints these variables, and the file may hold a password.
+      @* | -XX:VMOptionsFile=*)
+        file=${word#*[@=]} && file=${file#[\"\']} && file=${file%[\"\']}
+        [ ! -f "$file" ] || grep -Eq '^[^#]*(agent(lib|path)?:|-Xrun|\+Use[[:alnum:]]*GC|sun\.management)' "$file" || printf '%s ' "$word"
+        ;;
+    esac
+    word='' rest=${rest#?}
+  done
+)
+
 # Records what the launcher or the JVM will change. CallerState.java restores it for the program.
 quorate_prepare_wrapper() {
   for quorate_word in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS LC_ALL MALLOC_ARENA_MAX QUORATE_SERVER; do
     eval "export QUORATE_CALLER_$quorate_word=\"\${$quorate_word+=\$$quorate_word}\""
   done
-  unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
+  # pull wraps no program, so all JVM options are its own.
+  [ "$quorate_wrapper" = pull ] || for quorate_word in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS; do
+    eval "quorate_option=\${$quorate_word:-}"
+    [ -z "$quorate_option" ] || quorate_option=$(quorate_shared_options "$quorate_option")
+    if [ -n "$quorate_option" ]; then export "$quorate_word=${quorate_option% }"; else unset "$quorate_word"; fi
+  done
   quorate_command_options="$quorate_command_options $quorate_wrapper_options"
   [ -r /proc/self/status ] || return 0
   quorate_descriptors=''

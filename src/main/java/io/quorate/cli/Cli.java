@@ -8,7 +8,6 @@ import io.quorate.cli.client.Printer;
 import io.quorate.cli.client.Printer.OutputFormat;
 import io.quorate.cli.client.ProcessArguments;
 import io.quorate.cli.login.LoginStore;
-import io.quorate.cli.process.CallerState;
 import io.quorate.client.QuorateException;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -114,7 +113,6 @@ public final class Cli {
    * @return the exit status
    */
   public static int run(OfflineCommands offline, String... arguments) {
-    CallerState.applyNetworkProperties();
     if (!ProcessArguments.hasLocale()) {
       System.setErr(
           new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8));

@@ -7,6 +7,8 @@ import io.quorate.testing.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -33,6 +35,30 @@ class LauncherTest {
     }
 
     assertThat(file).as("regenerate it with -Dlaunchers=write").hasContent(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      quoteCharacter = '`',
+      value = {
+        "pull, -Xms1g -javaagent:a.jar, -Xms1g -javaagent:a.jar",
+        "run, -Xms1g  -Xmx2g -XX:+UseG1GC -Duser.home=/h, -Xmx2g -Duser.home=/h",
+        "lock, -Da='b -Xmx1' \"-Djavax.b=it's $(x) *\", \"-Djavax.b=it's $(x) *\"",
+        "lead, -agentlib:jdwp -Dcom.sun.management.jmxremote.port=1 -Da=', unset",
+        "register, @trust @debug @missing, @trust"
+      })
+  void wrapperKeepsJvmOptionsThatDescribeTheMachine(
+      String command, String options, String expected, @TempDir Path dir) throws IOException {
+    Files.writeString(dir.resolve("trust"), "-Djavax.net.ssl.trustStore=a\n");
+    Files.writeString(dir.resolve("debug"), "-agentlib:jdwp\n");
+    String script = ". \"$0\"; quorate_scan $1; quorate_prepare; echo \"${JDK_JAVA_OPTIONS-unset}\"";
+    for (String shell : List.of("sh", "bash")) {
+      var builder =
+          new ProcessBuilder(shell, "-uc", script, Path.of(SHARED).toAbsolutePath().toString(), command);
+      builder.directory(dir.toFile()).environment().put("JDK_JAVA_OPTIONS", options);
+
+      assertThat(builder.start().inputReader().lines()).as(shell).containsExactly(expected);
+    }
   }
 
   @ParameterizedTest

@@ -234,7 +234,7 @@ class WrappedProgramTest extends CliTestBase {
 
     int awaitExit() throws IOException {
       await().until(() -> !tree.root().isAlive());
-      assertThat(Files.readAllLines(err)).allMatch(line -> line.startsWith("quorate: "));
+      assertThat(Files.readAllLines(err)).allMatch(line -> line.matches("(quorate:|Picked up) .*"));
       return tree.root().exitValue();
     }
 

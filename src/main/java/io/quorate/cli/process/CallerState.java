@@ -4,22 +4,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The caller's process state, as {@code tools/lib/launcher.sh} has recorded it. Thread-safe. */
 public final class CallerState {
   private static final String SAVED_PREFIX = "QUORATE_CALLER_";
   private static final String DESCRIPTORS = "quorate.caller.descriptors";
-
-  /** In descending precedence. */
-  private static final List<String> JVM_VARIABLES =
-      List.of("_JAVA_OPTIONS", "JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS");
-
-  private static final Pattern WORD = Pattern.compile("(?:[^\\s\"']++|\"[^\"]*\"|'[^']*')++");
-  private static final Pattern NETWORK_PROPERTY =
-      Pattern.compile(
-          "-D((?:javax?\\.net\\.|jdk\\.(?:net|tls|http)\\.|https?\\.|socks)[^=]*)=(.*)");
 
   private CallerState() {}
 
@@ -28,25 +18,6 @@ public final class CallerState {
     return System.getProperty(DESCRIPTORS) != null
         && "Linux".equals(System.getProperty("os.name"))
         && Set.of("amd64", "aarch64").contains(System.getProperty("os.arch", ""));
-  }
-
-  /**
-   * Applies the trust store, proxy and other network properties among the JVM options that the
-   * launcher has withheld, because the cluster may be unreachable without them.
-   */
-  public static void applyNetworkProperties() {
-    for (String variable : JVM_VARIABLES) {
-      String saved = System.getenv(SAVED_PREFIX + variable);
-      if (saved == null || saved.isEmpty()) {
-        continue;
-      }
-      for (var word : WORD.matcher(saved.substring(1)).results().toList().reversed()) {
-        var property = NETWORK_PROPERTY.matcher(word.group().replaceAll("([\"'])(.*?)\\1", "$2"));
-        if (property.matches()) {
-          System.getProperties().putIfAbsent(property.group(1), property.group(2));
-        }
-      }
-    }
   }
 
   /** Undoes the launcher's changes. A saved value is empty if unset, or else begins with "=". */
