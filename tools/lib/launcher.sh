@@ -74,7 +74,9 @@ quorate_shared_options() (
       # A file is kept or withheld whole, because the JVM prints these variables, and the file may hold a password.
       @* | -XX:VMOptionsFile=*)
         file=${word#*[@=]} && file=${file#[\"\']} && file=${file%[\"\']}
-        [ ! -f "$file" ] || grep -Eq '^[^#]*(agent(lib|path)?:|-Xrun|\+Use[[:alnum:]]*GC|sun\.management)' "$file" || printf '%s ' "$word"
+        [ -f "$file" ] && while read -r line || [ -n "$line" ]; do
+          case ${line%%\#*} in *-javaagent:* | *-agentlib:* | *-agentpath:* | *-Xrun* | *+Use*GC* | *sun.management*) word='' ;; esac
+        done <"$file" && printf '%s' "${word:+$word }"
         ;;
     esac
     word='' rest=${rest#?}

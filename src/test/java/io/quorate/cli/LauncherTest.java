@@ -51,10 +51,13 @@ class LauncherTest {
       String command, String options, String expected, @TempDir Path dir) throws IOException {
     Files.writeString(dir.resolve("trust"), "-Djavax.net.ssl.trustStore=a\n");
     Files.writeString(dir.resolve("debug"), "-agentlib:jdwp\n");
-    String script = ". \"$0\"; quorate_scan $1; quorate_prepare; echo \"${JDK_JAVA_OPTIONS-unset}\"";
+    // The image has no program but the shell.
+    String script =
+        "PATH=; . \"$0\"; quorate_scan $1; quorate_prepare; echo \"${JDK_JAVA_OPTIONS-unset}\"";
     for (String shell : List.of("sh", "bash")) {
       var builder =
-          new ProcessBuilder(shell, "-uc", script, Path.of(SHARED).toAbsolutePath().toString(), command);
+          new ProcessBuilder(
+              shell, "-uc", script, Path.of(SHARED).toAbsolutePath().toString(), command);
       builder.directory(dir.toFile()).environment().put("JDK_JAVA_OPTIONS", options);
 
       assertThat(builder.start().inputReader().lines()).as(shell).containsExactly(expected);
