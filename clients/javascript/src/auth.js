@@ -45,6 +45,35 @@ export function authFailure(cause, { isTimeout, outcome }) {
   return new QuorateError('AUTHFAILED', `no token: the auth function ${isTimeout ? 'did not return in time' : 'failed'}`, { outcome, cause });
 }
 
+/** These differ between tokens with the same permissions. */
+const PER_TOKEN_CLAIMS = new Set(['iat', 'exp', 'nbf', 'jti', 'auth_time', 'nonce', 'at_hash', 'sid', 'session_state', 'uti', 'aio', 'rh']);
+
+/**
+ * Keeps a reissued JWT from reconnecting every watch. Returns any other token unchanged.
+ *
+ * @param {string} [header]
+ * @returns {string}
+ */
+function lastingClaims(header = '') {
+  try {
+    const claims = JSON.parse(atob(header.split('.')[1].replaceAll('-', '+').replaceAll('_', '/')));
+    return claims.constructor === Object ? JSON.stringify(Object.entries(claims).filter(([name]) => !PER_TOKEN_CLAIMS.has(name))) : header;
+  } catch {
+    return header;
+  }
+}
+
+/**
+ * Whether two `Authorization` headers may have different permissions.
+ *
+ * @param {string | undefined} first
+ * @param {string | undefined} second
+ * @returns {boolean}
+ */
+export function haveOtherClaims(first, second) {
+  return first !== second && lastingClaims(first) !== lastingClaims(second);
+}
+
 /** Notices a new token for the event streams of a client, without delaying them. */
 export class TokenMonitor {
   #source;
@@ -66,7 +95,7 @@ export class TokenMonitor {
   }
 
   /**
-   * Whether the `auth` function has since returned another token. Calls it in the background if no request has.
+   * Whether the `auth` function has since returned other claims. Calls it in the background if no request has.
    *
    * @param {string | undefined} sent
    * @returns {boolean}
@@ -75,7 +104,7 @@ export class TokenMonitor {
     if (!this.#isRefreshing && this.#sinceCall.elapsedMs >= TOKEN_CHECK_INTERVAL_MS) {
       this.#refresh();
     }
-    return this.#latest !== sent;
+    return haveOtherClaims(this.#latest, sent);
   }
 
   async #refresh() {

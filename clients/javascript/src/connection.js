@@ -1,5 +1,5 @@
 import { abortable } from './abort.js';
-import { TOKEN_CHECK_INTERVAL_MS, authFailure } from './auth.js';
+import { TOKEN_CHECK_INTERVAL_MS, authFailure, haveOtherClaims } from './auth.js';
 import { QuorateError } from './error.js';
 import { Stopwatch, after, retryAfterMs, sleep } from './time.js';
 
@@ -35,6 +35,17 @@ export function within(timeoutMs, signal, promise) {
     cancel = after(timeoutMs, () => reject(new QuorateError('OPERATIONTIMEOUT', `no response in ${timeoutMs} ms`)));
   });
   return abortable(Promise.race([promise, timeout]), signal).finally(cancel);
+}
+
+/**
+ * Whether a watch may reconnect by choice after an event or a bookmark. A position within a snapshot may have left
+ * the history.
+ *
+ * @param {{path?: string, initial?: boolean, pos?: string}} frame
+ * @returns {boolean}
+ */
+export function isResumable({ path, initial, pos }) {
+  return path === undefined ? !pos?.includes('.') : !initial;
 }
 
 /** One watch on the shared WebSocket, with its buffered events. */
@@ -409,10 +420,13 @@ export class Connection extends EventTarget {
    * when the position is recent.
    *
    * @param {Subscription} subscription
+   * @param {object} frame
    */
-  #renew(subscription) {
+  #renew(subscription, frame) {
     const { id, authorization, sinceSubscribed } = subscription;
-    if (authorization !== this.#authorization && sinceSubscribed.elapsedMs >= TOKEN_CHECK_INTERVAL_MS && this.#subscriptions.has(id)) {
+    if (!haveOtherClaims(authorization, this.#authorization)) {
+      subscription.authorization = this.#authorization;
+    } else if (isResumable(frame) && sinceSubscribed.elapsedMs >= TOKEN_CHECK_INTERVAL_MS && this.#subscriptions.has(id)) {
       this.#send({ op: 'unsubscribe', id });
       this.begin(subscription);
     }
@@ -453,14 +467,14 @@ export class Connection extends EventTarget {
     switch (frame.op) {
       case 'event':
         subscription.enqueue(frame, chars);
-        this.#renew(subscription);
+        this.#renew(subscription, frame);
         break;
       case 'bookmark':
         subscription.onBookmark(frame, chars);
         if (frame.stale && subscription.takesBookmarks) {
           this.#fail();
         }
-        this.#renew(subscription);
+        this.#renew(subscription, frame);
         break;
       case 'subscribed':
         subscription.onSubscribed(frame);

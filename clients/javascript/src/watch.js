@@ -1,6 +1,6 @@
 import { onAbort } from './abort.js';
 import { TOKEN_CHECK_INTERVAL_MS } from './auth.js';
-import { within } from './connection.js';
+import { isResumable, within } from './connection.js';
 import { bytesOf } from './data.js';
 import { QuorateError, closedError } from './error.js';
 import { chunksOf } from './http.js';
@@ -205,7 +205,8 @@ export class Watch {
     let failure = this.#origin.checkStream(headers.get('Quorate-Cluster'), headers.get('Quorate-Access'));
     try {
       for await (const message of failure ? [] : messages(stream)) {
-        const event = eventOf({ event: message.event, ...JSON.parse(message.data) });
+        const frame = JSON.parse(message.data);
+        const event = eventOf({ event: message.event, ...frame });
         failure = this.#origin.checkBookmark(event);
         if (failure) {
           break;
@@ -218,7 +219,7 @@ export class Watch {
           break;
         }
         // A stream makes progress even if the `auth` function returns a new token for each call.
-        if (sinceOpened.elapsedMs >= TOKEN_CHECK_INTERVAL_MS && this.#members.tokenMonitor?.isSuperseded(stream.authorization)) {
+        if (isResumable(frame) && sinceOpened.elapsedMs >= TOKEN_CHECK_INTERVAL_MS && this.#members.tokenMonitor?.isSuperseded(stream.authorization)) {
           return true;
         }
       }

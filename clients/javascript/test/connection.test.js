@@ -183,6 +183,7 @@ test('a watch resumes with a new token, on a new socket if the token lacks an id
   const { id } = first.subscription('/guarded');
 
   await rotate('payments');
+  first.receive({ id, op: 'bookmark', pos: '0x5.1073741824' }); // within a snapshot
   first.receive({ id, op: 'bookmark', pos: '0x6' });
   first.receive({ id, op: 'event', event: 'changed', path: '/guarded', pos: '0x7.0' });
 
@@ -198,6 +199,24 @@ test('a watch resumes with a new token, on a new socket if the token lacks an id
 
   assert.equal(second.sent[0].authorization, 'Bearer guest');
   assert.equal((await watch.next()).value.position, '0x8.0');
+});
+
+test('a reissued JWT with the same claims keeps the subscription', async (t) => {
+  let jti = 0;
+  const q = await client({ auth: () => `h.${Buffer.from(JSON.stringify({ sub: 'ann', jti: jti++ })).toString('base64url')}.s` });
+  t.after(() => q.close());
+  q.watch('/guarded', { since: '0x5' });
+  const socket = await nextSocket();
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'], now: Date.now() });
+  socket.open();
+  socket.receive({ op: 'authenticated' });
+
+  t.mock.timers.tick(10_000);
+  await setImmediate();
+  socket.receive({ id: socket.subscription('/guarded').id, op: 'bookmark', pos: '0x6' });
+  t.mock.timers.reset();
+
+  assert.equal(socket.sent.at(-1).op, 'authenticate');
 });
 
 test('a watch on a socket outlasts a failing auth function and a rejected token', async () => {

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import base64
 import itertools
+import json
 import time
 import unittest
 from collections.abc import Iterator
@@ -55,3 +57,28 @@ class CacheOriginTest(unittest.TestCase):
                         self.assertTrue(eventually(lambda: sum("since=0x5" in r.target for r in member.requests) > 2))
 
                 self.assertEqual([], changes)
+
+    def test_reissued_jwt_supersedes_only_with_other_claims(self) -> None:
+        def jwt(expiry: int, group: str) -> str:
+            payload = json.dumps({"exp": expiry, "groups": [group]}).encode()
+            return f"h.{base64.urlsafe_b64encode(payload).decode().rstrip('=')}.s"
+
+        authorization = _auth.Authorization(lambda: "unused", "")
+        with mock.patch.object(authorization, "_latest", jwt(2, "a")):
+            with mock.patch.object(_auth, "TOKEN_CHECK_SECONDS", float("inf")):
+                self.assertFalse(authorization.is_superseded(jwt(1, "a")))
+                self.assertTrue(authorization.is_superseded(jwt(2, "b")))
+                self.assertTrue(authorization.is_superseded("a.b.c"))
+
+    def test_new_token_does_not_interrupt_a_snapshot(self) -> None:
+        def stream(request: Received) -> Iterator[bytes]:
+            yield b": 0x5\n\n"
+            if "since=" not in request.target:
+                yield event("created", "/t", "0x5.1", initial=True) + bookmark("0x5.1")
+            yield bookmark("0x5")
+
+        with FakeMember(lambda request: Reply(200, stream(request) if "/watch" in request.target else b"")) as member:
+            with mock.patch.object(_auth.Authorization, "is_superseded", return_value=True):
+                with mock.patch.object(_events, "TOKEN_CHECK_SECONDS", 0):
+                    with quorate.connect(member.address) as client, client.cache("/t"):
+                        self.assertFalse(any("since=0x5.1" in request.target for request in member.requests))

@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import base64
 import contextlib
+import functools
 import inspect
+import json
 from collections.abc import Awaitable
 from typing import Callable, Optional, Union
 
@@ -18,6 +20,9 @@ AsyncCredentials = Union[Credentials, Callable[[], Awaitable[str]]]
 
 # Shorter than the interval of bookmarks, so that an idle watch checks at each one.
 TOKEN_CHECK_SECONDS = 5.0
+
+# These differ between tokens with the same permissions.
+_PER_TOKEN_CLAIMS = "iat exp nbf jti auth_time nonce at_hash sid session_state uti aio rh".split()
 
 
 class Authorization:
@@ -60,16 +65,27 @@ class Authorization:
         return is_transient
 
     def is_superseded(self, sent: str) -> bool:
-        """Whether the function has since returned another token. Calls it in the background if no request has."""
+        """Whether the function has since returned other claims. Calls it in the background if no request has."""
         if self.function is None:
             return False
         if _clock.now() - self._checked_at >= TOKEN_CHECK_SECONDS:
             self._checked_at = _clock.now()
             spawn(_refresh(self.function))
-        return self._latest != sent
+        return _lasting_claims(self._latest) != _lasting_claims(sent)
 
     def _remember(self, header: str) -> str:
         self._latest, self._checked_at = header, _clock.now()
+        return header
+
+
+@functools.lru_cache(maxsize=64)
+def _lasting_claims(header: str) -> object:
+    """Keeps a reissued JWT from reconnecting every watch. Returns any other token unchanged."""
+    try:
+        _, payload, _ = header.split(".")
+        claims = json.loads(base64.urlsafe_b64decode(payload + "=="))
+        return {name: value for name, value in claims.items() if name not in _PER_TOKEN_CLAIMS}
+    except (ValueError, AttributeError):
         return header
 
 

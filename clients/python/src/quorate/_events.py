@@ -158,7 +158,7 @@ class EventStream:
             self._on_start(head.header("Quorate-Zxid"))
             async for frame in stream.messages(IDLE_TIMEOUT_SECONDS, *stop):
                 await self._on_message(frame.get("event", "bookmark"), frame)
-                self._check_token()
+                self._check_token(frame)
 
     def _on_start(self, zxid: str) -> None:
         if not self.position and not self._snapshot:
@@ -173,8 +173,9 @@ class EventStream:
             if name == b"event":
                 kind = value.decode()
             elif name == b"data" and kind != "lagging":  # The stream ends after "lagging"; the watch fails over.
-                await self._on_message(kind, json.loads(value))
-                self._check_token()
+                message = json.loads(value)
+                await self._on_message(kind, message)
+                self._check_token(message)
             elif not name and value.startswith(b"0x"):
                 self._on_start(value.decode())
 
@@ -197,8 +198,10 @@ class EventStream:
         if message.get("stale"):
             raise _Restart("the member is not caught up")
 
-    def _check_token(self) -> None:
+    def _check_token(self, message: dict[str, Any]) -> None:
         """Follows a message, so that a stream makes progress even if each call returns a new token."""
+        if message.get("initial") or ("path" not in message and "." in self.position):
+            return  # A position within a snapshot may have left the history.
         is_check_due = _clock.now() - self._opened_at >= TOKEN_CHECK_SECONDS
         if is_check_due and self._members.authorization.is_superseded(self._authorization):
             raise _NewToken

@@ -31,7 +31,7 @@ final class Credentials {
   private final Consumer<QuorateException> failureListener;
   private final AtomicBoolean isFailing = new AtomicBoolean();
   private volatile boolean wasAccepted;
-  private volatile Optional<String> latestToken = Optional.empty();
+  private volatile Optional<Object> latestClaims = Optional.empty();
   private volatile Stopwatch sinceSupplierCall = Stopwatch.begin();
 
   /** The latest call of the supplier that may outlast its caller. Guarded by this. */
@@ -87,14 +87,14 @@ final class Credentials {
   }
 
   /**
-   * Whether the supplier has since returned another token than that in {@code sentHeaders}. Calls
-   * the supplier in the background if no request has done so lately.
+   * Whether the supplier has since returned a token with other {@link TokenClaims}. Calls the
+   * supplier in the background if no request has done so lately.
    */
-  boolean isSuperseded(Map<String, String> sentHeaders) {
+  boolean isSuperseded(Object sentClaims) {
     if (tokenSupplier.isPresent() && sinceSupplierCall.elapsedMs() >= TOKEN_CHECK_INTERVAL_MS) {
       var unused = sharedCall();
     }
-    return latestToken.filter(token -> !token.equals(sentHeaders.get(HEADER))).isPresent();
+    return latestClaims.filter(claims -> !claims.equals(sentClaims)).isPresent();
   }
 
   boolean isBearer() {
@@ -141,7 +141,7 @@ final class Credentials {
 
   private String fetchToken() {
     String token = bearer(tokenSupplier.orElseThrow().get());
-    latestToken = Optional.of(token);
+    latestClaims = Optional.of(TokenClaims.lasting(token));
     return token;
   }
 

@@ -46,8 +46,8 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   /** The headers of the stream that {@link #position} is from. */
   private final Map<String, String> origin = new HashMap<>();
 
-  /** The credentials of the current stream, which determine its permissions. */
-  private Map<String, String> sentHeaders = Map.of();
+  /** The {@link TokenClaims} of the current stream, which determine its permissions. */
+  private Object sentClaims = "";
 
   private Stopwatch sinceOpened = Stopwatch.begin();
 
@@ -194,7 +194,8 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
         // A stream makes progress even if the supplier returns a new token for each call.
         hasOldToken =
             sinceOpened.elapsedMs() >= Credentials.TOKEN_CHECK_INTERVAL_MS
-                && cluster.credentials.isSuperseded(sentHeaders);
+                && isResumable(message.get())
+                && cluster.credentials.isSuperseded(sentClaims);
         if (!message.get().isChange() && message.get().hasFlag("stale")) {
           onMemberStale(current);
         }
@@ -211,6 +212,13 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
       }
     }
     return Optional.empty();
+  }
+
+  /** A position within a snapshot may have left the history. */
+  private static boolean isResumable(EventStream.Message message) {
+    return message.isChange()
+        ? !message.hasFlag("initial")
+        : !message.id().orElse("").contains(".");
   }
 
   private void requireContinuity(WatchStream current, EventStream.Message message) {
@@ -275,12 +283,14 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
       query.put("initial", "snapshot");
     }
     position.ifPresent(last -> query.put("since", last));
+    Map<String, String> headers;
     try {
-      sentHeaders = cluster.credentials.headers(cluster.timeout.toMillis());
+      headers = cluster.credentials.headers(cluster.timeout.toMillis());
     } catch (InterruptedException e) {
       throw ClusterClient.interruptedError();
     }
-    WatchStream opened = cluster.watch(query, sentHeaders, fallbackMember);
+    WatchStream opened = cluster.watch(query, headers, fallbackMember);
+    sentClaims = TokenClaims.lasting(headers.getOrDefault(Credentials.HEADER, ""));
     sinceOpened = cluster.stopwatches.get();
     hasOldToken = false;
     fallbackMember = OptionalInt.empty();
