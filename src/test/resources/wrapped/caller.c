@@ -29,6 +29,7 @@ int main(int count, char **arguments) {
     dup2(1, 9);
     dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), 200);
     for (int number = 1; number < NSIG; number++) signal(number, number == SIGHUP || number == SIGPIPE ? SIG_IGN : SIG_DFL);
+    if (getenv("DEFAULT_SIGHUP")) signal(SIGHUP, SIG_DFL);
     struct rlimit files;
     getrlimit(RLIMIT_NOFILE, &files);
     files.rlim_cur = 1000;

@@ -64,7 +64,9 @@ final class ApplicationProcess implements AutoCloseable {
     this.command = command;
     stopTimeoutMs = TimeOption.millis(stop.timeout);
     stopSignal = stop.signalNumber();
-    signals = new SignalForwarder(() -> currentTree().map(ProcessTree::root), stopSignal);
+    signals =
+        new SignalForwarder(
+            () -> currentTree().map(ProcessTree::root), stopSignal, /* stopsOnHangup= */ false);
     shutdownAction = new ShutdownAction(() -> shutDown(beforeShutdown));
   }
 
@@ -114,9 +116,12 @@ final class ApplicationProcess implements AutoCloseable {
     }
   }
 
-  /** Restores the signal handlers. Does not stop the command. */
+  /** Restores the signal handlers. After Ctrl-C, stops the processes that the command has left. */
   @Override
   public void close() {
+    if (signals.isInterrupted()) {
+      stop();
+    }
     shutdownAction.close();
     signals.close();
   }

@@ -34,9 +34,6 @@ final class SupervisedProcess implements AutoCloseable {
   /** Time between SIGTERM and SIGKILL when another client may already hold the lock. */
   private static final long GRACE_PERIOD_MS = 2_000;
 
-  /** The exit status after SIGHUP. Like Ctrl-C, it terminates the background processes too. */
-  private static final int HANGUP_STATUS = 129;
-
   private final Quorate quorate;
   private final Thread shutdownHook = new Thread(this::onShutdown, "quorate-leave");
 
@@ -92,12 +89,10 @@ final class SupervisedProcess implements AutoCloseable {
     try {
       ProcessTree tree;
       Optional<Loss> loss;
-      try (var signals = new SignalForwarder(this::root, Signals.TERM)) {
+      try (var signals = new SignalForwarder(this::root, Signals.TERM, /* stopsOnHangup= */ true)) {
         tree = start(command, Map.of("QUORATE_FENCE", fencingToken, "QUORATE_HOLDING", header));
         loss = awaitRoot(tree, holding);
-        if (loss.isPresent()
-            || signals.isInterrupted()
-            || tree.root().exitValue() == HANGUP_STATUS) {
+        if (loss.isPresent() || signals.isInterrupted()) {
           tree.terminate(this::killDeadlineMs);
         }
       }

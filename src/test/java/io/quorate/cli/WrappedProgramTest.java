@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares what a program observes with and without a wrapper, through the real launchers. */
 @Tag("campaign")
@@ -101,13 +102,40 @@ class WrappedProgramTest extends CliTestBase {
   }
 
   @Test
-  void ctrlCTerminatesBackgroundProcessesOfLock() throws Exception {
+  void lostLockKillsProgramThatIgnoresSigterm() throws Exception {
+    String script = "trap '' TERM; sleep 600 & echo ready; wait";
+    try (var call = new Call(line(Launcher.DEBIAN, "lock /lost"), "sh", "-c", script)) {
+      call.awaitLine("ready", 1);
+
+      assertThat(server.http().delete("/znodes/lost?recursive=true").status()).isLessThan(300);
+
+      assertThat(call.awaitExit()).isEqualTo(1);
+      assertThat(call.tree.running()).isEmpty();
+    }
+  }
+
+  @Test
+  void sighupTerminatesProgramOfLock() throws Exception {
+    environment.put("DEFAULT_SIGHUP", "yes");
+    try (var call = new Call(line(Launcher.DEBIAN, "lock /team"), program("probe"))) {
+      call.awaitLine("ready", 1);
+
+      call.signal(Signals.parse("HUP"));
+
+      assertThat(call.awaitExit()).isEqualTo(129);
+      assertThat(call.output()).endsWith("ready", "signal 15");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lock /team", "run /shop"})
+  void ctrlCTerminatesBackgroundProcessesAfterSlowCleanup(String wrapper) throws Exception {
     try (var call =
         new Call(
-            line(Launcher.DEBIAN, "lock /team"),
+            line(Launcher.DEBIAN, wrapper),
             "sh",
             "-c",
-            "(echo ready; exec sleep 600) & wait")) {
+            "trap 'sleep 2; exit 130' INT; (echo ready; exec sleep 600) & wait")) {
       call.awaitLine("ready", 1);
 
       call.type(3);

@@ -68,6 +68,10 @@ final class GroupSignals implements AutoCloseable {
     return seenNanos != null && System.nanoTime() - seenNanos < BURST_NANOS;
   }
 
+  synchronized boolean hasEverReceived(int signal) {
+    return hasReceived(signal) || lastSeenNanos.containsKey(signal);
+  }
+
   @Override
   public synchronized void close() {
     shell.destroyForcibly().onExit().join();

@@ -27,11 +27,14 @@ public final class SignalForwarder implements AutoCloseable {
 
   /**
    * @param program returns the current process, and waits for one that is starting
+   * @param stopsOnHangup whether SIGHUP shuts the JVM down too, unless the caller ignores it
    */
-  public SignalForwarder(Supplier<Optional<Process>> program, int stopSignal) {
+  public SignalForwarder(
+      Supplier<Optional<Process>> program, int stopSignal, boolean stopsOnHangup) {
     this.program = program;
     this.stopSignal = stopSignal;
-    HANDLED.forEach(this::handle);
+    boolean forwardsHangup = !stopsOnHangup || (CallerState.ignoredSignals() & 1) == 1;
+    HANDLED.stream().filter(name -> forwardsHangup || !name.equals("HUP")).forEach(this::handle);
     reserved =
         CallerState.isRestorable()
             ? Optional.of(new ReservedSignals(this::receive))
@@ -41,9 +44,9 @@ public final class SignalForwarder implements AutoCloseable {
     group = GroupSignals.watch(numbers);
   }
 
-  /** Whether Ctrl-C has just been pressed. */
+  /** Whether Ctrl-C has been pressed at any time. */
   public boolean isInterrupted() {
-    return hasGroupReceived(Signals.INT);
+    return group.filter(signals -> signals.hasEverReceived(Signals.INT)).isPresent();
   }
 
   private void handle(String name) {
