@@ -6,6 +6,7 @@ import io.quorate.client.Quorate;
 import io.quorate.client.QuorateException;
 import io.quorate.client.Znode;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -14,7 +15,7 @@ import java.util.stream.Collectors;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.config.ConfigDataResource;
-import org.springframework.boot.env.OriginTrackedMapPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.core.env.MapPropertySource;
 
 /**
@@ -27,16 +28,17 @@ final class ConfigImport extends ConfigDataResource {
   private final Quorate.Connection connection;
   private final ConfigLayout layout;
   private volatile @Nullable Snapshot accepted;
+  private volatile Set<String> loggedWarnings = Set.of();
 
   /**
    * The properties of one state of the subtree.
    *
-   * @param generation counts the accepted snapshots, and makes the names of their sources unique
-   * @param sources in ascending order of precedence
+   * @param documents in ascending order of precedence
    * @param paths the znodes that were readable
+   * @param hasContent whether any file or value was loaded
    */
-  record Snapshot(long generation, List<MapPropertySource> sources, Set<String> paths) {
-    static final Snapshot EMPTY = new Snapshot(0, List.of(), Set.of());
+  record Snapshot(List<ConfigDocument> documents, Set<String> paths, boolean hasContent) {
+    static final Snapshot EMPTY = new Snapshot(List.of(), Set.of(), false);
   }
 
   ConfigImport(String path, boolean optional, Quorate.Connection connection, ConfigLayout layout) {
@@ -60,6 +62,41 @@ final class ConfigImport extends ConfigDataResource {
     return ConfigImportResolver.PREFIX + path;
   }
 
+  /** Names the marker of the {@link #profileSources}, above the local profile files. */
+  String profileMarkerName() {
+    return markerName() + " (profiles)";
+  }
+
+  /** Returns the accepted documents, in ascending order of precedence. */
+  List<MapPropertySource> sources() {
+    return accepted().documents().stream()
+        .map(document -> document.toSource(markerName(), name -> true))
+        .toList();
+  }
+
+  /**
+   * Returns copies of the properties that a profile file sets, in ascending order of precedence.
+   * The copies include the overrides by one-value znodes and later imports, which the profile files
+   * would otherwise overtake.
+   */
+  List<MapPropertySource> profileSources(List<ConfigImport> laterImports) {
+    var names = new HashSet<ConfigurationPropertyName>();
+    var sources = new ArrayList<MapPropertySource>();
+    for (ConfigDocument document : accepted().documents()) {
+      if (document.isProfileSpecific()) {
+        names.addAll(document.names());
+      }
+      sources.add(document.toSource(profileMarkerName(), names::contains));
+    }
+    for (ConfigImport later : laterImports) {
+      for (ConfigDocument document : later.accepted().documents()) {
+        sources.add(document.toSource(profileMarkerName() + " " + later, names::contains));
+      }
+    }
+    sources.removeIf(source -> source.getSource().isEmpty());
+    return sources;
+  }
+
   /** Returns a new client, which the caller closes. */
   Quorate connect() {
     return connection.connectLater();
@@ -80,7 +117,8 @@ final class ConfigImport extends ConfigDataResource {
   /**
    * Parses the cache's current state, without accepting it.
    *
-   * @throws InvalidConfigException if a znode is invalid, or a required subtree is missing
+   * @throws InvalidConfigException if a znode is invalid, or a required subtree is missing or was
+   *     emptied
    * @throws QuorateException if a znode is unreadable, or the cluster is unavailable
    */
   Snapshot read(Quorate client, Cache cache, Log log) {
@@ -91,18 +129,21 @@ final class ConfigImport extends ConfigDataResource {
       throw new InvalidConfigException(
           path + " does not exist. Create it, or import optional:" + this);
     }
-    Snapshot previous = accepted();
-    paths.stream()
-        .filter(znode -> !previous.paths().contains(znode))
-        .sorted()
-        .forEach(znode -> layout.logIfSkipped(znode, log));
-    long generation = previous.generation() + 1;
-    var sources = new ArrayList<MapPropertySource>();
-    for (MapPropertySource source : layout.parse(znodes)) {
-      String name = this + " [" + source.getName() + "] #" + generation;
-      sources.add(new OriginTrackedMapPropertySource(name, source.getSource(), true));
+    List<ConfigDocument> documents = layout.parse(znodes);
+    var warnings = new TreeSet<>(layout.warnings(paths, documents));
+    boolean hasContent = znodes.stream().anyMatch(layout::isContent);
+    if (!hasContent && !optional) {
+      if (accepted().hasContent()) {
+        throw new InvalidConfigException(
+            path
+                + " has no file or value left for this application."
+                + " Restore them, or store an empty application.yml to return to the defaults");
+      }
+      warnings.add("The import has no file or value for this application: path=" + path);
     }
-    return new Snapshot(generation, List.copyOf(sources), paths);
+    warnings.stream().filter(warning -> !loggedWarnings.contains(warning)).forEach(log::warn);
+    loggedWarnings = warnings;
+    return new Snapshot(documents, paths, hasContent);
   }
 
   /**

@@ -5,6 +5,7 @@ import io.quorate.client.ErrorCode;
 import io.quorate.client.Quorate;
 import io.quorate.client.QuorateException;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.apache.commons.logging.Log;
 import org.springframework.boot.context.config.ConfigData;
@@ -29,9 +30,17 @@ final class ConfigImportLoader implements ConfigDataLoader<ConfigImport> {
     if (!configImport.isLoaded()) {
       configImport.accept(fetch(configImport));
     }
-    var sources = new ArrayList<>(configImport.accepted().sources());
+    var sources = new ArrayList<>(configImport.sources());
     sources.add(new MapPropertySource(configImport.markerName(), Map.of()));
-    return new ConfigData(sources);
+    var profileSources = new ArrayList<>(configImport.profileSources(List.of()));
+    profileSources.add(new MapPropertySource(configImport.profileMarkerName(), Map.of()));
+    sources.addAll(profileSources);
+    return new ConfigData(
+        sources,
+        source ->
+            profileSources.contains(source)
+                ? ConfigData.Options.of(ConfigData.Option.PROFILE_SPECIFIC)
+                : ConfigData.Options.NONE);
   }
 
   /** Closes its client, because nothing else would if the application then fails to start. */

@@ -1,10 +1,14 @@
 package io.quorate.spring;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.springframework.boot.bootstrap.ConfigurableBootstrapContext;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.MutablePropertySources;
+import org.springframework.core.env.PropertySource;
 
 /**
  * The imports of one application. Created in the bootstrap context, and then registered as a bean.
@@ -12,6 +16,7 @@ import org.springframework.boot.bootstrap.ConfigurableBootstrapContext;
  */
 final class ConfigImports {
   private final Map<String, ConfigImport> byPath = new ConcurrentHashMap<>();
+  private final EnvironmentUpdater updater = new EnvironmentUpdater(this);
 
   static ConfigImports of(ConfigurableBootstrapContext bootstrap) {
     if (!bootstrap.isRegistered(ConfigImports.class)) {
@@ -33,5 +38,46 @@ final class ConfigImports {
 
   List<ConfigImport> all() {
     return List.copyOf(byPath.values());
+  }
+
+  EnvironmentUpdater updater() {
+    return updater;
+  }
+
+  /** Returns true for a source of imported properties, and false for a marker. */
+  boolean isImported(PropertySource<?> source) {
+    String name = source.getName();
+    return name.startsWith(ConfigImportResolver.PREFIX)
+        && all().stream()
+            .noneMatch(
+                each -> name.equals(each.markerName()) || name.equals(each.profileMarkerName()));
+  }
+
+  /** Adds the missing sources of the accepted snapshots, each below its marker. */
+  void addTo(MutablePropertySources target) {
+    List<ConfigImport> ascending =
+        all().stream()
+            .filter(each -> target.contains(each.markerName()))
+            .sorted(
+                Comparator.comparingInt(
+                    each -> -target.precedenceOf(PropertySource.named(each.markerName()))))
+            .toList();
+    for (int i = 0; i < ascending.size(); i++) {
+      ConfigImport each = ascending.get(i);
+      addBelow(target, each.markerName(), each.sources());
+      addBelow(
+          target,
+          each.profileMarkerName(),
+          each.profileSources(ascending.subList(i + 1, ascending.size())));
+    }
+  }
+
+  private static void addBelow(
+      MutablePropertySources target, String marker, List<MapPropertySource> ascending) {
+    for (MapPropertySource source : ascending) {
+      if (!target.contains(source.getName())) {
+        target.addAfter(marker, source);
+      }
+    }
   }
 }

@@ -2,15 +2,15 @@ package io.quorate.spring;
 
 import io.quorate.client.Znode;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
-import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
-import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.cloud.CloudPlatform;
 import org.springframework.boot.context.properties.bind.BindException;
@@ -25,11 +25,6 @@ import org.springframework.core.env.StandardEnvironment;
  * Immutable.
  */
 final class ConfigLayout {
-  /** In Spring Boot's ascending order of precedence. */
-  private static final List<String> EXTENSIONS = List.of(".yaml", ".yml", ".properties");
-
-  private static final String DEFAULT_NAME = "application";
-
   /** Spring evaluates these before it loads an import, and never again. */
   private static final Pattern STARTUP_KEY =
       Pattern.compile(
@@ -37,14 +32,13 @@ final class ConfigLayout {
 
   private final String root;
   private final List<String> profiles;
-  private final String applicationName;
+  private final FileSelection selection;
   private final @Nullable CloudPlatform platform;
 
   ConfigLayout(String root, List<String> profiles, Binder binder) {
     this.root = root;
     this.profiles = List.copyOf(profiles);
-    this.applicationName =
-        binder.bind("spring.application.name", String.class).orElse(DEFAULT_NAME);
+    this.selection = FileSelection.of(root, this.profiles, binder);
     this.platform =
         binder
             .bind("spring.main.cloud-platform", CloudPlatform.class)
@@ -54,43 +48,70 @@ final class ConfigLayout {
   /**
    * Returns the active documents in ascending order of precedence, and last the one-value znodes.
    */
-  List<MapPropertySource> parse(List<Znode> znodes) {
-    Comparator<String> precedence =
-        Comparator.<String>comparingInt(path -> profile(path).map(profiles::indexOf).orElse(-1))
-            .thenComparing(path -> !baseName(path).equals(DEFAULT_NAME))
-            .thenComparing(this::baseName)
-            .thenComparingInt(path -> EXTENSIONS.indexOf(extension(path)));
-    var sources = new ArrayList<MapPropertySource>();
+  List<ConfigDocument> parse(List<Znode> znodes) {
+    var documents = new ArrayList<ConfigDocument>();
     znodes.stream()
-        .filter(znode -> isFile(znode.path()) && !isSkipped(znode.path()))
-        .sorted(Comparator.comparing(Znode::path, precedence))
-        .flatMap(
-            file ->
-                (extension(file.path()).equals(".properties")
-                        ? ConfigParser.properties(file.path(), file.data())
-                        : ConfigParser.yaml(file.path(), file.data()))
-                    .stream())
-        .filter(this::isActive)
-        .forEach(sources::add);
-    sources.add(values(znodes));
-    sources.forEach(ConfigLayout::rejectStartupKeys);
-    return sources;
+        .filter(znode -> selection.isFile(znode.path()) && !isSkipped(znode.path()))
+        .sorted(Comparator.comparing(Znode::path, selection.precedence()))
+        .forEach(file -> documents.addAll(activeDocuments(file)));
+    MapPropertySource values = values(znodes);
+    rejectStartupKeys(values);
+    documents.add(new ConfigDocument(root, values, false));
+    documents.removeIf(document -> document.properties().isEmpty());
+    return List.copyOf(documents);
   }
 
-  /** Returns true for a file in a subfolder, or of an inactive profile. */
   boolean isSkipped(String path) {
-    return isFile(path)
-        && (path.lastIndexOf('/') > root.length()
-            || !profile(path).map(profiles::contains).orElse(true));
+    return selection.isSkipped(path);
   }
 
-  void logIfSkipped(String path, Log log) {
-    if (isSkipped(path) && !path.startsWith(root + "/" + DEFAULT_NAME + "-")) {
-      log.warn(
-          "Skipping a file in a subfolder, or named for an inactive profile: path="
-              + path
-              + ". To load it, import its path.");
+  /** Returns true for a value or a file that is loaded, even if the file is empty. */
+  boolean isContent(Znode znode) {
+    String path = znode.path();
+    return !isSkipped(path)
+        && (selection.isFile(path) || (znode.data().length > 0 && !path.equals(root)));
+  }
+
+  /** Describes the probable mistakes in a subtree, given the result of {@link #parse}. */
+  Set<String> warnings(Set<String> paths, List<ConfigDocument> documents) {
+    var warnings = new TreeSet<String>();
+    for (String path : paths) {
+      if (selection.isUnexpectedSkip(path)) {
+        warnings.add(
+            "Skipping a file in a subfolder, or named for an inactive profile: path="
+                + path
+                + ". To load it, import its path.");
+      }
     }
+    List<ConfigDocument> files =
+        documents.stream().filter(document -> !document.path().equals(root)).toList();
+    for (int i = 0; i < files.size(); i++) {
+      ConfigDocument own = files.get(i);
+      for (ConfigDocument other : files.subList(i + 1, files.size())) {
+        if (selection.isUnexpectedOverride(own.path(), other.path())
+            && !Collections.disjoint(own.names(), other.names())) {
+          warnings.add(
+              "Another file overrides the application's own: path="
+                  + other.path()
+                  + ", overridden="
+                  + own.path()
+                  + ". If it belongs to another application, set quorate.config.layout=config-server.");
+        }
+      }
+    }
+    return warnings;
+  }
+
+  private List<ConfigDocument> activeDocuments(Znode file) {
+    String path = file.path();
+    var documents = new ArrayList<ConfigDocument>();
+    for (MapPropertySource source : ConfigParser.file(path, file.data())) {
+      if (isActive(source)) {
+        rejectStartupKeys(source);
+        documents.add(new ConfigDocument(path, source, selection.isProfileSpecific(path)));
+      }
+    }
+    return documents;
   }
 
   private MapPropertySource values(List<Znode> znodes) {
@@ -98,7 +119,7 @@ final class ConfigLayout {
     var pathsByKey = new HashMap<String, String>();
     for (Znode znode : znodes) {
       String path = znode.path();
-      if (isFile(path) || znode.data().length == 0) {
+      if (selection.isFile(path) || isSkipped(path) || znode.data().length == 0) {
         continue;
       }
       if (path.equals(root)) {
@@ -148,35 +169,5 @@ final class ConfigLayout {
                 + ", which has no effect in an import. Set it in the application; to limit a document to a profile, use spring.config.activate.on-profile");
       }
     }
-  }
-
-  /**
-   * Returns the profile in {@code NAME-PROFILE.yml}. A file that is imported by its own path has
-   * none.
-   */
-  private Optional<String> profile(String path) {
-    String suffix = stem(path).substring(baseName(path).length());
-    return suffix.isEmpty() || path.equals(root)
-        ? Optional.empty()
-        : Optional.of(suffix.substring(1));
-  }
-
-  private String baseName(String path) {
-    String stem = stem(path) + "-";
-    return stem.startsWith(applicationName + "-")
-        ? applicationName
-        : stem.substring(0, stem.indexOf('-'));
-  }
-
-  private static String stem(String path) {
-    return path.substring(path.lastIndexOf('/') + 1, path.lastIndexOf('.'));
-  }
-
-  private static boolean isFile(String path) {
-    return EXTENSIONS.contains(extension(path));
-  }
-
-  private static String extension(String path) {
-    return path.substring(Math.max(0, path.lastIndexOf('.'))).toLowerCase(Locale.ROOT);
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.spring;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -7,12 +8,14 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.springframework.boot.env.PropertiesPropertySourceLoader;
 import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.PropertiesPropertySource;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.io.ByteArrayResource;
 import org.yaml.snakeyaml.constructor.DuplicateKeyException;
@@ -34,6 +37,15 @@ final class ConfigParser {
   private static final Pattern NO_BREAK_SPACE = Pattern.compile("(?m)^ *([\\w.-]+:)?\\xa0");
 
   private ConfigParser() {}
+
+  /** Returns the documents of a file, in the format that its extension names. */
+  static List<MapPropertySource> file(String path, byte[] data) {
+    return switch (FileSelection.extension(path)) {
+      case ".properties" -> properties(path, data);
+      case ".xml" -> xml(path, data);
+      default -> yaml(path, data);
+    };
+  }
 
   static List<MapPropertySource> yaml(String path, byte[] data) {
     String text = requireText(path, data);
@@ -105,6 +117,17 @@ final class ConfigParser {
     String text = requireText(path, data);
     Matcher line = ONE_LINE.matcher(text);
     return line.matches() ? line.group(1) : text;
+  }
+
+  private static List<MapPropertySource> xml(String path, byte[] data) {
+    var properties = new Properties();
+    try {
+      properties.loadFromXML(new ByteArrayInputStream(data));
+    } catch (IOException | RuntimeException e) {
+      throw new InvalidConfigException(
+          path + " is not in the XML format of java.util.Properties. Correct or rename it");
+    }
+    return List.of(new PropertiesPropertySource(path, properties));
   }
 
   private static String requireText(String path, byte[] data) {

@@ -1,122 +1,148 @@
 package io.quorate.spring;
 
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
+import org.springframework.beans.TypeMismatchException;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.context.properties.bind.BindException;
-import org.springframework.boot.logging.LogLevel;
-import org.springframework.boot.logging.LoggerGroup;
 import org.springframework.boot.logging.LoggerGroups;
 import org.springframework.boot.logging.LoggingSystem;
-import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
 import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.cloud.context.scope.refresh.RefreshScope;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.NestedRuntimeException;
+import org.springframework.core.convert.ConversionFailedException;
 import org.springframework.core.env.MutablePropertySources;
 
 /**
- * Installs a snapshot in the environment and has Spring Cloud rebind the beans. Thread-safe.
- *
- * <p>{@link ContextRefresher#refresh} cannot do this: it keeps the property sources of deleted
- * files, and leaves a value that does not bind in place.
+ * Applies a snapshot to the environment and the beans, and rolls it back if that fails.
+ * Thread-safe: it shares the lock of {@code /actuator/refresh}.
  */
 final class ConfigRebinder {
-  private static final String LOG_LEVEL_PREFIX = "logging.level.";
-
   private final ConfigurableApplicationContext context;
+  private final EnvironmentUpdater updater;
+  private final LogLevels logLevels;
 
-  ConfigRebinder(ConfigurableApplicationContext context) {
+  /** The snapshots that were rolled back, and have no successor yet. */
+  private final Map<ConfigImport, ConfigImport.Snapshot> pending = new HashMap<>();
+
+  /**
+   * Attempts that cannot succeed before a snapshot changes. A retry would only disturb the beans.
+   */
+  private final Map<Map<ConfigImport, ConfigImport.Snapshot>, String> conversionFailures =
+      new HashMap<>();
+
+  ConfigRebinder(ConfigurableApplicationContext context, EnvironmentUpdater updater) {
     this.context = context;
+    this.updater = updater;
+    this.logLevels =
+        new LogLevels(
+            context.getEnvironment(),
+            context
+                .getBeanProvider(LoggingSystem.class)
+                .getIfUnique(() -> LoggingSystem.get(context.getClassLoader())),
+            context.getBeanProvider(LoggerGroups.class).getIfUnique(LoggerGroups::new));
   }
 
   /**
    * Returns the names of the changed properties.
    *
-   * @throws InvalidConfigException if a bean rejected the snapshot; the previous one is then in
-   *     effect again
+   * @throws InvalidConfigException if the application rejected the snapshot; the previous one is
+   *     then in effect again
    */
   Set<String> apply(ConfigImport configImport, ConfigImport.Snapshot next) {
-    synchronized (context.getBean(ContextRefresher.class)) { // the lock of /actuator/refresh
-      ConfigImport.Snapshot previous = configImport.accepted();
-      Set<String> keys = changedKeys(previous, next);
-      install(configImport, next);
-      Optional<String> failure = keys.isEmpty() ? Optional.empty() : rebind(keys);
-      if (failure.isPresent()) {
-        install(configImport, previous);
-        throw new InvalidConfigException(
-            failure.get()
-                + rebind(keys)
-                    .map(
-                        again ->
-                            ". The last good values failed too, so restart the application: "
-                                + again)
-                    .orElse(""));
+    synchronized (context.getBean(ContextRefresher.class)) {
+      if (!next.equals(pending.remove(configImport))) {
+        conversionFailures.clear();
       }
-      return keys;
-    }
-  }
-
-  /** Adds before it removes, in an order that shows a concurrent reader only old and new values. */
-  private void install(ConfigImport configImport, ConfigImport.Snapshot next) {
-    MutablePropertySources sources = context.getEnvironment().getPropertySources();
-    String predecessor = configImport.markerName();
-    for (MapPropertySource source : next.sources().reversed()) {
-      sources.addAfter(predecessor, source);
-      predecessor = source.getName();
-    }
-    configImport.accepted().sources().forEach(source -> sources.remove(source.getName()));
-    configImport.accept(next);
-  }
-
-  /** Returns the reason if a bean or a listener failed. */
-  private Optional<String> rebind(Set<String> keys) {
-    try {
-      keys.stream()
-          .filter(
-              key ->
-                  key.startsWith(LOG_LEVEL_PREFIX)
-                      && !context.getEnvironment().containsProperty(key))
-          .forEach(key -> resetLogLevel(key.substring(LOG_LEVEL_PREFIX.length())));
-      context.publishEvent(new EnvironmentChangeEvent(context, keys));
-      context.getBean(RefreshScope.class).refreshAll();
-      // The scope would recreate its beans on their next use, which is too late for a rollback.
-      for (String name : context.getBeanDefinitionNames()) {
-        BeanDefinition definition = context.getBeanFactory().getBeanDefinition(name);
-        if ("refresh".equals(definition.getScope()) && !definition.isLazyInit()) {
-          context.getBean(name);
+      if (next.documents().equals(configImport.accepted().documents())) {
+        configImport.accept(next);
+        return Set.of();
+      }
+      pending.put(configImport, next);
+      try {
+        return attempt(Map.of(configImport, next));
+      } catch (InvalidConfigException e) {
+        if (pending.size() == 1) {
+          throw e;
         }
+        return attempt(Map.copyOf(pending)); // the changes may be valid only together
       }
-      return Optional.empty();
-    } catch (RuntimeException e) {
-      return Optional.of(describe(e));
     }
   }
 
-  /** Spring Cloud sets only the levels that are still configured. */
-  private void resetLogLevel(String name) {
-    LoggingSystem logging = context.getBean(LoggingSystem.class);
-    LoggerGroup group = context.getBean(LoggerGroups.class).get(name);
-    if (name.equalsIgnoreCase(LoggingSystem.ROOT_LOGGER_NAME)) {
-      logging.setLogLevel(null, LogLevel.INFO);
-    } else if (group != null && group.hasMembers()) {
-      group.configureLogLevel(null, logging::setLogLevel);
-    } else {
-      logging.setLogLevel(name, null);
+  private Set<String> attempt(Map<ConfigImport, ConfigImport.Snapshot> snapshots) {
+    if (conversionFailures.containsKey(snapshots)) {
+      throw new InvalidConfigException(conversionFailures.get(snapshots));
     }
+    var previous = new HashMap<ConfigImport, ConfigImport.Snapshot>();
+    snapshots.keySet().forEach(each -> previous.put(each, each.accepted()));
+    var before = ImportChangeEvent.propertiesOf(context.getEnvironment());
+    MutablePropertySources replaced = null;
+    try {
+      snapshots.forEach(ConfigImport::accept);
+      replaced =
+          updater.install(updater.prepare(context.getEnvironment()), context.getEnvironment());
+      Set<String> keys = rebind(before);
+      pending.keySet().removeAll(snapshots.keySet());
+      conversionFailures.clear();
+      return keys;
+    } catch (RuntimeException | LinkageError e) {
+      previous.forEach(ConfigImport::accept);
+      String reason =
+          replaced == null
+              ? describe(e, "cannot decrypt or post-process the properties")
+              : describe(e, "a listener failed") + rollBack(replaced);
+      if (isConversionFailure(e)) {
+        conversionFailures.put(snapshots, reason);
+      }
+      throw new InvalidConfigException(reason);
+    }
+  }
+
+  /** Returns a sentence to append to the reason if the rollback fails, and else an empty string. */
+  private String rollBack(MutablePropertySources sources) {
+    var before = ImportChangeEvent.propertiesOf(context.getEnvironment());
+    updater.install(sources, context.getEnvironment());
+    try {
+      rebind(before);
+      return "";
+    } catch (RuntimeException | LinkageError e) {
+      return ". The last good values failed too, so restart the application: "
+          + describe(e, "a listener failed");
+    }
+  }
+
+  private Set<String> rebind(List<ImportChangeEvent.Property> before) {
+    var event =
+        new ImportChangeEvent(
+            context, before, ImportChangeEvent.propertiesOf(context.getEnvironment()));
+    logLevels.updateAfter(() -> context.publishEvent(event));
+    context.getBean(RefreshScope.class).refreshAll();
+    // The scope would recreate its beans on their next use, which is too late for a rollback.
+    for (String name : context.getBeanDefinitionNames()) {
+      BeanDefinition definition = context.getBeanFactory().getBeanDefinition(name);
+      if ("refresh".equals(definition.getScope()) && !definition.isLazyInit()) {
+        context.getBean(name);
+      }
+    }
+    return event.getKeys();
+  }
+
+  /** A converter that failed for I/O, such as a DNS lookup, may succeed later. */
+  private static boolean isConversionFailure(Throwable failure) {
+    return failure instanceof NestedRuntimeException e
+        && (e.contains(ConversionFailedException.class) || e.contains(TypeMismatchException.class))
+        && e.getMostSpecificCause() instanceof IllegalArgumentException;
   }
 
   /** Omits the exceptions' messages, which quote values. */
-  private static String describe(RuntimeException failure) {
-    String subject = "a listener failed";
+  private static String describe(Throwable failure, String defaultSubject) {
+    String subject = defaultSubject;
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof BindException e) {
         subject = "cannot bind " + e.getName();
@@ -128,28 +154,5 @@ final class ConfigRebinder {
         + " ("
         + NestedExceptionUtils.getMostSpecificCause(failure).getClass().getSimpleName()
         + ")";
-  }
-
-  /**
-   * Includes overridden properties: a list comes from one source, so its shadowed items matter too.
-   */
-  private static Set<String> changedKeys(
-      ConfigImport.Snapshot previous, ConfigImport.Snapshot next) {
-    Map<String, List<Object>> before = valuesByKey(previous);
-    Map<String, List<Object>> after = valuesByKey(next);
-    var keys = new TreeSet<>(before.keySet());
-    keys.addAll(after.keySet());
-    keys.removeIf(key -> Objects.equals(before.get(key), after.get(key)));
-    return keys;
-  }
-
-  private static Map<String, List<Object>> valuesByKey(ConfigImport.Snapshot snapshot) {
-    var values = new HashMap<String, List<Object>>();
-    for (MapPropertySource source : snapshot.sources()) {
-      for (String key : source.getPropertyNames()) {
-        values.computeIfAbsent(key, absent -> new ArrayList<>()).add(source.getProperty(key));
-      }
-    }
-    return values;
   }
 }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.context.SmartLifecycle;
@@ -21,6 +22,8 @@ final class ConfigWatcher implements SmartLifecycle {
   private static final long BATCH_DELAY_MS = 100;
 
   private static final long MAX_RETRY_DELAY_MS = 5_000;
+  private static final long MIN_REFRESH_BACKOFF_MS = 1_000;
+  private static final long MAX_REFRESH_BACKOFF_MS = 60_000;
   private static final long STOP_TIMEOUT_MS = 10_000;
 
   private final ConfigImports imports;
@@ -77,7 +80,7 @@ final class ConfigWatcher implements SmartLifecycle {
           var changes = new Semaphore(0);
           cache.onChange(event -> changes.release());
           do {
-            refresh(configImport, client, cache);
+            refresh(configImport, client, cache, changes);
             loggedFailure = "";
           } while (awaitChange(changes));
         } catch (RuntimeException e) {
@@ -92,8 +95,7 @@ final class ConfigWatcher implements SmartLifecycle {
                     + ", reason="
                     + e);
           }
-          Thread.sleep(
-              ThreadLocalRandom.current().nextLong(MAX_RETRY_DELAY_MS / 2, MAX_RETRY_DELAY_MS));
+          Thread.sleep(withJitter(MAX_RETRY_DELAY_MS));
         }
       }
     } catch (InterruptedException e) {
@@ -101,9 +103,31 @@ final class ConfigWatcher implements SmartLifecycle {
     }
   }
 
-  private void refresh(ConfigImport configImport, Quorate client, Cache cache) {
+  /**
+   * Retries a snapshot that the application rejects, until it is applied or the subtree changes.
+   */
+  private void refresh(ConfigImport configImport, Quorate client, Cache cache, Semaphore changes)
+      throws InterruptedException {
+    ConfigImport.Snapshot snapshot;
     try {
-      Set<String> keys = rebinder.apply(configImport, configImport.read(client, cache, LOG));
+      snapshot = configImport.read(client, cache, LOG);
+    } catch (InvalidConfigException e) {
+      logRejection(configImport, e);
+      return;
+    }
+    long backoffMs = MIN_REFRESH_BACKOFF_MS;
+    while (!tryApply(configImport, snapshot) && running) {
+      if (changes.tryAcquire(withJitter(backoffMs), TimeUnit.MILLISECONDS)) {
+        changes.release(); // for awaitChange
+        return;
+      }
+      backoffMs = Math.min(2 * backoffMs, MAX_REFRESH_BACKOFF_MS);
+    }
+  }
+
+  private boolean tryApply(ConfigImport configImport, ConfigImport.Snapshot snapshot) {
+    try {
+      Set<String> keys = rebinder.apply(configImport, snapshot);
       if (!keys.isEmpty()) {
         // No names: a stray line of a secret properties file is parsed as one.
         LOG.info(
@@ -112,13 +136,23 @@ final class ConfigWatcher implements SmartLifecycle {
                 + ", changedProperties="
                 + keys.size());
       }
+      return true;
     } catch (InvalidConfigException e) {
-      LOG.error(
-          "Invalid configuration; keeping the last good values: path="
-              + configImport.path()
-              + ", reason="
-              + e.getMessage());
+      logRejection(configImport, e);
+      return false;
     }
+  }
+
+  private static void logRejection(ConfigImport configImport, InvalidConfigException e) {
+    LOG.error(
+        "Invalid configuration; keeping the last good values: path="
+            + configImport.path()
+            + ", reason="
+            + e.getMessage());
+  }
+
+  private static long withJitter(long delayMs) {
+    return ThreadLocalRandom.current().nextLong(delayMs / 2, delayMs);
   }
 
   private boolean awaitChange(Semaphore changes) throws InterruptedException {

@@ -14,6 +14,8 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.cloud.context.properties.ConfigurationPropertiesBeans;
+import org.springframework.cloud.context.properties.ConfigurationPropertiesRebinder;
 import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -24,7 +26,9 @@ import org.springframework.context.annotation.Configuration;
  * Auto-configures a Quorate client, its health indicator and leader election. If ShedLock is on the
  * class path, also configures a {@link LockProvider}, unless the application defines its own.
  */
-@AutoConfiguration
+@AutoConfiguration(
+    beforeName =
+        "org.springframework.cloud.autoconfigure.ConfigurationPropertiesRebinderAutoConfiguration")
 @EnableConfigurationProperties(QuorateProperties.class)
 public class QuorateAutoConfiguration {
   /**
@@ -57,7 +61,24 @@ public class QuorateAutoConfiguration {
     @Bean
     ConfigWatcher quorateConfigWatcher(
         ConfigImports imports, ConfigurableApplicationContext context) {
-      return new ConfigWatcher(imports, new ConfigRebinder(context));
+      return new ConfigWatcher(imports, new ConfigRebinder(context, imports.updater()));
+    }
+
+    @Bean
+    @ConditionalOnMissingBean(
+        value = ConfigurationPropertiesRebinder.class,
+        search = SearchStrategy.CURRENT)
+    static BoundBeans quorateBoundBeans(ConfigurableApplicationContext context) {
+      return new BoundBeans(context);
+    }
+
+    /** Replaces Spring Cloud's bean of this name. */
+    @Bean
+    @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
+    ConfigurationPropertiesRebinder configurationPropertiesRebinder(
+        ObjectProvider<ConfigurationPropertiesBeans> beans, BoundBeans boundBeans) {
+      return new PreservingRebinder(
+          beans.getIfAvailable(ConfigurationPropertiesBeans::new), boundBeans);
     }
   }
 

@@ -176,6 +176,7 @@ class ConfigImportTest {
   void removedPropertyFallsBackToTheFileAndThenToItsDefault() {
     set("application.yml", "{limit: 3, pool: {size: 10, hosts: [a], tags: {x: y}}}");
     set("pool/size", "20");
+    set("a", "remains");
     start();
 
     refreshAfter(() -> admin.delete(root + "/pool/size"));
@@ -192,6 +193,7 @@ class ConfigImportTest {
   @Test
   void removedLogLevelIsReset() {
     set("logging/level/shop", "debug");
+    set("a", "remains");
     start();
     assertThat(LogFactory.getLog("shop").isDebugEnabled()).isTrue();
 

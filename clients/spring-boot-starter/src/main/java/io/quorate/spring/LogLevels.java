@@ -1,0 +1,91 @@
+package io.quorate.spring;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.logging.LogLevel;
+import org.springframework.boot.logging.LoggerConfiguration;
+import org.springframework.boot.logging.LoggerGroup;
+import org.springframework.boot.logging.LoggerGroups;
+import org.springframework.boot.logging.LoggingSystem;
+import org.springframework.core.env.Environment;
+
+/**
+ * Applies {@code logging.level} and {@code logging.group} as at startup. Spring Cloud ignores
+ * groups, and keeps removed levels. Not thread-safe.
+ */
+final class LogLevels {
+  private final Environment environment;
+  private final LoggingSystem logging;
+  private final LoggerGroups groups;
+
+  /** The configured loggers, each with the level to which it returns. Null inherits the level. */
+  private final Map<String, @Nullable LogLevel> originals = new HashMap<>();
+
+  private Set<String> configuredGroups = Set.of();
+
+  LogLevels(Environment environment, LoggingSystem logging, LoggerGroups groups) {
+    this.environment = environment;
+    this.logging = logging;
+    this.groups = groups;
+    updateGroups();
+    for (String logger : levelsByLogger().keySet()) {
+      originals.put(logger, logger.equals(LoggingSystem.ROOT_LOGGER_NAME) ? LogLevel.INFO : null);
+    }
+  }
+
+  /** Sets the levels after the action, in which Spring Cloud sets some of them. */
+  void updateAfter(Runnable action) {
+    updateGroups();
+    Map<String, LogLevel> levels = levelsByLogger();
+    for (String logger : levels.keySet()) {
+      if (!originals.containsKey(logger)) {
+        LoggerConfiguration current = logging.getLoggerConfiguration(logger);
+        originals.put(logger, current == null ? null : current.getConfiguredLevel());
+      }
+    }
+    action.run();
+    originals.forEach(
+        (logger, original) -> logging.setLogLevel(logger, levels.getOrDefault(logger, original)));
+    originals.keySet().retainAll(levels.keySet());
+  }
+
+  private void updateGroups() {
+    Map<String, String[]> configured = bindMap("logging.group", String[].class);
+    var members = new HashMap<String, List<String>>();
+    configuredGroups.forEach(group -> members.put(group, List.of()));
+    configured.forEach((group, loggers) -> members.put(group, List.of(loggers)));
+    groups.putAll(members);
+    configuredGroups = configured.keySet();
+  }
+
+  private Map<String, @Nullable LogLevel> levelsByLogger() {
+    var levels = new HashMap<String, @Nullable LogLevel>();
+    bindMap("logging.level", LogLevel.class)
+        .forEach(
+            (name, level) -> {
+              LoggerGroup group = groups.get(name);
+              if (group != null && group.hasMembers()) {
+                levels.putIfAbsent(name, null); // Spring Cloud takes the group's name for a logger
+                group.configureLogLevel(level, levels::put);
+              } else {
+                levels.put(
+                    name.equalsIgnoreCase(LoggingSystem.ROOT_LOGGER_NAME)
+                        ? LoggingSystem.ROOT_LOGGER_NAME
+                        : name,
+                    level);
+              }
+            });
+    return levels;
+  }
+
+  private <T> Map<String, T> bindMap(String name, Class<T> valueType) {
+    return Binder.get(environment)
+        .bind(name, Bindable.mapOf(String.class, valueType))
+        .orElseGet(Map::of);
+  }
+}

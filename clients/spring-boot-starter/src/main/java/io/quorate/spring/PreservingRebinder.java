@@ -1,0 +1,58 @@
+package io.quorate.spring;
+
+import java.util.Set;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
+import org.springframework.cloud.context.properties.ConfigurationPropertiesBeans;
+import org.springframework.cloud.context.properties.ConfigurationPropertiesRebinder;
+import org.springframework.jmx.export.annotation.ManagedResource;
+
+/**
+ * Rebinds singletons without erasing the values that code has set. Spring Cloud's rebinder resets
+ * every property of every bean to that of a new instance. Thread-safe.
+ *
+ * <p>Public only for JMX, where it has the name of Spring Cloud's rebinder.
+ */
+@ManagedResource(
+    "org.springframework.cloud.context.properties:name=configurationPropertiesRebinder,type=ConfigurationPropertiesRebinder")
+public final class PreservingRebinder extends ConfigurationPropertiesRebinder {
+  private final BoundBeans boundBeans;
+
+  PreservingRebinder(ConfigurationPropertiesBeans beans, BoundBeans boundBeans) {
+    super(beans); // the constructor that every 5.0 release has
+    this.boundBeans = boundBeans;
+  }
+
+  @Override
+  public void onApplicationEvent(EnvironmentChangeEvent event) {
+    if (event instanceof ImportChangeEvent change && boundBeans.belongTo(event.getSource())) {
+      getErrors().clear();
+      getBeanNames().stream()
+          .filter(name -> boundBeans.find(name).map(bean -> bean.dependsOn(change)).orElse(true))
+          .sorted(boundBeans.initializationOrder())
+          .forEach(this::rebind);
+    } else {
+      super.onApplicationEvent(event);
+    }
+  }
+
+  @Override
+  public boolean rebind(String name) {
+    BoundBean bean = boundBeans.find(name).orElse(null);
+    if (bean == null) {
+      return super.rebind(name);
+    }
+    Set<String> excluded = getNeverRefreshable();
+    if (excluded.contains(name)
+        || excluded.contains(AopProxyUtils.ultimateTargetClass(bean.instance()).getName())) {
+      return false;
+    }
+    try {
+      bean.rebind();
+      return true;
+    } catch (RuntimeException e) {
+      getErrors().put(name, e);
+      throw e;
+    }
+  }
+}

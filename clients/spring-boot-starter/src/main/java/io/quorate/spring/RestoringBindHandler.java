@@ -1,0 +1,129 @@
+package io.quorate.spring;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.AbstractBindHandler;
+import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
+
+/**
+ * Records the values that Spring Boot's binder replaces in a bean, and restores each when its
+ * property is no longer configured. Serves one binding of one bean. Not thread-safe.
+ */
+final class RestoringBindHandler extends AbstractBindHandler {
+  private final BoundBeans beans;
+
+  /** The properties that are being bound. Omits those of objects that the binder creates. */
+  private final Map<ConfigurationPropertyName, BoundProperty> started = new HashMap<>();
+
+  private @Nullable BoundBean bean;
+
+  RestoringBindHandler(BindHandler parent, BoundBeans beans) {
+    super(parent);
+    this.beans = beans;
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // the existing value comes from the target's own getter
+  public <T> @Nullable Bindable<T> onStart(
+      ConfigurationPropertyName name, Bindable<T> original, BindContext context) {
+    Bindable<T> target = super.onStart(name, original, context);
+    if (target == null) {
+      return null;
+    }
+    if (context.getDepth() == 0 && target.getValue() != null) {
+      bean = beans.findByInstance(target.getValue().get()).orElse(null);
+      restoreRemoved(context);
+    }
+    Object owner = ownerOf(name, context);
+    if (bean == null || owner == null) {
+      return target;
+    }
+    BoundProperty property =
+        Objects.requireNonNullElseGet(
+            bean.properties().get(name), () -> new BoundProperty(name, owner, target));
+    property.start(owner, target);
+    started.put(name, property);
+    return target.getValue() == null
+        ? target
+        : target.withSuppliedValue(() -> (T) property.existingValue());
+  }
+
+  /** Runs before the binder calls the setter. */
+  @Override
+  public void onFinish(
+      ConfigurationPropertyName name,
+      Bindable<?> target,
+      BindContext context,
+      @Nullable Object result)
+      throws Exception {
+    BoundProperty property = started.remove(name);
+    if (bean != null && property != null) {
+      if (result != null) {
+        property.onBound(result);
+        bean.properties().put(name, property);
+      } else if (bean.properties().remove(name) != null) { // such as an empty number
+        property.restore();
+      }
+    }
+    super.onFinish(name, target, context, result);
+    if (bean != null && context.getDepth() == 0) {
+      bean.onBound();
+    }
+  }
+
+  /** Returns only with {@code ignoreInvalidFields}, where an invalid value counts as absent. */
+  @Override
+  public @Nullable Object onFailure(
+      ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
+      throws Exception {
+    Object result = super.onFailure(name, target, context, error);
+    BoundProperty property = started.remove(name);
+    if (bean != null && property != null && bean.properties().remove(name) != null) {
+      property.restore();
+      return null;
+    }
+    return result;
+  }
+
+  private @Nullable Object ownerOf(ConfigurationPropertyName name, BindContext context) {
+    if (bean != null) {
+      // A bean that is a map or a collection counts as its own only property.
+      boolean isContainer = bean.instance() instanceof Map || bean.instance() instanceof Collection;
+      if (context.getDepth() == (isContainer ? 0 : 1)) {
+        return bean.instance();
+      }
+    }
+    BoundProperty parent = started.get(name.getParent());
+    return parent == null ? null : parent.nestedBean();
+  }
+
+  /** Precedes all setters, because a removed property may be an alias of a configured one. */
+  private void restoreRemoved(BindContext context) {
+    if (bean != null) {
+      for (var name : List.copyOf(bean.properties().reversed().keySet())) {
+        if (!isConfigured(name, context)) {
+          bean.properties().remove(name).restore();
+        }
+      }
+    }
+  }
+
+  private static boolean isConfigured(ConfigurationPropertyName name, BindContext context) {
+    for (ConfigurationPropertySource source : context.getSources()) {
+      if (source.getConfigurationProperty(name) != null
+          || source.containsDescendantOf(name) == ConfigurationPropertyState.PRESENT) {
+        return true;
+      }
+    }
+    return false;
+  }
+}
