@@ -31,8 +31,9 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The oldest that it works with. -->
     <spring-boot.version>4.0.10</spring-boot.version>
-    <!-- The newest for that Spring Boot. Its rebinder resets removed properties without exposing the defaults of the others. -->
+    <!-- The newest for that Spring Boot. -->
     <spring-cloud-context.version>5.0.5</spring-cloud-context.version>
+    <spring-cloud-config.version>5.0.7</spring-cloud-config.version>
     <shedlock.version>7.10.1</shedlock.version>
     <japicmp.version>0.27.0</japicmp.version>
   </properties>
@@ -116,6 +117,9 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.6</version>
+        <configuration>
+          <argLine>-XX:TieredStopAtLevel=1</argLine>
+        </configuration>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -133,6 +137,44 @@
   </build>
 
   <profiles>
+    <!-- Compares the config-server layout with a real Config Server. That test has its own JVM, because the server's
+         dependencies would turn the applications of the other tests into web servers and Config clients. -->
+    <profile>
+      <id>config-server</id>
+      <activation>
+        <property>
+          <name>quorate.url</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>config-server</id>
+                <phase>integration-test</phase>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <test>ConfigServerComparisonIT</test>
+                  <failIfNoSpecifiedTests>true</failIfNoSpecifiedTests>
+                  <additionalClasspathDependencies>
+                    <dependency>
+                      <groupId>org.springframework.cloud</groupId>
+                      <artifactId>spring-cloud-config-server</artifactId>
+                      <version>${spring-cloud-config.version}</version>
+                    </dependency>
+                  </additionalClasspathDependencies>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- Fails the build on a binary or source incompatibility in the public API; reports are in target/japicmp.
          clients/spring-boot-starter/check activates it. Off by default, because the baseline is outside this module. -->
     <profile>
