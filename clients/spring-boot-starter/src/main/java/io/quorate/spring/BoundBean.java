@@ -40,9 +40,13 @@ final class BoundBean {
   private final BeanDefinition definition;
   private final SequencedMap<ConfigurationPropertyName, BoundProperty> properties =
       new LinkedHashMap<>();
-  private final DerivedValues derivedValues = new DerivedValues();
+  private final DerivedValues derivedValues;
 
-  BoundBean(ConfigurableApplicationContext context, ConfigurationPropertiesBean bean) {
+  BoundBean(
+      ConfigurableApplicationContext context,
+      ConfigurationPropertiesBean bean,
+      DerivedValues derivedValues) {
+    this.derivedValues = derivedValues;
     this.context = context;
     this.name = bean.getName();
     this.instance = bean.getInstance();

@@ -1,6 +1,7 @@
 package io.quorate.spring;
 
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -9,6 +10,8 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBean;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.PriorityOrdered;
 
@@ -21,9 +24,14 @@ final class BoundBeans
   private final ConfigurableApplicationContext context;
   private final Map<String, BoundBean> byName = new ConcurrentHashMap<>();
   private final CopyOnWriteArrayList<String> initializedNames = new CopyOnWriteArrayList<>();
+  private final List<String> neverResetPrefixes;
 
   BoundBeans(ConfigurableApplicationContext context) {
     this.context = context;
+    this.neverResetPrefixes =
+        Binder.get(context.getEnvironment())
+            .bind("spring.cloud.refresh.never-reset-nested-types", Bindable.listOf(String.class))
+            .orElseGet(List::of);
   }
 
   /** Precedes Spring Boot's binding post-processor. */
@@ -39,7 +47,7 @@ final class BoundBeans
         && findByInstance(bean).isEmpty()) {
       var properties = ConfigurationPropertiesBean.get(context, bean, name);
       if (properties != null) {
-        byName.put(name, new BoundBean(context, properties));
+        byName.put(name, new BoundBean(context, properties, new DerivedValues(this::isNeverReset)));
       }
     }
     return bean;
@@ -59,6 +67,11 @@ final class BoundBeans
   @Override
   public BindHandler apply(BindHandler parent) {
     return new RestoringBindHandler(parent, this);
+  }
+
+  /** Returns true if nested values of this type keep the properties that were removed. */
+  boolean isNeverReset(Class<?> type) {
+    return neverResetPrefixes.stream().anyMatch(type.getName()::startsWith);
   }
 
   boolean belongTo(Object eventSource) {

@@ -10,6 +10,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.springframework.beans.BeanUtils;
 import org.springframework.boot.context.properties.NestedConfigurationProperty;
 import org.springframework.util.ReflectionUtils;
@@ -29,6 +30,7 @@ final class DerivedValues {
   private final List<SavedField> flags = new ArrayList<>();
 
   private final List<Change> changes = new ArrayList<>();
+  private final Predicate<Class<?>> isNeverReset;
 
   private record Change(SavedField before, SavedField after) {}
 
@@ -47,6 +49,10 @@ final class DerivedValues {
         ReflectionUtils.setField(field, owner, value);
       }
     }
+  }
+
+  DerivedValues(Predicate<Class<?>> isNeverReset) {
+    this.isNeverReset = isNeverReset;
   }
 
   void beforeInitialization(Object bean) {
@@ -106,7 +112,12 @@ final class DerivedValues {
       if (field == null || Modifier.isStatic(field.getModifiers()) || !field.trySetAccessible()) {
         continue;
       }
-      SavedValue value = SavedValue.of(ReflectionUtils.getField(field, owner));
+      Object current = ReflectionUtils.getField(field, owner);
+      if (isNeverReset.test(field.getType())
+          || (current != null && isNeverReset.test(current.getClass()))) {
+        continue;
+      }
+      SavedValue value = SavedValue.of(current);
       if (property.getWriteMethod() != null || value.isContainer()) {
         properties.add(new SavedField(owner, field, value));
       }

@@ -1,11 +1,14 @@
 package io.quorate.spring;
 
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration.RefreshProperties;
 import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
 import org.springframework.cloud.context.properties.ConfigurationPropertiesBeans;
 import org.springframework.cloud.context.properties.ConfigurationPropertiesRebinder;
 import org.springframework.jmx.export.annotation.ManagedResource;
+import org.springframework.util.ClassUtils;
 
 /**
  * Rebinds singletons without erasing the values that code has set. Spring Cloud's rebinder resets
@@ -18,9 +21,29 @@ import org.springframework.jmx.export.annotation.ManagedResource;
 public final class PreservingRebinder extends ConfigurationPropertiesRebinder {
   private final BoundBeans boundBeans;
 
-  PreservingRebinder(ConfigurationPropertiesBeans beans, BoundBeans boundBeans) {
-    super(beans); // the constructor that every 5.0 release has
+  private PreservingRebinder(ConfigurationPropertiesBeans beans, BoundBeans boundBeans) {
+    super(beans);
     this.boundBeans = boundBeans;
+  }
+
+  private PreservingRebinder(
+      ConfigurationPropertiesBeans beans, BoundBeans boundBeans, RefreshProperties properties) {
+    super(beans, properties);
+    this.boundBeans = boundBeans;
+  }
+
+  /** Passes the properties on, for a parent context's beans, if this Spring Cloud takes them. */
+  static PreservingRebinder create(
+      ConfigurationPropertiesBeans beans,
+      BoundBeans boundBeans,
+      @Nullable RefreshProperties properties) {
+    return properties != null
+            && ClassUtils.hasConstructor(
+                ConfigurationPropertiesRebinder.class,
+                ConfigurationPropertiesBeans.class,
+                RefreshProperties.class)
+        ? new PreservingRebinder(beans, boundBeans, properties)
+        : new PreservingRebinder(beans, boundBeans);
   }
 
   @Override

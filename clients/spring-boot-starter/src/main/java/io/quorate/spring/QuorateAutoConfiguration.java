@@ -14,6 +14,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration.RefreshProperties;
 import org.springframework.cloud.context.properties.ConfigurationPropertiesBeans;
 import org.springframework.cloud.context.properties.ConfigurationPropertiesRebinder;
 import org.springframework.cloud.context.refresh.ContextRefresher;
@@ -76,9 +77,13 @@ public class QuorateAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
     ConfigurationPropertiesRebinder configurationPropertiesRebinder(
-        ObjectProvider<ConfigurationPropertiesBeans> beans, BoundBeans boundBeans) {
-      return new PreservingRebinder(
-          beans.getIfAvailable(ConfigurationPropertiesBeans::new), boundBeans);
+        ObjectProvider<ConfigurationPropertiesBeans> beans,
+        BoundBeans boundBeans,
+        ObjectProvider<RefreshProperties> properties) {
+      return PreservingRebinder.create(
+          beans.getIfAvailable(ConfigurationPropertiesBeans::new),
+          boundBeans,
+          properties.getIfAvailable());
     }
   }
 

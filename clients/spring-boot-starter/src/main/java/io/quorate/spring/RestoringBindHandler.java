@@ -44,7 +44,7 @@ final class RestoringBindHandler extends AbstractBindHandler {
       restoreRemoved(context);
     }
     Object owner = ownerOf(name, context);
-    if (bean == null || owner == null) {
+    if (bean == null || owner == null || beans.isNeverReset(target.getType().toClass())) {
       return target;
     }
     BoundProperty property =
@@ -67,7 +67,9 @@ final class RestoringBindHandler extends AbstractBindHandler {
       throws Exception {
     BoundProperty property = started.remove(name);
     if (bean != null && property != null) {
-      if (result != null) {
+      if (result != null && beans.isNeverReset(result.getClass())) {
+        bean.properties().remove(name);
+      } else if (result != null) {
         property.onBound(result);
         bean.properties().put(name, property);
       } else if (bean.properties().remove(name) != null) { // such as an empty number
@@ -103,7 +105,8 @@ final class RestoringBindHandler extends AbstractBindHandler {
       }
     }
     BoundProperty parent = started.get(name.getParent());
-    return parent == null ? null : parent.nestedBean();
+    Object nested = parent == null ? null : parent.nestedBean();
+    return nested == null || beans.isNeverReset(nested.getClass()) ? null : nested;
   }
 
   /** Precedes all setters, because a removed property may be an alias of a configured one. */

@@ -154,6 +154,21 @@ class ConfigRefreshTest {
   }
 
   @Test
+  void neverResetTypeKeepsARemovedProperty() {
+    set("application.yml", "db: {size: 5, limits.min: 4, burst.min: 3}");
+    String type = ComparedApplication.Limits.class.getName();
+    try (var context = start("spring.cloud.refresh.never-reset-nested-types=" + type)) {
+      set("application.yml", "db.limits.max: 8");
+      awaitProperty(context, "db.limits.max", "8");
+
+      var database = context.getBean("database", ComparedApplication.Settings.class);
+      assertThat(database.getLimits()).hasToString("4..8");
+      assertThat(database.getBurst()).hasToString("3..9");
+      assertThat(database.getSize()).isEqualTo(1);
+    }
+  }
+
+  @Test
   void rebinderKeepsItsJmxName() throws JMException {
     set("a", "1");
     var name =
