@@ -10,11 +10,13 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.bootstrap.ConfigurableBootstrapContext;
 import org.springframework.boot.context.config.ConfigDataEnvironmentPostProcessor;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.env.DefaultPropertiesPropertySource;
 import org.springframework.boot.env.OriginTrackedMapPropertySource;
 import org.springframework.boot.support.EnvironmentPostProcessorApplicationListener;
 import org.springframework.boot.support.EnvironmentPostProcessorsFactory;
+import org.springframework.cloud.bootstrap.encrypt.DecryptEnvironmentPostProcessor;
 import org.springframework.context.ApplicationListener;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.ConfigurableEnvironment;
@@ -22,11 +24,13 @@ import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /**
  * Brings the environment to the state that a start with the accepted snapshots would produce. It
- * repeats the post-processors that follow the loading of configuration, such as the decryption of
- * {@code {cipher}} values, on their recorded input. Thread-safe.
+ * repeats the decryption of {@code {cipher}} values on its recorded input. The other
+ * post-processors that follow the loading of configuration may have side effects, so they are
+ * repeated only on request. Thread-safe.
  *
  * <p>Spring Cloud's {@code ContextRefresher} never removes a property source, so it would keep
  * deleted files and decrypted values. It would also fetch every other import again.
@@ -34,13 +38,14 @@ import org.springframework.core.env.StandardEnvironment;
 final class EnvironmentUpdater {
   private final ConfigImports imports;
 
-  /** The sources before post-processing, without the imported ones. */
+  /** The sources before the repeated post-processing, without the imported ones. */
   private final MutablePropertySources input = new MutablePropertySources();
 
   /** The sources after the last post-processing. The environment may have gained others since. */
   private MutablePropertySources output = new MutablePropertySources();
 
   private @Nullable ApplicationEnvironmentPreparedEvent startup;
+  private boolean repeatsPostProcessors;
 
   /** Runs when the configuration is loaded: at startup, and in {@code /actuator/refresh}. */
   @Order(ConfigDataEnvironmentPostProcessor.ORDER + 1)
@@ -97,13 +102,17 @@ final class EnvironmentUpdater {
     copy.setDefaultProfiles(environment.getDefaultProfiles());
     copy.setConversionService(environment.getConversionService());
     ConfigurationPropertySources.attach(copy);
-    EnvironmentPostProcessorsFactory.fromSpringFactories(application.getClassLoader())
-        .getEnvironmentPostProcessors(Supplier::get, startup.getBootstrapContext())
-        .stream()
-        .dropWhile(processor -> !(processor instanceof ConfigDataEnvironmentPostProcessor))
-        .skip(1)
-        .filter(processor -> !(processor instanceof InputRecorder))
-        .forEach(processor -> processor.postProcessEnvironment(copy, application));
+    if (repeatsPostProcessors) {
+      EnvironmentPostProcessorsFactory.fromSpringFactories(application.getClassLoader())
+          .getEnvironmentPostProcessors(Supplier::get, startup.getBootstrapContext())
+          .stream()
+          .dropWhile(processor -> !(processor instanceof ConfigDataEnvironmentPostProcessor))
+          .skip(1)
+          .filter(processor -> !(processor instanceof InputRecorder))
+          .forEach(processor -> processor.postProcessEnvironment(copy, application));
+    } else {
+      new DecryptEnvironmentPostProcessor().postProcessEnvironment(copy, application);
+    }
     DefaultPropertiesPropertySource.moveToEnd(copy);
     return sourcesOf(copy);
   }
@@ -158,6 +167,21 @@ final class EnvironmentUpdater {
   private synchronized void recordOutput(ApplicationEnvironmentPreparedEvent event) {
     startup = event;
     output = sourcesOf(event.getEnvironment());
+    repeatsPostProcessors =
+        Binder.get(event.getEnvironment())
+            .bind("quorate.config.repeat-post-processors", Boolean.class)
+            .orElseGet(() -> false);
+    if (!repeatsPostProcessors) {
+      input.forEach(source -> input.remove(source.getName()));
+      output.stream()
+          .filter(source -> !imports.isImported(source) && !holdsDecryptedValues(source))
+          .forEach(input::addLast);
+    }
+  }
+
+  private static boolean holdsDecryptedValues(PropertySource<?> source) {
+    return source instanceof SystemEnvironmentPropertySource
+        && source.getName().equals(DecryptEnvironmentPostProcessor.DECRYPTED_PROPERTY_SOURCE_NAME);
   }
 
   /** Omits Spring Boot's view of all other sources, which belongs to one environment. */

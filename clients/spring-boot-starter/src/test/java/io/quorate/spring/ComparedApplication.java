@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.Banner;
@@ -55,10 +56,22 @@ class ComparedApplication {
     public void postProcessEnvironment(
         ConfigurableEnvironment environment, SpringApplication application) {
       String region = environment.getProperty("region");
-      if (region != null) {
+      if (region != null && environment.getProperty("derive-zone", Boolean.class, false)) {
         environment
             .getPropertySources()
             .addLast(new MapPropertySource("region", Map.of("db.tags.zone", region + "-1")));
+      }
+    }
+  }
+
+  /** Has another result in each run. */
+  static class InstanceIdPostProcessor implements EnvironmentPostProcessor {
+    @Override
+    public void postProcessEnvironment(
+        ConfigurableEnvironment environment, SpringApplication application) {
+      Map<String, Object> id = Map.of("instance.id", UUID.randomUUID().toString());
+      if (environment.containsProperty("generate-id")) {
+        environment.getPropertySources().addLast(new MapPropertySource("instance", id));
       }
     }
   }

@@ -169,6 +169,19 @@ class ConfigRefreshTest {
   }
 
   @Test
+  void postProcessorRunsOnlyAtStartup() {
+    set("greeting", "old");
+    try (var context = start("generate-id=true")) {
+      String id = context.getEnvironment().getRequiredProperty("instance.id");
+
+      set("greeting", "new");
+      awaitProperty(context, "greeting", "new");
+
+      assertThat(context.getEnvironment().getProperty("instance.id")).isEqualTo(id);
+    }
+  }
+
+  @Test
   void rebinderKeepsItsJmxName() throws JMException {
     set("a", "1");
     var name =

@@ -5,15 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.client.Quorate;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** Compares a refreshed application with a new one, after each round of random changes. */
 @EnabledIfSystemProperty(named = "quorate.url", matches = ".+")
 class RestartComparisonTest {
-  private static final int ROUNDS = Integer.getInteger("quorate.rounds", 20);
+  private static final int ROUNDS = Integer.getInteger("quorate.rounds", 10);
   private static final String[] FOLDERS = {"common", "shop"};
   private static final String[] NAMES = {
     "application.yml",
@@ -35,10 +36,11 @@ class RestartComparisonTest {
     }
   }
 
-  @Test
-  void refreshedApplicationEqualsARestartedOne() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void refreshedApplicationEqualsARestartedOne(boolean repeatsPostProcessors) {
     change(0);
-    try (var running = start()) {
+    try (var running = start(repeatsPostProcessors)) {
       for (int round = 1; round <= ROUNDS; round++) {
         change(round);
         for (String folder : FOLDERS) {
@@ -46,7 +48,7 @@ class RestartComparisonTest {
         }
         var refreshed = ComparedApplication.stateOf(running);
 
-        try (var restarted = start()) {
+        try (var restarted = start(repeatsPostProcessors)) {
           assertThat(refreshed)
               .as("%s, round %d", random, round)
               .containsExactlyInAnyOrderEntriesOf(ComparedApplication.stateOf(restarted));
@@ -72,9 +74,11 @@ class RestartComparisonTest {
     }
   }
 
-  private ConfigurableApplicationContext start() {
+  private ConfigurableApplicationContext start(boolean repeatsPostProcessors) {
     return ComparedApplication.start(
         "quorate:" + root + "/common,quorate:" + root + "/shop",
+        "quorate.config.repeat-post-processors=" + repeatsPostProcessors,
+        "derive-zone=" + repeatsPostProcessors,
         "spring.profiles.active=prod,eu,pre-prod");
   }
 }
