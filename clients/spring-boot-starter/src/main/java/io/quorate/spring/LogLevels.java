@@ -1,17 +1,21 @@
 package io.quorate.spring;
 
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.handler.IgnoreErrorsBindHandler;
+import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.boot.logging.LogLevel;
 import org.springframework.boot.logging.LoggerConfiguration;
 import org.springframework.boot.logging.LoggerGroup;
 import org.springframework.boot.logging.LoggerGroups;
 import org.springframework.boot.logging.LoggingSystem;
+import org.springframework.core.convert.ConversionFailedException;
 import org.springframework.core.env.Environment;
 
 /**
@@ -27,6 +31,7 @@ final class LogLevels {
   private final Map<String, @Nullable LogLevel> originals = new HashMap<>();
 
   private Set<String> configuredGroups = Set.of();
+  private Map<String, LogLevel> configuredLevels = Map.of();
 
   LogLevels(Environment environment, LoggingSystem logging, LoggerGroups groups) {
     this.environment = environment;
@@ -65,7 +70,7 @@ final class LogLevels {
 
   private Map<String, @Nullable LogLevel> levelsByLogger() {
     var levels = new HashMap<String, @Nullable LogLevel>();
-    bindMap("logging.level", LogLevel.class)
+    readLevels()
         .forEach(
             (name, level) -> {
               LoggerGroup group = groups.get(name);
@@ -83,9 +88,29 @@ final class LogLevels {
     return levels;
   }
 
+  /** An invalid level, which Spring Cloud logs, leaves the previous one in effect. */
+  private Map<String, LogLevel> readLevels() {
+    var levels = new LinkedHashMap<String, LogLevel>();
+    for (var entry : bindMap("logging.level", String.class).entrySet()) {
+      LogLevel level;
+      try {
+        level =
+            ApplicationConversionService.getSharedInstance()
+                .convert(entry.getValue(), LogLevel.class);
+      } catch (ConversionFailedException e) {
+        level = configuredLevels.get(entry.getKey());
+      }
+      if (level != null) {
+        levels.put(entry.getKey(), level);
+      }
+    }
+    configuredLevels = levels;
+    return levels;
+  }
+
   private <T> Map<String, T> bindMap(String name, Class<T> valueType) {
     return Binder.get(environment)
-        .bind(name, Bindable.mapOf(String.class, valueType))
+        .bind(name, Bindable.mapOf(String.class, valueType), new IgnoreErrorsBindHandler())
         .orElseGet(Map::of);
   }
 }

@@ -182,6 +182,18 @@ class ConfigRefreshTest {
   }
 
   @Test
+  void invalidLogLevelHoldsBackNoOtherChange(CapturedOutput log) {
+    set("application.yml", "logging.level.compared.a: off");
+    try (var context = start()) {
+      set("application.yml", "{logging.level.compared.a: verbose, greeting: new}");
+      awaitProperty(context, "greeting", "new");
+
+      assertThat(ComparedApplication.stateOf(context)).containsEntry("logger compared.a", "OFF");
+      assertThat(log).contains("Cannot set level");
+    }
+  }
+
+  @Test
   void rebinderKeepsItsJmxName() throws JMException {
     set("a", "1");
     var name =
@@ -249,7 +261,6 @@ class ConfigRefreshTest {
   @ParameterizedTest
   @CsvSource({
     "db.password: '{cipher}hunter2', cannot decrypt",
-    "logging.level.compared: hunter2, cannot bind logging.level.compared",
     "'{shop.tags.x: y, db.tags.x: y, db.size: hunter2}', cannot bind db.size"
   })
   void changeThatWouldFailARestartIsRolledBack(String file, String reason, CapturedOutput log) {
