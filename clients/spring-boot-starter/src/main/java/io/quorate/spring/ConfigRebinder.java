@@ -8,6 +8,7 @@ import org.springframework.beans.TypeMismatchException;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.validation.BindValidationException;
 import org.springframework.boot.logging.LoggerGroups;
 import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.cloud.context.refresh.ContextRefresher;
@@ -33,7 +34,7 @@ final class ConfigRebinder {
   /**
    * Attempts that cannot succeed before a snapshot changes. A retry would only disturb the beans.
    */
-  private final Map<Map<ConfigImport, ConfigImport.Snapshot>, String> conversionFailures =
+  private final Map<Map<ConfigImport, ConfigImport.Snapshot>, String> permanentFailures =
       new HashMap<>();
 
   ConfigRebinder(ConfigurableApplicationContext context, EnvironmentUpdater updater) {
@@ -57,7 +58,7 @@ final class ConfigRebinder {
   Set<String> apply(ConfigImport configImport, ConfigImport.Snapshot next) {
     synchronized (context.getBean(ContextRefresher.class)) {
       if (!next.equals(pending.remove(configImport))) {
-        conversionFailures.clear();
+        permanentFailures.clear();
       }
       if (next.documents().equals(configImport.accepted().documents())) {
         configImport.accept(next);
@@ -76,8 +77,8 @@ final class ConfigRebinder {
   }
 
   private Set<String> attempt(Map<ConfigImport, ConfigImport.Snapshot> snapshots) {
-    if (conversionFailures.containsKey(snapshots)) {
-      throw new InvalidConfigException(conversionFailures.get(snapshots));
+    if (permanentFailures.containsKey(snapshots)) {
+      throw new InvalidConfigException(permanentFailures.get(snapshots));
     }
     var previous = new HashMap<ConfigImport, ConfigImport.Snapshot>();
     snapshots.keySet().forEach(each -> previous.put(each, each.accepted()));
@@ -89,7 +90,7 @@ final class ConfigRebinder {
           updater.install(updater.prepare(context.getEnvironment()), context.getEnvironment());
       Set<String> keys = rebind(before);
       pending.keySet().removeAll(snapshots.keySet());
-      conversionFailures.clear();
+      permanentFailures.clear();
       return keys;
     } catch (RuntimeException | LinkageError e) {
       previous.forEach(ConfigImport::accept);
@@ -97,8 +98,8 @@ final class ConfigRebinder {
           replaced == null
               ? describe(e, "cannot decrypt or post-process the properties")
               : describe(e, "a listener failed") + rollBack(replaced);
-      if (isConversionFailure(e)) {
-        conversionFailures.put(snapshots, reason);
+      if (isPermanent(e)) {
+        permanentFailures.put(snapshots, reason);
       }
       throw new InvalidConfigException(reason);
     }
@@ -134,7 +135,10 @@ final class ConfigRebinder {
   }
 
   /** A converter that failed for I/O, such as a DNS lookup, may succeed later. */
-  private static boolean isConversionFailure(Throwable failure) {
+  private static boolean isPermanent(Throwable failure) {
+    if (NestedExceptionUtils.getMostSpecificCause(failure) instanceof BindValidationException) {
+      return true;
+    }
     return failure instanceof NestedRuntimeException e
         && (e.contains(ConversionFailedException.class) || e.contains(TypeMismatchException.class))
         && e.getMostSpecificCause() instanceof IllegalArgumentException;

@@ -32,6 +32,7 @@ import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
 import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.util.StringUtils;
 import org.springframework.validation.Errors;
 import org.springframework.validation.Validator;
 
@@ -190,6 +191,20 @@ class ConfigRefreshTest {
 
       assertThat(ComparedApplication.stateOf(context)).containsEntry("logger compared.a", "OFF");
       assertThat(log).contains("Cannot set level");
+    }
+  }
+
+  @Test
+  void valueThatFailsValidationDisturbsTheBeansOnlyOnce(CapturedOutput log) {
+    set("broker/port", "2");
+    try (var context = start("spring.main.sources=" + BrokerConfiguration.class.getName())) {
+      set("broker/port", "-1");
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(() -> StringUtils.countOccurrencesOf(log.getAll(), "cannot bind broker") > 1);
+
+      // The start, and one rollback.
+      assertThat(context.getBean(Broker.class).assignedPorts).containsExactly(2, 2);
     }
   }
 
