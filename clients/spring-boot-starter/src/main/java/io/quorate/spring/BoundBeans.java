@@ -1,5 +1,6 @@
 package io.quorate.spring;
 
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +82,10 @@ final class BoundBeans
   /** Orders bean names so that each follows its dependencies. */
   Comparator<String> initializationOrder() {
     return Comparator.comparingInt(initializedNames::indexOf);
+  }
+
+  Optional<String> nameOf(Class<?> type) {
+    return Arrays.stream(context.getBeanNamesForType(type)).findFirst().filter(byName::containsKey);
   }
 
   Optional<BoundBean> find(String name) {

@@ -60,6 +60,12 @@ public final class PreservingRebinder extends ConfigurationPropertiesRebinder {
   }
 
   @Override
+  @SuppressWarnings("rawtypes") // as in the overridden method
+  public boolean rebind(Class type) {
+    return boundBeans.nameOf(type).map(this::rebind).orElseGet(() -> super.rebind(type));
+  }
+
+  @Override
   public boolean rebind(String name) {
     BoundBean bean = boundBeans.find(name).orElse(null);
     if (bean == null) {

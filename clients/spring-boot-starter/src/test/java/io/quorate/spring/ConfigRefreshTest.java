@@ -29,6 +29,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
+import org.springframework.cloud.context.properties.ConfigurationPropertiesRebinder;
 import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -205,6 +206,19 @@ class ConfigRefreshTest {
 
       // The start, and one rollback.
       assertThat(context.getBean(Broker.class).assignedPorts).containsExactly(2, 2);
+    }
+  }
+
+  @Test
+  void rebindingByTypeKeepsValuesSetByCode() {
+    set("a", "1");
+    try (var context = start()) {
+      var shop = context.getBean(ComparedApplication.ShopSettings.class);
+      shop.setPassword("rotated");
+
+      context.getBean(ConfigurationPropertiesRebinder.class).rebind(shop.getClass());
+
+      assertThat(shop.getPassword()).isEqualTo("rotated");
     }
   }
 
