@@ -72,9 +72,14 @@ public final class StateReader {
     return state;
   }
 
-  /** Returns the local state, which is no older than any that {@link #state} has returned. */
-  public State latestState() {
-    return await(coordinator.read(Consistency.LOCAL));
+  /**
+   * Returns the latest state for a request that has passed {@link #state}, without another wait.
+   * Its limit on staleness applies again.
+   */
+  public State latestState(HttpServletRequest request, RequestTarget target) {
+    return consistency(request, target) instanceof Consistency.Linearizable
+        ? await(coordinator.read(Consistency.LOCAL))
+        : state(request, target);
   }
 
   private static Consistency consistency(HttpServletRequest request, RequestTarget target) {

@@ -74,7 +74,9 @@ class QueryController implements QueryApi {
     // state.
     stateReader.state(request, target);
     return executor.runWithPermit(
-        request, () -> execute(query, stateReader.latestState(), caller, mask, request, isCsv));
+        request,
+        () ->
+            execute(query, stateReader.latestState(request, target), caller, mask, request, isCsv));
   }
 
   private Response execute(

@@ -63,15 +63,12 @@ final class SubscriptionScheduler {
       schedule(0);
     }
 
-    /**
-     * Makes the next step due now, also if a step is running. A waiting task goes ahead of the busy
-     * ones, so that snapshots do not delay live events.
-     */
+    /** Makes the next step due now, also if a step is running. */
     void wake() {
       lock.lock();
       try {
         if (!isReady && tasks.remove(this)) {
-          enqueue(0);
+          schedule(0);
         }
         isReady = true;
       } finally {
@@ -79,18 +76,14 @@ final class SubscriptionScheduler {
       }
     }
 
-    private void enqueue(long newDueNanos) {
-      dueNanos = newDueNanos;
-      sequence = ++lastSequence;
-      tasks.add(this);
-      scheduled.signal();
-    }
-
     private void schedule(long delayNanos) {
       lock.lock();
       try {
         isReady |= delayNanos == 0;
-        enqueue(elapsedNanos() + (isReady ? 0 : delayNanos));
+        dueNanos = elapsedNanos() + (isReady ? 0 : delayNanos);
+        sequence = ++lastSequence;
+        tasks.add(this);
+        scheduled.signal();
         if (!hasThread) {
           hasThread = true;
           executor.execute(SubscriptionScheduler.this::run);

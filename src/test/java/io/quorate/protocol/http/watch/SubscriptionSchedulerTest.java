@@ -31,14 +31,13 @@ class SubscriptionSchedulerTest {
   }
 
   @Test
-  void wokenTaskGoesAheadOfBusyOnes() {
+  void wakeEndsDelay() {
     start('a', step -> step == 1 ? NEVER : DONE);
     start('b', step -> wakeFirstTask(DONE));
-    start('c', step -> DONE);
 
     threads.removeFirst().run();
 
-    assertThat(steps).hasToString("abac");
+    assertThat(steps).hasToString("aba");
   }
 
   @Test
