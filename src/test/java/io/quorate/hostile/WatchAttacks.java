@@ -48,7 +48,11 @@ final class WatchAttacks {
           new Attack(
               "events-for-many",
               "writes a znode 9,000 times per transaction while thousands of streams watch it",
-              WatchAttacks::eventFanOut));
+              WatchAttacks::eventFanOut),
+          new Attack(
+              "events-for-one-socket",
+              "writes a znode 9,000 times in one transaction while a socket has 1,000 subscriptions to it",
+              WatchAttacks::subscriptionFanOut));
 
   private static final int TEXT = 1;
   private static final int CONTINUATION = 0;
@@ -281,20 +285,35 @@ final class WatchAttacks {
                 .http(context.randomMember())
                 .sendRequest(
                     "GET", "/watch?path=/popular", new byte[0], "Accept: text/event-stream"));
-    String txn =
-        "{\"then\":["
-            + "{\"set\":\"/popular\",\"data\":\"x\"},".repeat(9_000)
-            + "{\"set\":\"/popular\",\"data\":\"x\"}]}";
+    byte[] txn = largeTransaction();
     context.repeat(
         2,
         worker ->
             writers
                 .get(worker)
-                .sendRequest(
-                    "POST",
-                    "/txn",
-                    txn.getBytes(StandardCharsets.UTF_8),
-                    "Content-Type: application/json")
+                .sendRequest("POST", "/txn", txn, "Content-Type: application/json")
                 .readResponse());
+  }
+
+  private static void subscriptionFanOut(AttackContext context) throws Exception {
+    context.request(context.randomMember(), "PUT", "/znodes/popular");
+    UntrustedConnection socket = openWebSocket(context);
+    for (int i = 0; i < 1_000 && context.isActive(); i++) {
+      socket.send(textFrame("{\"op\":\"subscribe\",\"id\":\"" + i + "\",\"path\":\"/popular\"}"));
+      socket.readUntilIdle(1);
+    }
+    context.request(
+        context.randomMember(),
+        "POST",
+        "/txn",
+        largeTransaction(),
+        "Content-Type: application/json");
+    context.repeat(1, worker -> socket.readUntilIdle(10));
+  }
+
+  private static byte[] largeTransaction() {
+    String set = "{\"set\":\"/popular\",\"data\":\"x\"}";
+    return ("{\"then\":[" + (set + ",").repeat(9_000) + set + "]}")
+        .getBytes(StandardCharsets.UTF_8);
   }
 }

@@ -32,7 +32,10 @@ final class FrameWriter {
 
   private final WebSocketSession socket;
   private final VirtualThreadExecutor executor;
-  private final ReentrantLock writeLock = new ReentrantLock();
+
+  /** Fair, so that a snapshot cannot keep live events waiting. */
+  private final ReentrantLock writeLock = new ReentrantLock(true);
+
   private final Semaphore permits = new Semaphore(MAX_PENDING_RESPONSES);
   private final Queue<QueuedMessage> queue = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean flushScheduled = new AtomicBoolean();

@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the subscriptions of one WebSocket round-robin, on one virtual thread. A thread for each
- * would triple their memory, and one write could then make tens of thousands of threads runnable.
+ * Runs subscriptions of one WebSocket round-robin, on one virtual thread. A thread for each would
+ * triple their memory, and one write could then make tens of thousands of threads runnable.
  *
  * <p>Thread-safe. The thread exists while there are tasks. No step runs under the lock, so {@link
  * Task#wake} may be called under any other lock.

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,7 +40,8 @@ final class Subscriptions {
   /** A paused subscription is woken when it resumes, so any long delay serves. */
   private static final long PAUSED_NANOS = TimeUnit.HOURS.toNanos(1);
 
-  private static final int QUANTUM_STEPS = 128;
+  /** A generous estimate of how much an event grows as JSON. */
+  private static final int FRAME_BYTES_PER_WEIGHT = 4;
 
   private static final Logger LOG = LoggerFactory.getLogger(Subscriptions.class);
 
@@ -47,7 +49,11 @@ final class Subscriptions {
   private final AdmissionControl admissionControl;
   private final WatchStreams streams;
   private final VirtualThreadExecutor executor;
-  private final SubscriptionScheduler scheduler;
+  private final SubscriptionScheduler live;
+
+  /** Snapshots and reads of the history have their own thread, so that they delay no live event. */
+  private final SubscriptionScheduler catchingUp;
+
   private final FrameWriter writer;
   private final Supplier<HttpCaller> caller;
   private final Map<String, Subscription> active = new ConcurrentHashMap<>();
@@ -86,7 +92,8 @@ final class Subscriptions {
     this.admissionControl = admissionControl;
     this.streams = streams;
     this.executor = executor;
-    this.scheduler = new SubscriptionScheduler(executor);
+    this.live = new SubscriptionScheduler(executor);
+    this.catchingUp = new SubscriptionScheduler(executor);
     this.writer = writer;
     this.caller = caller;
   }
@@ -157,9 +164,7 @@ final class Subscriptions {
         response.put("window", subscription.sink.windowBytes);
       }
       writer.respond(response);
-      var task = scheduler.newTask(() -> runQuantum(id, subscription));
-      subscription.sink.task = task;
-      task.start();
+      schedule(id, subscription);
     }
   }
 
@@ -170,17 +175,19 @@ final class Subscriptions {
     return Detail.of((include.isArray() ? include.path(0) : include).asString(""));
   }
 
-  /**
-   * Sends one batch of a snapshot or of the history, or as many live events as a batch may have.
-   */
-  private long runQuantum(String id, Subscription subscription) {
-    for (int steps = 1; ; steps++) {
-      long delayNanos = step(id, subscription);
-      boolean sendsSingleFrames = subscription.stream.isLive() || subscription.sink.hasBacklog();
-      if (delayNanos != 0 || !sendsSingleFrames || steps == QUANTUM_STEPS) {
-        return delayNanos;
-      }
-    }
+  private void schedule(String id, Subscription subscription) {
+    boolean isCatchingUp = subscription.stream.isCatchingUp();
+    LongSupplier stepOrMove =
+        () -> {
+          if (subscription.stream.isCatchingUp() == isCatchingUp) {
+            return step(id, subscription);
+          }
+          schedule(id, subscription);
+          return SubscriptionScheduler.DONE;
+        };
+    var task = (isCatchingUp ? catchingUp : live).newTask(stepOrMove);
+    subscription.sink.task = task;
+    task.start();
   }
 
   /** Returns the delay before the next step, or {@link SubscriptionScheduler#DONE}. */
@@ -311,10 +318,10 @@ final class Subscriptions {
     /** The subscription pauses after this many bytes; 0 without flow control. */
     private final int windowBytes;
 
-    /** The frames of a step that follow a pause. Confined to the scheduler's thread. */
+    /** The frames of a step that follow a pause. Confined to the current task. */
     private final Queue<Supplier<Map<String, Object>>> backlog = new ArrayDeque<>(0);
 
-    /** Confined to the scheduler's thread. */
+    /** Confined to the current task. */
     private long bytesSincePause;
 
     private volatile boolean paused;
@@ -370,8 +377,9 @@ final class Subscriptions {
     }
 
     @Override
-    public boolean canPause() {
-      return windowBytes > 0;
+    public boolean mayPauseWithin(long weightBytes) {
+      return windowBytes > 0
+          && bytesSincePause + FRAME_BYTES_PER_WEIGHT * weightBytes >= windowBytes;
     }
 
     @Override

@@ -334,11 +334,11 @@ final class EventQueue implements WatchTable.Subscriber {
   boolean tryBeginWrite(long weightBytes) {
     lock.lock();
     try {
-      pausableBytes = sink.canPause() ? weightBytes : 0;
+      pausableBytes = sink.mayPauseWithin(weightBytes) ? weightBytes : 0;
       if (!resizeReservation(queuedBytes + weightBytes)) {
         // Release the previous write's reservation. Otherwise two streams of one client could
         // deadlock, each holding the memory that the other needs.
-        endWrite();
+        endWrite(0);
         return false;
       }
       writingBytes = weightBytes;
@@ -373,12 +373,15 @@ final class EventQueue implements WatchTable.Subscriber {
     }
   }
 
-  void endWrite() {
+  /**
+   * @param retainedBytes the part of the write's reservation that stays in use
+   */
+  void endWrite(long retainedBytes) {
     lock.lock();
     try {
-      writingBytes = 0;
+      writingBytes = retainedBytes;
       pausableBytes = 0;
-      resizeReservation(queuedBytes);
+      resizeReservation(queuedBytes + retainedBytes);
     } finally {
       lock.unlock();
     }

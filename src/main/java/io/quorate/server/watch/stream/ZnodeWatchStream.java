@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A stalled client retains only a few events and no old state; see {@link EventQueue} and {@link
  * InitialEvents}.
  *
- * <p>A single sender thread calls {@link #run} or {@link #step}, and only that thread writes to the
- * sink.
+ * <p>One sender thread at a time calls {@link #run} or {@link #step}, and only that thread writes
+ * to the sink.
  */
 public final class ZnodeWatchStream {
   /** Fixed overhead that an open stream reserves from its client's memory budget. */
@@ -139,8 +139,8 @@ public final class ZnodeWatchStream {
     /** Reports that a step may be ready. Called on any thread, under locks; must not block. */
     default void onActivity() {}
 
-    /** Returns whether the sink has flow control, and so may get a backlog. */
-    default boolean canPause() {
+    /** Returns whether the sink may pause within events of this weight, and get a backlog. */
+    default boolean mayPauseWithin(long weightBytes) {
       return false;
     }
 
@@ -371,9 +371,9 @@ public final class ZnodeWatchStream {
     return phase != Phase.IDLE || !queue.isIdle() || nanosUntilBookmark() <= 0;
   }
 
-  /** Returns whether the next step sends at most one event, and not a batch. */
-  public boolean isLive() {
-    return phase == Phase.LIVE || phase == Phase.IDLE;
+  /** Returns whether the next step sends a batch, for which it may wait behind other streams. */
+  public boolean isCatchingUp() {
+    return phase == Phase.SNAPSHOT || (phase == Phase.HISTORY && !isAtStart);
   }
 
   /** Returns when to retry a failed {@link #tryPrepareStep}, unless there is activity earlier. */
@@ -569,13 +569,6 @@ public final class ZnodeWatchStream {
 
   /** Sends the next event from the queue or, if there is none, a bookmark that is due. */
   private Phase sendLiveEvent() throws IOException {
-    // A large write overflows thousands of queues at once, and only the history is read with
-    // limited concurrency.
-    if (!queue.isSubscribed()
-        && HistoryCursor.isRetained(cursor.position(), watches.dispatchedState().history())) {
-      queue.unsubscribe();
-      isBehind = true;
-    }
     TreeEvent event = queue.poll();
     if (event != null) {
       // The client may already have received this event from a member that was further ahead.
@@ -584,6 +577,13 @@ public final class ZnodeWatchStream {
         send(event);
       }
       endWrite();
+      // A large write overflows thousands of queues at once, and only the history is read with
+      // limited concurrency.
+      if (!queue.isSubscribed()
+          && HistoryCursor.isRetained(cursor.position(), watches.dispatchedState().history())) {
+        queue.unsubscribe();
+        isBehind = true;
+      }
       return Phase.LIVE;
     }
     endWrite(); // of a backlog that the sink has now sent
@@ -607,7 +607,7 @@ public final class ZnodeWatchStream {
 
   private void endWrite() {
     if (!sink.hasBacklog()) {
-      queue.endWrite();
+      queue.endWrite(cursor.remainderBytes());
     }
   }
 

@@ -7,6 +7,7 @@ import static org.mockito.ArgumentMatchers.anyBoolean;
 import static org.mockito.Mockito.doAnswer;
 import static org.mockito.Mockito.mock;
 
+import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.watch.WatchTable.Scope;
 import io.quorate.server.watch.stream.ZnodeWatchStream.WatchSpec;
 import io.quorate.state.ClusterSettings;
@@ -71,11 +72,14 @@ class LargeDeleteWatchTest {
                   sink)
               .orElseThrow();
 
+      long maxRetainedBytes = 0;
       while (stream.tryPrepareStep()) {
         assertThat(stream.step()).isTrue();
+        maxRetainedBytes = Math.max(maxRetainedBytes, budget.memory().usedBytes(Kind.EVENTS));
       }
 
       assertThat(seen).hasSize(ZNODES + 1).isSorted().doesNotHaveDuplicates();
+      assertThat(maxRetainedBytes).as("charge for unsent events between batches").isPositive();
     }
   }
 }
