@@ -458,6 +458,40 @@ class FleetTest {
   }
 
   @Test
+  @Tag("campaign")
+  void stalledUploadIsClosedWhenOtherRequestsNeedItsBuffers() throws IOException {
+    grant("/uploaded", "read", "write");
+    ClientMemory memory = server.bean(ClientMemoryBudget.class).memory();
+    var idle = new Connection("127.0.0.1");
+    idle.call("GET /znodes/uploaded", "", "");
+    var upload = new Connection("127.0.0.1");
+    String head = "PUT /znodes/uploaded HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n";
+    upload
+        .socket
+        .getOutputStream()
+        .write((head + "Expect: 100-continue\r\n\r\n").getBytes(US_ASCII));
+    upload.readUntil("\r\n\r\n");
+
+    memory.addRequestOverhead(memory.heapBytes());
+    try {
+      await()
+          .until(
+              () -> {
+                var rejected = new Connection("127.0.0.1");
+                assertThat(rejected.call("GET /znodes/uploaded", "", "").status()).isEqualTo(503);
+                return port().requestCount() == 0;
+              });
+    } finally {
+      memory.addRequestOverhead(-memory.heapBytes());
+    }
+
+    assertThat(upload.tcp.getInputStream().read())
+        .as("a timeout would send a response")
+        .isEqualTo(-1);
+    assertThat(idle.call("GET /znodes/uploaded", "", "").status()).isEqualTo(200);
+  }
+
+  @Test
   void incompleteHeadersAreChargedUntilTheConnectionCloses() throws IOException {
     var connection = new Connection("127.0.0.1");
 

@@ -8,15 +8,14 @@ import io.quorate.server.overload.OverloadState;
 import io.quorate.server.overload.RequestClass;
 import java.io.IOException;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.SequencedSet;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.coyote.http11.Http11Processor;
 import org.apache.tomcat.util.net.AbstractEndpoint;
 import org.apache.tomcat.util.net.NioChannel;
 import org.apache.tomcat.util.net.SocketEvent;
 import org.apache.tomcat.util.net.SocketWrapperBase;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the socket events of a port ahead of Tomcat's handler, which allocates the buffers of a
@@ -30,7 +29,7 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
   private static final long RETRY_DELAY_MS = 10;
 
   private final AbstractEndpoint.Handler<NioChannel> tomcat;
-  private final Function<SocketWrapperBase<NioChannel>, @Nullable HttpConnection> connections;
+  private final Map<SocketWrapperBase<?>, HttpConnection> connections;
   private final Supplier<OverloadState> overload;
   private final RequestScheduler scheduler =
       new RequestScheduler(
@@ -38,26 +37,28 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
           CarrierQueue::size,
           Thread.ofVirtual().name("quorate-requests")::start,
           BATCH_SIZE);
+  private final StalledUploads stalledUploads;
   private final RejectionLog rejectionLog = new RejectionLog();
 
   /** Connections that hold a request with incomplete headers, oldest first. Guarded by itself. */
   private final SequencedSet<SocketWrapperBase<NioChannel>> incomplete = new LinkedHashSet<>();
 
   /**
-   * @param connections returns null for a closed socket
+   * @param connections a live view of the open connections
    */
   AdmissionHandler(
       AbstractEndpoint.Handler<NioChannel> tomcat,
-      Function<SocketWrapperBase<NioChannel>, @Nullable HttpConnection> connections,
+      Map<SocketWrapperBase<?>, HttpConnection> connections,
       Supplier<OverloadState> overload) {
     this.tomcat = tomcat;
     this.connections = connections;
     this.overload = overload;
+    this.stalledUploads = new StalledUploads(connections);
   }
 
   @Override
   public SocketState process(SocketWrapperBase<NioChannel> socket, SocketEvent event) {
-    HttpConnection connection = connections.apply(socket);
+    HttpConnection connection = connections.get(socket);
     if (connection == null) {
       return SocketState.CLOSED;
     }
@@ -175,6 +176,7 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
     }
     boolean isFull = admission == Admission.FULL;
     if (isFull) {
+      stalledUploads.disconnect();
       overload.get().onOverload(OverloadCause.MEMORY);
     }
     rejectionLog.log(

@@ -14,6 +14,9 @@ final class HttpConnection {
   /** When Tomcat's poller last found the connection ready. */
   volatile long readyNanos;
 
+  /** Whether a thread is reading or serving a request. */
+  volatile boolean isInService;
+
   /** The response that owns the connection; null while Tomcat does. */
   volatile @Nullable DetachedResponse detached;
 

@@ -111,18 +111,23 @@ final class HttpProcessor extends Http11Processor {
       spareBuffers = null;
     }
     HttpConnection connection = protocol.connectionOf(socket);
-    resumed = connection == null || connection.parked == null ? null : connection.unpark();
+    if (connection == null) {
+      return SocketState.CLOSED;
+    }
+    resumed = connection.parked == null ? null : connection.unpark();
     SocketState state;
     try {
       if (resumed != null) {
         resumed.resume();
       }
+      connection.isInService = true;
       state = super.service(socket);
     } finally {
+      connection.isInService = false;
       endResumption(); // if the request never started
     }
     if (state == SocketState.UPGRADING && DETACHED.equals(getUpgradeToken())) {
-      state = connection == null ? SocketState.CLOSED : releaseDetached(socket, connection);
+      state = releaseDetached(socket, connection);
     }
     boolean isIdle =
         state == SocketState.UPGRADING

@@ -48,7 +48,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
     super(endpoint);
     this.endpoint = endpoint;
     endpoint.setHandler(
-        new AdmissionHandler(endpoint.getHandler(), endpoint.open::get, () -> endpoint.overload));
+        new AdmissionHandler(endpoint.getHandler(), endpoint.open, () -> endpoint.overload));
   }
 
   /** Whether more than 75 % of the port's connections or of the client memory are in use. */
