@@ -73,6 +73,18 @@ class PullCommandTest extends CliTestBase {
   }
 
   @Test
+  void fileThatItsOwnerCannotReadIsReplaced() throws Exception {
+    Path file = Files.writeString(dir.resolve("key"), "old");
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("-w-r-----"));
+    set("key", "new");
+
+    assertThat(pull()).startsWith("1 written");
+    assertThat(pull()).startsWith("0 written");
+
+    assertThat(mode("key")).isEqualTo("-w-r-----");
+  }
+
+  @Test
   void secretModeAppliesToUnchangedSecrets() throws Exception {
     set("password", "x");
     runOk("rule", "/shop/password", "--secret");

@@ -8,6 +8,7 @@ import io.quorate.cli.client.CliException;
 import io.quorate.cli.subtree.SubtreeSnapshot.Entry;
 import io.quorate.storage.files.AtomicFiles;
 import io.quorate.storage.files.OwnerOnlyFiles;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -36,6 +37,8 @@ public final class FileStager {
   private static final Set<PosixFilePermission> DEFAULT_SECRET_MODE =
       PosixFilePermissions.fromString("rw-------");
 
+  private static final int OWNER_READ = 0400;
+
   private final boolean isLinux = "Linux".equals(System.getProperty("os.name"));
   private final Optional<ExtendedAttributes> extendedAttributes =
       isLinux ? ExtendedAttributes.load() : Optional.empty();
@@ -59,8 +62,27 @@ public final class FileStager {
 
   boolean isCurrent(Path file, Entry entry) throws IOException {
     return Files.size(file) == entry.data().length
-        && Arrays.equals(Files.readAllBytes(file), entry.data())
+        && Arrays.equals(read(file), entry.data())
         && (!isPosix || !entry.isSecret() || hasSecretMode(file));
+  }
+
+  private byte[] read(Path file) throws IOException {
+    try (var access = makeReadable(file)) {
+      return Files.readAllBytes(file);
+    }
+  }
+
+  /** Lets the owner read a file with a mode such as 0240, until the result is closed. */
+  private Closeable makeReadable(Path file) throws IOException {
+    if (!isPosix || Files.isReadable(file)) {
+      return () -> {};
+    }
+    int mode = (int) Files.getAttribute(file, "unix:mode");
+    if ((mode & OWNER_READ) != 0) { // another user's file
+      return () -> {};
+    }
+    Files.setAttribute(file, "unix:mode", mode | OWNER_READ);
+    return () -> Files.setAttribute(file, "unix:mode", mode);
   }
 
   private boolean hasSecretMode(Path file) throws IOException {
@@ -106,7 +128,9 @@ public final class FileStager {
   private void copyPermissions(Path staged, Path file, Entry entry) throws IOException {
     PosixFileAttributes old = Files.readAttributes(file, PosixFileAttributes.class);
     if (extendedAttributes.isPresent()) {
-      extendedAttributes.get().copy(file, staged);
+      try (var access = makeReadable(file)) {
+        extendedAttributes.get().copy(file, staged);
+      }
     } else if (isLinux) {
       warnings.accept(
           "replaced files lose their ACLs; start Java with -jar, or with"
