@@ -53,10 +53,12 @@ quorate_prepare() {
   export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
 }
 
-# quorate_shared_options OPTIONS: prints those of a program's JVM options that describe the machine, which the wrapper may
+# quorate_shared_options MODE OPTIONS: prints those of a program's JVM options that describe the machine, which the wrapper may
 # need too: the JDK's system properties, and resource limits. Quotes are kept for the JVM to interpret.
+# MODE "variable" keeps or withholds an option file whole, because the JVM prints these variables, and the file may hold a
+# password. It fails if it withholds one. "expand" filters each file's options too, by calling "line".
 quorate_shared_options() (
-  rest="$1 " word=''
+  rest="$2 " word='' status=0
   while [ -n "$rest" ]; do
     plain=${rest%%[[:space:]\"\']*}
     word=$word$plain rest=${rest#"$plain"}
@@ -64,6 +66,7 @@ quorate_shared_options() (
       \"*\"*) rest=${rest#?} && word=$word\"${rest%%\"*}\" rest=${rest#*\"} && continue ;;
       \'*\'*) rest=${rest#?} && word=$word\'${rest%%\'*}\' rest=${rest#*\'} && continue ;;
     esac
+    case $1:$word in line:\#*) break ;; line:*-XX:VMOptionsFile=* | line:@* | line:?@*) word='' ;; esac
     case ${word#[\"\']} in
       # These open the program's ports, or load its classes.
       -Dcom.sun.management* | -Djava.security.manager* | -Djava.system.class.loader* | -Djava.util.* | -Djava*Provider=*) ;;
@@ -71,27 +74,56 @@ quorate_shared_options() (
         -Xmx* | -Xss* | -XX:MaxRAM=* | -XX:M??RAMPercentage=* | -XX:MaxHeapSize=* | -XX:MaxMetaspaceSize=* | \
         -XX:CompressedClassSpaceSize=* | -XX:ReservedCodeCacheSize=* | -XX:ActiveProcessorCount=* | -XX:?UseContainerSupport | \
         -XX:UseSVE=* | -XX:UseAVX=* | -XX:+IgnoreUnrecognizedVMOptions) printf '%s ' "$word" ;;
-      # A file is kept or withheld whole, because the JVM prints these variables, and the file may hold a password.
       @* | -XX:VMOptionsFile=*)
         file=${word#*[@=]} && file=${file#[\"\']} && file=${file%[\"\']}
-        [ -f "$file" ] && while read -r line || [ -n "$line" ]; do
-          case ${line%%\#*} in *-javaagent:* | *-agentlib:* | *-agentpath:* | *-Xrun* | *+Use*GC* | *sun.management*) word='' ;; esac
-        done <"$file" && printf '%s' "${word:+$word }"
+        if [ -f "$file" ] && [ "$1" = expand ]; then
+          quorate_shared_lines <"$file"
+        elif [ -f "$file" ]; then
+          while read -r line || [ -n "$line" ]; do
+            case ${line%%\#*} in *-javaagent:* | *-agentlib:* | *-agentpath:* | *-Xrun* | *+Use*GC* | *sun.management*) word='' status=1 ;; esac
+          done <"$file" && printf '%s' "${word:+$word }"
+        fi
         ;;
     esac
     word='' rest=${rest#?}
   done
+  exit $status
 )
+
+# Prints the shared options of the option file on standard input. A backslash continues a line.
+quorate_shared_lines() (
+  start=''
+  while read -r line || [ -n "$line" ]; do
+    case $start$line in
+      '' | \#*) ;;
+      *\\) start=$start${line%?} ;;
+      *) quorate_shared_options line "$start$line" && echo && start='' ;;
+    esac
+  done
+)
+
+# quorate_pass_privately OPTIONS: gives them to the JVM through a free descriptor, so that neither it nor ps prints them.
+quorate_pass_privately() {
+  for quorate_word in 9 8 7 6 5 4 3; do
+    [ ! -L /proc/self/fd/$quorate_word ] || continue
+    eval "exec $quorate_word<<END
+\$1
+END" && export JDK_JAVA_OPTIONS="${JDK_JAVA_OPTIONS:+$JDK_JAVA_OPTIONS }@/proc/self/fd/$quorate_word"
+    break
+  done
+}
 
 # Records what the launcher or the JVM will change. CallerState.java restores it for the program.
 quorate_prepare_wrapper() {
   for quorate_word in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS LC_ALL MALLOC_ARENA_MAX QUORATE_SERVER; do
     eval "export QUORATE_CALLER_$quorate_word=\"\${$quorate_word+=\$$quorate_word}\""
   done
+  quorate_all="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}" quorate_expanded=''
   # pull wraps no program, so all JVM options are its own.
   [ "$quorate_wrapper" = pull ] || for quorate_word in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS; do
     eval "quorate_option=\${$quorate_word:-}"
-    [ -z "$quorate_option" ] || quorate_option=$(quorate_shared_options "$quorate_option")
+    [ -z "$quorate_option" ] || quorate_option=$(quorate_shared_options variable "$quorate_option") ||
+      quorate_expanded=$(quorate_shared_options expand "$quorate_all")
     if [ -n "$quorate_option" ]; then export "$quorate_word=${quorate_option% }"; else unset "$quorate_word"; fi
   done
   quorate_command_options="$quorate_command_options $quorate_wrapper_options"
@@ -101,6 +133,7 @@ quorate_prepare_wrapper() {
     # The shell itself has opened the directory and the script.
     [ ! -L "$quorate_word" ] || [ "$quorate_word" -ef "$0" ] || quorate_descriptors=$quorate_descriptors${quorate_word##*/},
   done
+  [ -z "$quorate_expanded" ] || quorate_pass_privately "$quorate_expanded"
   # Bash ignores SIGQUIT, except in a subshell.
   quorate_ignored=$( (while read -r key value; do [ "$key" != SigIgn: ] || echo "$value"; done </proc/self/status) && :)
   quorate_command_options="$quorate_command_options -XX:-MaxFDLimit -Dquorate.caller.descriptors=$quorate_descriptors"

@@ -45,7 +45,8 @@ class LauncherTest {
         "run, -Xms1g  -Xmx2g -XX:+UseG1GC -Duser.home=/h, -Xmx2g -Duser.home=/h",
         "lock, -Da='b -Xmx1' \"-Djavax.b=it's $(x) *\", \"-Djavax.b=it's $(x) *\"",
         "lead, -agentlib:jdwp -Dcom.sun.management.jmxremote.port=1 -Da=', unset",
-        "register, @trust @debug @missing, @trust"
+        "register, @trust @missing, @trust",
+        "register, @debug, unset"
       })
   void wrapperKeepsJvmOptionsThatDescribeTheMachine(
       String command, String options, String expected, @TempDir Path dir) throws IOException {

@@ -160,6 +160,31 @@ class WrappedProgramTest extends CliTestBase {
     }
   }
 
+  @Test
+  void optionFileWithAnAgentStillSuppliesItsNetworkPropertiesWithoutPrintingThem()
+      throws Exception {
+    Path hosts = Files.writeString(dir.resolve("my hosts"), "127.0.0.1 member.localhost\n");
+    String options =
+        """
+        # The program's options
+        -javaagent:missing.jar -XX:+UseG1GC -Djdk.net.hosts.file="\\
+            %s" # -Djdk.net.hosts.file=missing
+        -Djavax.net.ssl.trustStorePassword=hunter2
+        """
+            .formatted(hosts);
+    String variable = "@" + Files.writeString(dir.resolve("options"), options);
+    environment.put("JDK_JAVA_OPTIONS", variable);
+    environment.put("QUORATE_SERVER", "http://member.localhost:" + server.port);
+    String script =
+        "echo $COLOUR $JDK_JAVA_OPTIONS; ! grep -l 'hunter[2]' /proc/$PPID/environ /proc/$PPID/cmdline";
+
+    try (var call = new Call(line(Launcher.DEBIAN, "run /shop"), "sh", "-c", script)) {
+      assertThat(call.awaitExit()).isZero();
+      assertThat(call.output()).containsExactly("blue " + variable);
+      assertThat(call.err).content().doesNotContain("hunter2");
+    }
+  }
+
   /** The script also has no "#!" line. A zombie would stay in /proc. */
   @Test
   @Requires(Prerequisite.USER_NAMESPACES)
@@ -262,7 +287,8 @@ class WrappedProgramTest extends CliTestBase {
 
     int awaitExit() throws IOException {
       await().until(() -> !tree.root().isAlive());
-      assertThat(Files.readAllLines(err)).allMatch(line -> line.matches("(quorate:|Picked up) .*"));
+      assertThat(Files.readAllLines(err))
+          .allMatch(line -> line.matches("(quorate:|(NOTE: )?Picked up) .*"));
       return tree.root().exitValue();
     }
 
