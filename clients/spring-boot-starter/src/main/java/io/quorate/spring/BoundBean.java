@@ -4,8 +4,11 @@ import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.Objects;
 import java.util.SequencedMap;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanInstantiationException;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.BeanFactory;
@@ -75,7 +78,10 @@ final class BoundBean {
   }
 
   boolean dependsOn(ImportChangeEvent change) {
-    return change.affects(prefix) || mayReadOtherProperties();
+    return change.affects(prefix)
+        || mayReadOtherProperties()
+        || requiresHelper()
+        || holdsInjectedBean();
   }
 
   /** Repeats the bean's lifecycle in place, as Spring Cloud does. */
@@ -99,6 +105,27 @@ final class BoundBean {
                     AnnotatedElementUtils.isAnnotated(member, Value.class)
                         || AnnotatedElementUtils.isAnnotated(member, Autowired.class)
                         || (member instanceof Field field && providesProperties(field.getType())));
+  }
+
+  /** A helper may read any property for the bean, and need not be a bean itself. */
+  private boolean requiresHelper() {
+    return !(instance instanceof Record)
+        && Arrays.stream(instance.getClass().getDeclaredConstructors())
+            .allMatch(
+                constructor ->
+                    !Arrays.stream(constructor.getParameterTypes())
+                        .allMatch(BeanUtils::isSimpleProperty));
+  }
+
+  /** Ignores a bean that only the {@code @Bean} method used, since that does not run again. */
+  private boolean holdsInjectedBean() {
+    var values = new ArrayList<@Nullable Object>();
+    ReflectionUtils.doWithFields(
+        instance.getClass(), field -> values.add(field.get(instance)), Field::trySetAccessible);
+    return Arrays.stream(context.getBeanFactory().getDependenciesForBean(name))
+        .map(context.getBeanFactory()::getSingleton)
+        .filter(Objects::nonNull)
+        .anyMatch(bean -> values.stream().anyMatch(value -> value == bean));
   }
 
   private static boolean providesProperties(Class<?> type) {

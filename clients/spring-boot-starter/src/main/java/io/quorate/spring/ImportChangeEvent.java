@@ -45,7 +45,7 @@ final class ImportChangeEvent extends EnvironmentChangeEvent {
     for (PropertySource<?> source : environment.getPropertySources()) {
       if (source instanceof EnumerablePropertySource<?> enumerable) {
         for (String key : enumerable.getPropertyNames()) {
-          Object value = source.getProperty(key);
+          Object value = read(source, key);
           char separator =
               source instanceof SystemEnvironmentPropertySource && !key.contains(".") ? '_' : '.';
           properties.add(
@@ -72,7 +72,8 @@ final class ImportChangeEvent extends EnvironmentChangeEvent {
     return properties.stream()
         .filter(
             property ->
-                prefix.isAncestorOf(property.name())
+                prefix.equals(property.name())
+                    || prefix.isAncestorOf(property.name())
                     || (!property.key().contains(".")
                         && property.key().contains("_")
                         && letters(property.name()).startsWith(start)))
@@ -83,12 +84,20 @@ final class ImportChangeEvent extends EnvironmentChangeEvent {
     return name.toString().replace(".", "").replace("-", "");
   }
 
+  private static @Nullable Object read(PropertySource<?> source, String key) {
+    try {
+      return source.getProperty(key);
+    } catch (RuntimeException e) {
+      return null; // a value that its source cannot decrypt fails only the beans that use it
+    }
+  }
+
   private static @Nullable Object resolve(
       @Nullable Object value, ConfigurableEnvironment environment) {
     try {
       return value instanceof String text ? environment.resolvePlaceholders(text) : value;
-    } catch (IllegalArgumentException e) {
-      return value; // a circular placeholder fails only the beans that use it
+    } catch (RuntimeException e) {
+      return value; // an invalid placeholder fails only the beans that use it
     }
   }
 

@@ -7,11 +7,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.quorate.client.Quorate;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import javax.management.JMException;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
@@ -22,6 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.jmx.JmxAutoConfiguration;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.test.context.ConfigDataApplicationContextInitializer;
@@ -33,6 +37,8 @@ import org.springframework.cloud.context.properties.ConfigurationPropertiesRebin
 import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.util.StringUtils;
 import org.springframework.validation.Errors;
 import org.springframework.validation.Validator;
@@ -102,6 +108,51 @@ class ConfigRefreshTest {
     }
   }
 
+  static class Route implements InitializingBean {
+    Supplier<String> helper;
+    String region;
+
+    @Override
+    public void afterPropertiesSet() {
+      region = helper.get();
+    }
+  }
+
+  static class ConstructedRoute extends Route {
+    ConstructedRoute(Supplier<String> helper) {
+      this.helper = helper;
+    }
+  }
+
+  static class RouteConfiguration {
+    @Bean
+    Supplier<String> regions(Environment environment) {
+      return () -> environment.getProperty("region");
+    }
+
+    @Bean
+    @ConfigurationProperties("route")
+    Route constructed(Environment environment) {
+      return new ConstructedRoute(() -> environment.getProperty("region"));
+    }
+
+    @Bean
+    @ConfigurationProperties("route")
+    Route assigned(@Qualifier("regions") Supplier<String> regions) {
+      var route = new Route();
+      route.helper = regions;
+      return route;
+    }
+  }
+
+  static class HostsConfiguration {
+    @Bean
+    @ConfigurationProperties("hosts")
+    List<String> hosts() {
+      return new ArrayList<>();
+    }
+  }
+
   @AfterEach
   void close() {
     try (admin) {
@@ -152,6 +203,52 @@ class ConfigRefreshTest {
 
       assertThat(context.getBean(Broker.class).assignedPorts).containsOnly(2, 3).endsWith(3);
       assertThat(context.getBean(Broker.class).driver).isEqualTo("detected");
+    }
+  }
+
+  @Test
+  void beanThatReadsAnotherPrefixThroughAHelperIsRebound() {
+    set("region", "old");
+    try (var context = start("spring.main.sources=" + RouteConfiguration.class.getName())) {
+      set("region", "new");
+      awaitProperty(context, "region", "new");
+
+      assertThat(context.getBeansOfType(Route.class).values())
+          .extracting(route -> route.region)
+          .containsExactly("new", "new");
+    }
+  }
+
+  @Test
+  void listBeanFollowsACommaSeparatedValue() {
+    set("hosts", "a,b");
+    try (var context = start("spring.main.sources=" + HostsConfiguration.class.getName())) {
+      set("hosts", "c,d");
+      awaitProperty(context, "hosts", "c,d");
+
+      assertThat(context.getBean("hosts")).isEqualTo(List.of("c", "d"));
+    }
+  }
+
+  @Test
+  void unusedPropertyThatCannotBeReadHoldsBackNoChange() {
+    var vault =
+        new MapPropertySource("vault", Map.of("unused", "")) {
+          @Override
+          public Object getProperty(String name) {
+            if (containsProperty(name)) {
+              throw new IllegalStateException("wrong key");
+            }
+            return null;
+          }
+        };
+    set("greeting", "old");
+    try (var context = start("alias=${unused}")) {
+      context.getEnvironment().getPropertySources().addLast(vault);
+
+      set("greeting", "new");
+
+      awaitProperty(context, "greeting", "new");
     }
   }
 
