@@ -63,7 +63,7 @@ class CacheOriginTest(unittest.TestCase):
             payload = json.dumps({"exp": expiry, "groups": [group]}).encode()
             return f"h.{base64.urlsafe_b64encode(payload).decode().rstrip('=')}.s"
 
-        authorization = _auth.Authorization(lambda: "unused", "")
+        authorization = _auth.Authorization(mock.AsyncMock(), "")
         with mock.patch.object(authorization, "_latest", jwt(2, "a")):
             with mock.patch.object(_auth, "TOKEN_CHECK_SECONDS", float("inf")):
                 self.assertFalse(authorization.is_superseded(jwt(1, "a")))
