@@ -120,6 +120,9 @@ final class HttpProcessor extends Http11Processor {
       if (resumed != null) {
         resumed.resume();
       }
+      if (socket instanceof NioEndpoint.NioSocketWrapper nio) {
+        nio.updateLastRead(); // Tomcat does not, for input that was read ahead or parked
+      }
       connection.isInService = true;
       state = super.service(socket);
     } finally {

@@ -10,7 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.coyote.Request;
 import org.apache.tomcat.util.http.MimeHeaders;
-import org.apache.tomcat.util.net.NioEndpoint.NioSocketWrapper;
 import org.apache.tomcat.util.net.SocketBufferHandler;
 import org.apache.tomcat.util.net.SocketEvent;
 import org.apache.tomcat.util.net.SocketWrapperBase;
@@ -153,9 +152,6 @@ public final class ParkedRequest {
 
   /** The caller must hold the socket's lock, and then parse the request. */
   void resume() {
-    if (socket instanceof NioSocketWrapper nio) {
-      nio.updateLastRead(); // the wait must not count as idle time
-    }
     // Tomcat's unRead needs an empty buffer: it corrupts input that is longer than what it inserts.
     SocketBufferHandler buffers = socket.getSocketBufferHandler();
     buffers.configureReadBufferForRead();
