@@ -21,6 +21,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
@@ -204,7 +205,11 @@ final class Subscriptions {
       if (sink.hasBacklog()) {
         sink.write(sink.backlog.remove());
       } else if (!stream.tryPrepareStep()) {
-        return stream.nextRetryNanos();
+        long retryNanos = stream.nextRetryNanos();
+        // Without jitter, the streams that wait for memory would retry together and leave it idle.
+        return stream.isCatchingUp()
+            ? ThreadLocalRandom.current().nextLong(retryNanos + 1)
+            : retryNanos;
       } else if (!stream.step() && !sink.isPaused() && !sink.hasBacklog()) {
         active.remove(id, subscription);
         return SubscriptionScheduler.DONE;
