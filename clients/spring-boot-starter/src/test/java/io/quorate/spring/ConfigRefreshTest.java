@@ -137,7 +137,7 @@ class ConfigRefreshTest {
     }
 
     @Bean
-    @ConfigurationProperties("route")
+    @ConfigurationProperties("assigned-route")
     Route assigned(@Qualifier("regions") Supplier<String> regions) {
       var route = new Route();
       route.helper = regions;
