@@ -127,7 +127,8 @@ class SlowClientsTest extends RawClientTestBase {
           state -> {
             try {
               client.request(2, OpCode.GET_CHILDREN, watched);
-              await().until(() -> isThreadBlockedOn(watches));
+              long owner = Thread.currentThread().threadId();
+              await().until(() -> isEventLoopBlockedBy(owner));
             } catch (IOException e) {
               throw new AssertionError(e);
             }
@@ -139,10 +140,11 @@ class SlowClientsTest extends RawClientTestBase {
     }
   }
 
-  private static boolean isThreadBlockedOn(Object monitor) {
+  private static boolean isEventLoopBlockedBy(long threadId) {
     return Arrays.stream(ManagementFactory.getThreadMXBean().dumpAllThreads(false, false, 0))
-        .map(thread -> thread.getLockInfo())
         .anyMatch(
-            lock -> lock != null && lock.getIdentityHashCode() == System.identityHashCode(monitor));
+            thread ->
+                thread.getThreadName().startsWith("quorate-zk")
+                    && thread.getLockOwnerId() == threadId);
   }
 }
