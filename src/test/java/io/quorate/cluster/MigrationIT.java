@@ -237,7 +237,11 @@ class MigrationIT {
     try {
       zk.create(path, null, ZooDefs.Ids.OPEN_ACL_UNSAFE, mode);
     } catch (KeeperException.ConnectionLossException e) {
-      if (existsWithRetries(zk, path) == null) {
+      boolean isApplied =
+          await()
+              .ignoreException(KeeperException.ConnectionLossException.class)
+              .until(() -> zk.exists(path, false) != null, exists -> true);
+      if (!isApplied) {
         create(zk, path, mode);
       }
     }
