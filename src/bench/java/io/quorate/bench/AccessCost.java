@@ -113,6 +113,7 @@ final class AccessCost {
     var body = new byte[method.equals("PUT") ? 100 : 0];
     var load =
         new HttpLoadGenerator(
+            Transport.PLAINTEXT,
             List.of(member.httpPort()),
             CONNECTIONS,
             List.of(HttpLoadGenerator.request(method, "/znodes/a", "text/plain", body)));

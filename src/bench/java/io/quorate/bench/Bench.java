@@ -69,10 +69,6 @@ final class Bench {
                 options.measurementTime().toSeconds(),
                 options.warmUp().toSeconds(),
                 options.sessions()));
-    if (options.systems().contains(SystemUnderTest.QUORATE) && !options.plain()) {
-      BenchCluster.start(SystemUnderTest.QUORATE, 1, options)
-          .close(); // creates the launcher's class cache
-    }
     int failures = 0;
     for (int members : options.memberCounts()) {
       for (int round = 1; round <= options.rounds(); round++) {
@@ -289,7 +285,7 @@ final class Bench {
   }
 
   private void fill(BenchCluster cluster) throws Exception {
-    try (var client = ZooKeeperLoadDriver.connect(cluster.connectString())) {
+    try (var client = ZooKeeperLoadDriver.connect(cluster.client(), cluster.connectString())) {
       var operations = new ArrayList<Op>();
       for (int i = 0; i < options.znodes(); i++) {
         String parent = "/p%06d".formatted(i / ZNODES_PER_PARENT);
@@ -363,7 +359,7 @@ final class Bench {
     return output;
   }
 
-  /** Returns one line on the hardware and one on the software versions. */
+  /** Returns one line each on the hardware, the software versions and the deployment. */
   static List<String> describeEnvironment(BenchOptions options)
       throws IOException, InterruptedException {
     String model =
@@ -388,7 +384,14 @@ final class Bench {
                 System.getProperty("bench.zookeeper.version", "not used"),
                 options.systems().contains(SystemUnderTest.ETCD)
                     ? ", " + output(List.of("etcd", "--version")).lines().findFirst().orElse("etcd")
-                    : ""));
+                    : ""),
+        (options.javaJar()
+                ? "Quorate started with `java -jar`; "
+                : "Quorate started by the package's launcher; ")
+            + (options.plaintext()
+                ? "all systems in plaintext"
+                : "mTLS for the clients and members of all systems; only Quorate checks grants and"
+                      + " writes an audit log"));
   }
 
   private static void printProgress(String line) {

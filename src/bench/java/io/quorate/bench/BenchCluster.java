@@ -2,29 +2,30 @@ package io.quorate.bench;
 
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.bench.SystemUnderTest.Launch;
 import io.quorate.bench.SystemUnderTest.Member;
+import io.quorate.testing.InitDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,11 +40,17 @@ final class BenchCluster implements AutoCloseable {
 
   private static final int MIN_CLIENT_PORT = 20_001;
   private static final long START_TIMEOUT_NANOS = Duration.ofSeconds(180).toNanos();
-  private static final HttpClient CONTROL_CLIENT =
-      HttpClient.newBuilder()
-          .version(HttpClient.Version.HTTP_1_1)
-          .connectTimeout(Duration.ofSeconds(2))
-          .build();
+  private static final String CLIENT = "bench";
+
+  /** A probe costs the starting member a TLS handshake. */
+  private static final Duration PROBE_INTERVAL = Duration.ofMillis(50);
+
+  /** By cluster size. Clusters share them, because {@code quorate init} takes seconds. */
+  private static final Map<Integer, InitDirectory> INIT_DIRECTORIES = new HashMap<>();
+
+  static {
+    Awaitility.setDefaultTimeout(Duration.ofNanos(START_TIMEOUT_NANOS));
+  }
 
   private final SystemUnderTest system;
   private final BenchOptions options;
@@ -51,17 +58,24 @@ final class BenchCluster implements AutoCloseable {
   private final Function<Member, List<String>> commandPrefix;
   private final List<Member> members = new ArrayList<>();
   private final List<ServerProcess> processes = new ArrayList<>();
+  private final List<Launch> launches = new ArrayList<>();
+  private final @Nullable InitDirectory init;
+  private long launchNanos;
   private double readyMs;
+  private double allPortsReadySeconds;
+  private boolean hasEtcdRole;
 
   private BenchCluster(
       SystemUnderTest system,
       BenchOptions options,
       Path directory,
+      @Nullable InitDirectory init,
       Function<Member, List<String>> commandPrefix) {
     this.commandPrefix = commandPrefix;
     this.system = system;
     this.options = options;
     this.directory = directory;
+    this.init = init;
   }
 
   /** Starts all members and waits until each one serves requests. */
@@ -78,7 +92,8 @@ final class BenchCluster implements AutoCloseable {
       Function<Member, List<String>> commandPrefix)
       throws Exception {
     Path directory = Files.createTempDirectory(options.workDir(), system.fileName() + "-");
-    var cluster = new BenchCluster(system, options, directory, commandPrefix);
+    InitDirectory init = options.plaintext() ? null : initDirectory(count, options);
+    var cluster = new BenchCluster(system, options, directory, init, commandPrefix);
     var ports = freePorts(3 * count, MIN_CLIENT_PORT, MIN_PEER_PORT - 1);
     var peerPorts = freePorts(2 * count, MIN_PEER_PORT, MAX_PEER_PORT);
     for (int i = 0; i < count; i++) {
@@ -86,6 +101,7 @@ final class BenchCluster implements AutoCloseable {
           new Member(
               i + 1,
               directory.resolve("member" + (i + 1)),
+              init == null ? null : init.member(i + 1),
               ports.get(3 * i),
               ports.get(3 * i + 1),
               ports.get(3 * i + 2),
@@ -93,12 +109,64 @@ final class BenchCluster implements AutoCloseable {
               peerPorts.get(2 * i + 1)));
     }
     try {
-      cluster.startAll();
+      cluster.bootstrap();
       return cluster;
     } catch (Exception e) {
       cluster.close();
       throw e;
     }
+  }
+
+  private static InitDirectory initDirectory(int count, BenchOptions options) {
+    System.setProperty("quorate.jar", options.jar().toString()); // the build that runs init
+    return INIT_DIRECTORIES.computeIfAbsent(
+        count,
+        size ->
+            InitDirectory.create(
+                options.workDir().resolve("size" + size),
+                Collections.nCopies(size, "127.0.0.1"),
+                CLIENT));
+  }
+
+  private void bootstrap() throws Exception {
+    for (Member member : members) {
+      launches.add(system.launch(member, members, options));
+    }
+    startAll();
+    members.forEach(this::awaitReadinessProbe);
+    allPortsReadySeconds = secondsSinceLaunch();
+    if (init != null && system == SystemUnderTest.QUORATE) {
+      init.grant(
+          operator().uri(httpPorts().getFirst()), CLIENT, "/", "create", "read", "write", "delete");
+    }
+  }
+
+  /** Lets {@link #client} read and write all etcd keys. */
+  void grantEtcdRole() {
+    if (init != null && system == SystemUnderTest.QUORATE && !hasEtcdRole) {
+      init.grantKeys(operator().uri(grpcPorts().getFirst()), CLIENT, "\0", "\0");
+      hasEtcdRole = true;
+    }
+  }
+
+  /** Returns the transport for the load, whose identity has only the granted permissions. */
+  Transport client() {
+    return new Transport(init == null ? null : init.client(CLIENT));
+  }
+
+  Transport operator() {
+    return new Transport(init == null ? null : init.operator());
+  }
+
+  double secondsSinceLaunch() {
+    return (System.nanoTime() - launchNanos) / 1e9;
+  }
+
+  /**
+   * Returns the time of the first start. Unlike {@link #readyMs}, it includes Quorate's HTTP port.
+   */
+  double allPortsReadySeconds() {
+    return allPortsReadySeconds;
   }
 
   SystemUnderTest system() {
@@ -120,19 +188,8 @@ final class BenchCluster implements AutoCloseable {
     return members.stream().map(Member::zooKeeperPort).toList();
   }
 
-  /** Returns the HTTP ports once they are open. A member serves ZooKeeper clients before HTTP. */
-  List<Integer> httpPorts() throws InterruptedException {
-    List<Integer> ports = members.stream().map(Member::httpPort).toList();
-    long deadline = System.nanoTime() + START_TIMEOUT_NANOS;
-    for (int port : ports) {
-      while (!isOpen(port)) {
-        if (System.nanoTime() > deadline) {
-          throw new IllegalStateException("HTTP port " + port + " did not open in time");
-        }
-        Thread.sleep(10);
-      }
-    }
-    return ports;
+  List<Integer> httpPorts() {
+    return members.stream().map(Member::httpPort).toList();
   }
 
   /** Returns the ports of the etcd API. etcd serves gRPC and HTTP on one port. */
@@ -142,27 +199,19 @@ final class BenchCluster implements AutoCloseable {
         .toList();
   }
 
-  private static boolean isOpen(int port) {
-    try (var socket = new Socket("127.0.0.1", port)) {
-      return socket.isConnected();
-    } catch (IOException e) {
-      return false;
-    }
-  }
-
   String connectString() {
     return String.join(",", zooKeeperPorts().stream().map(port -> "127.0.0.1:" + port).toList());
   }
 
   void startAll() throws Exception {
-    long startNanos = System.nanoTime();
+    launchNanos = System.nanoTime();
     for (int i = 0; i < members.size(); i++) {
       start(i);
     }
     for (int i = 0; i < members.size(); i++) {
-      awaitReady(i, startNanos);
+      awaitReady(i, launchNanos);
     }
-    readyMs = (System.nanoTime() - startNanos) / 1e6;
+    readyMs = secondsSinceLaunch() * 1e3;
   }
 
   void stopAll() throws InterruptedException {
@@ -197,14 +246,15 @@ final class BenchCluster implements AutoCloseable {
     for (int i = 0; i < members.size(); i++) {
       awaitReady(i, startNanos);
     }
-    httpPorts(); // let startup finish, so it takes no CPU from the next workload
+    // Let startup finish, so it takes no CPU from the next workload.
+    members.forEach(this::awaitReadinessProbe);
     return elapsedMs;
   }
 
-  private static void retryUntilFirstWrite(int port, CompletableFuture<Long> firstWriteNanos) {
+  private void retryUntilFirstWrite(int port, CompletableFuture<Long> firstWriteNanos) {
     while (!firstWriteNanos.isDone()) {
       try {
-        if (RawSessions.canWrite(port)) {
+        if (RawSessions.canWrite(client(), port)) {
           firstWriteNanos.complete(System.nanoTime());
         }
         Thread.sleep(5);
@@ -225,21 +275,26 @@ final class BenchCluster implements AutoCloseable {
   void restartGracefully(int index) throws Exception {
     processes.get(index).stop();
     restart(index);
+    awaitReadinessProbe(members.get(index));
+  }
+
+  /** Quorate serves ZooKeeper clients before HTTP. */
+  private void awaitReadinessProbe(Member member) {
     if (system == SystemUnderTest.QUORATE) {
-      String url = "http://127.0.0.1:" + httpPorts().get(index) + "/actuator/health/readiness";
-      var request = HttpRequest.newBuilder(URI.create(url)).build();
       await("readiness")
-          .atMost(Duration.ofNanos(START_TIMEOUT_NANOS))
+          .pollDelay(Duration.ZERO)
           .ignoreExceptionsInstanceOf(IOException.class)
           .until(
-              () -> CONTROL_CLIENT.send(request, HttpResponse.BodyHandlers.discarding()),
+              () ->
+                  operator()
+                      .send(member.httpPort(), "GET", "/actuator/health/readiness", new byte[0]),
               response -> response.statusCode() == 200);
     }
   }
 
   private void start(int index) throws IOException {
     Member member = members.get(index);
-    var launch = system.launch(member, List.copyOf(members), options);
+    var launch = launches.get(index);
     var command = new ArrayList<>(commandPrefix.apply(member));
     command.addAll(launch.command());
     var process =
@@ -266,15 +321,18 @@ final class BenchCluster implements AutoCloseable {
                         System.lineSeparator(),
                         output.subList(Math.max(0, output.size() - 20), output.size()))));
       }
-      Thread.sleep(10);
+      Thread.sleep(PROBE_INTERVAL);
     }
   }
 
   private boolean isServing(Member member) throws InterruptedException {
     try {
       return system.supportsZooKeeperProtocol()
-          ? RawSessions.canRead(member.zooKeeperPort())
-          : http(member.httpPort(), "/health", null).contains("true");
+          ? RawSessions.canRead(operator(), member.zooKeeperPort())
+          : operator()
+              .send(member.httpPort(), "GET", "/health", new byte[0])
+              .body()
+              .contains("true");
     } catch (IOException e) {
       return false;
     }
@@ -300,7 +358,7 @@ final class BenchCluster implements AutoCloseable {
       if (system.supportsZooKeeperProtocol()) {
         return fourLetterWord(member.zooKeeperPort(), "srvr").contains("Mode: leader");
       }
-      String status = http(member.httpPort(), "/v3/maintenance/status", "{}");
+      String status = etcdStatus(member.httpPort());
       return field(status, "member_id").equals(field(status, "leader"));
     } catch (IOException e) {
       return false;
@@ -316,23 +374,20 @@ final class BenchCluster implements AutoCloseable {
     return json.substring(from, json.indexOf('"', from));
   }
 
-  /** Sends a GET, or a POST if there is a body, and returns the response body. */
-  static String http(int port, String target, @Nullable String body)
-      throws IOException, InterruptedException {
-    var request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + target))
-            .timeout(Duration.ofSeconds(5))
-            .header("Content-Type", "application/json");
-    if (body != null) {
-      request.POST(HttpRequest.BodyPublishers.ofString(body));
-    }
-    return CONTROL_CLIENT.send(request.build(), HttpResponse.BodyHandlers.ofString()).body();
+  /** Returns the first member's etcd revision, which each put increments. */
+  long etcdRevision() throws IOException, InterruptedException {
+    return Long.parseLong(field(etcdStatus(grpcPorts().getFirst()), "revision"));
   }
 
-  private static String fourLetterWord(int port, String word) throws IOException {
-    try (var socket = new Socket()) {
-      socket.connect(new InetSocketAddress("127.0.0.1", port), 1_000);
-      socket.setSoTimeout(2_000);
+  private String etcdStatus(int port) throws IOException, InterruptedException {
+    byte[] body = "{}".getBytes(StandardCharsets.US_ASCII);
+    return operator()
+        .send(port, "POST", "/v3/maintenance/status", body, Duration.ofMinutes(1))
+        .body();
+  }
+
+  private String fourLetterWord(int port, String word) throws IOException {
+    try (var socket = operator().socket(port, 2_000)) {
       socket.getOutputStream().write(word.getBytes(StandardCharsets.US_ASCII));
       return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }

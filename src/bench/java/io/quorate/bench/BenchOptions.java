@@ -1,13 +1,17 @@
 package io.quorate.bench;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.zip.ZipFile;
 
 /**
  * The command-line options of {@code tools/bench}. See {@link #HELP}.
@@ -15,7 +19,8 @@ import java.util.Map;
  * @param home the project's root directory
  * @param workDir the parent of the servers' directories
  * @param outDir the directory for the report
- * @param jar the build of Quorate that {@code java -jar} starts if {@code plain} is set
+ * @param javaJar whether {@code java -jar} starts Quorate, instead of the package's launcher
+ * @param jar the build of Quorate
  * @param concurrencyLevels the numbers of in-flight operations, connections or watchers; empty to
  *     use each workload's defaults
  */
@@ -41,17 +46,22 @@ record BenchOptions(
     int idleSessions,
     int growSmall,
     int growLarge,
-    boolean plain,
+    boolean plaintext,
+    boolean javaJar,
     Path jar,
     String heap,
     String quorateJavaOptions,
     String zooKeeperJavaOptions,
     List<String> quorateArguments) {
 
+  /** The options without a value that also apply to the profiles. */
+  static final Set<String> DEPLOYMENT_FLAGS = Set.of("--plaintext", "--java-jar", "--plain");
+
   static final String HELP =
       """
       Compares the throughput, latency and resource usage of Quorate, ZooKeeper and etcd.
-      The systems run the same workloads on this machine, one after another.
+      The systems run the same workloads on this machine, one after another, with mTLS for clients and between members.
+      Quorate runs as deployed: configured by quorate init, and started by the Debian package's launcher.
 
         tools/bench             all workloads
         tools/bench --quick     shorter runs of the main workloads, about 6 minutes
@@ -74,8 +84,9 @@ record BenchOptions(
         --idle-sessions N       sessions for the idle workload [10000]
         --grow-small N          100-byte znodes to create; the default needs --heap 6g [10000000]
         --grow-large N          500 KB values to write [enough to fill 2/3 of the heap]
-        --plain                 start Quorate with java -jar instead of tools/quorate
-        --jar FILE              start this build of Quorate with java -jar
+        --plaintext             no TLS in any system; Quorate is open to all clients and writes no audit log
+        --java-jar, --plain     start Quorate with java -jar
+        --jar FILE              the build of Quorate [target/quorate.jar]
         --classes               build with tools/test instead of Maven, and start those classes with java -jar
         --heap SIZE             -Xmx for ZooKeeper and Quorate [1g]
         --quorate-java OPTIONS  extra JVM options for Quorate
@@ -94,13 +105,13 @@ record BenchOptions(
   static BenchOptions parse(String[] arguments) {
     Map<String, String> rawOptions = new LinkedHashMap<>();
     boolean quick = false;
-    boolean plain = false;
+    var flags = new HashSet<String>();
     for (int i = 0; i < arguments.length; i++) {
       String name = arguments[i];
       if (name.equals("--quick")) {
         quick = true;
-      } else if (name.equals("--plain")) {
-        plain = true;
+      } else if (DEPLOYMENT_FLAGS.contains(name)) {
+        flags.add(name);
       } else if (name.startsWith("--") && i + 1 < arguments.length) {
         rawOptions.put(name.substring(2), arguments[++i]);
       } else {
@@ -136,7 +147,10 @@ record BenchOptions(
             reader.getInt("idle-sessions", 10_000),
             reader.getInt("grow-small", 10_000_000),
             reader.getInt("grow-large", GrowthWorkload.largeValueCount(heap)),
-            plain || !jar.isEmpty(),
+            flags.contains("--plaintext"),
+            flags.contains("--java-jar")
+                || flags.contains("--plain")
+                || (!jar.isEmpty() && !isPackaged(jar)),
             jar.isEmpty() ? home.resolve("target/quorate.jar") : Path.of(jar).toAbsolutePath(),
             heap,
             reader.getString("quorate-java", ""),
@@ -148,6 +162,15 @@ record BenchOptions(
     }
     options.workloads().forEach(Workload::fromLabel);
     return options;
+  }
+
+  /** The jar of {@code tools/test} only refers to its classes, so the launcher cannot start it. */
+  private static boolean isPackaged(String jar) {
+    try (var zip = new ZipFile(jar)) {
+      return zip.getEntry("BOOT-INF/") != null;
+    } catch (IOException e) {
+      throw new IllegalArgumentException("cannot read " + jar + ": " + e, e);
+    }
   }
 
   boolean isSelected(Workload workload) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -28,6 +29,19 @@ class BenchStatisticsTest {
     var summary = LatencyRecorder.summarize(List.of(recorder), window);
     assertThat(summary.throughput()).isEqualTo(2);
     assertThat(summary.failures()).isEqualTo(1);
+  }
+
+  @Test
+  void ratesCountEachCompletionInItsOwnInterval() {
+    var window = new MeasurementWindow(0, 6_000 * MS);
+    var recorder = new LatencyRecorder(window);
+
+    for (long endMs : List.of(1_999L, 4_000L, 5_999L)) {
+      recorder.recordSuccess(0, endMs * MS);
+    }
+
+    assertThat(LatencyRecorder.summarize(List.of(recorder), window).rates(Duration.ofSeconds(2)))
+        .containsExactly(0.5, 0.0, 1.0);
   }
 
   @Test

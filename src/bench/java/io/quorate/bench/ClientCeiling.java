@@ -52,7 +52,7 @@ public final class ClientCeiling {
             .sync()
             .channel();
     int port = ((InetSocketAddress) server.localAddress()).getPort();
-    try (var load = new ZooKeeperLoadDriver(List.of(port), SESSIONS)) {
+    try (var load = new ZooKeeperLoadDriver(Transport.PLAINTEXT, List.of(port), SESSIONS)) {
       measureThroughput(load, 256, dataBytes, 2 * seconds);
       for (int inFlight : new int[] {1, 64, 256}) {
         System.out.printf(

@@ -77,7 +77,7 @@ final class GrowthWorkload {
     var sessions = new ArrayList<ZooKeeper>();
     for (int i = 0; i < SESSIONS; i++) {
       int port = cluster.zooKeeperPorts().get(i % cluster.size());
-      sessions.add(ZooKeeperLoadDriver.connect("127.0.0.1:" + port));
+      sessions.add(ZooKeeperLoadDriver.connect(cluster.client(), "127.0.0.1:" + port));
     }
     for (int parent = 0; parent < parents; parent++) {
       ZooKeeperLoadDriver.createIfAbsent(sessions.getFirst(), "/p" + parent);
@@ -116,7 +116,7 @@ final class GrowthWorkload {
     }
     // The writers' sessions may have expired while the members loaded 10 million znodes.
     var address = "127.0.0.1:" + cluster.zooKeeperPorts().getFirst();
-    try (ZooKeeper session = ZooKeeperLoadDriver.connect(address)) {
+    try (ZooKeeper session = ZooKeeperLoadDriver.connect(cluster.client(), address)) {
       values.put(Metric.LOST_WRITES, countLostWrites(session));
     }
     return values;
@@ -167,16 +167,14 @@ final class GrowthWorkload {
     permits.acquireUninterruptibly(MAX_IN_FLIGHT);
   }
 
-  /** Writes over a plain socket, because the JDK's HTTP client would take CPU from the members. */
+  /** Writes over a socket, because the JDK's HTTP client would take CPU from the members. */
   private void put(int port) {
     byte[] value = new byte[LARGE_BYTES];
     ThreadLocalRandom.current().nextBytes(value);
     int i = nextIndex.getAndIncrement();
     while (shouldWrite(i)) {
       long sentNanos = System.nanoTime();
-      try (var socket = new Socket("127.0.0.1", port)) {
-        socket.setTcpNoDelay(true);
-        socket.setSoTimeout(RESPONSE_TIMEOUT_MS);
+      try (var socket = cluster.client().socket(port, RESPONSE_TIMEOUT_MS)) {
         while (shouldWrite(i)) {
           sentNanos = System.nanoTime();
           int status = put(socket, "p" + i / ZNODES_PER_PARENT + "/value-" + i, value);

@@ -1,14 +1,11 @@
 package io.quorate.bench;
 
-import java.io.EOFException;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
-import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -21,9 +18,11 @@ import org.jspecify.annotations.Nullable;
 final class HttpLoadGenerator implements LoadGenerator {
   private static final long GRACE_NANOS = 10_000_000_000L;
 
+  private final Transport transport;
   private final List<Integer> ports;
   private final int connections;
   private final List<ByteBuffer> requests;
+  private final List<Connection> opened = new ArrayList<>();
   private @Nullable Thread thread;
   private @Nullable MeasurementWindow window;
   private @Nullable LatencyRecorder recorder;
@@ -32,7 +31,9 @@ final class HttpLoadGenerator implements LoadGenerator {
   /**
    * Assigns connections to the ports round-robin. Each request is picked at random from the list.
    */
-  HttpLoadGenerator(List<Integer> ports, int connections, List<ByteBuffer> requests) {
+  HttpLoadGenerator(
+      Transport transport, List<Integer> ports, int connections, List<ByteBuffer> requests) {
+    this.transport = transport;
     this.ports = ports;
     this.connections = connections;
     this.requests = requests;
@@ -44,6 +45,13 @@ final class HttpLoadGenerator implements LoadGenerator {
             .formatted(method, target, contentType, body.length)
             .getBytes(StandardCharsets.US_ASCII);
     return ByteBuffer.allocateDirect(head.length + body.length).put(head).put(body).flip();
+  }
+
+  @Override
+  public void connect() throws IOException {
+    while (opened.size() < connections) {
+      open(ports.get(opened.size() % ports.size()));
+    }
   }
 
   @Override
@@ -78,11 +86,12 @@ final class HttpLoadGenerator implements LoadGenerator {
 
   private void run(MeasurementWindow window, LatencyRecorder recorder) throws IOException {
     var random = new SplittableRandom(connections);
-    int openConnections = 0;
+    int openConnections = connections;
     try (var selector = Selector.open()) {
       try {
-        for (; openConnections < connections; openConnections++) {
-          connect(selector, ports.get(openConnections % ports.size())).send(requests, random);
+        connect();
+        for (Connection connection : opened) {
+          connection.register(selector).send(requests, random);
         }
         while (openConnections > 0 && System.nanoTime() - window.endNanos() < GRACE_NANOS) {
           selector.select(100);
@@ -98,7 +107,7 @@ final class HttpLoadGenerator implements LoadGenerator {
               if (window.isOver(System.nanoTime())) {
                 openConnections--;
               } else {
-                connect(selector, connection.port).send(requests, random);
+                open(connection.port).register(selector).send(requests, random);
               }
               continue;
             }
@@ -126,47 +135,43 @@ final class HttpLoadGenerator implements LoadGenerator {
               openConnections + " connections had no response 10 s after the measurement ended");
         }
       } finally {
-        for (SelectionKey key : selector.keys()) {
-          key.channel().close();
-        }
+        opened.forEach(connection -> connection.channel.close());
       }
     }
   }
 
-  private static Connection connect(Selector selector, int port) throws IOException {
-    var channel = SocketChannel.open(new InetSocketAddress("127.0.0.1", port));
-    channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-    channel.configureBlocking(false);
-    var connection = new Connection(channel, port);
-    channel.register(selector, SelectionKey.OP_READ, connection);
+  private Connection open(int port) throws IOException {
+    var connection = new Connection(transport.channel(port), port);
+    opened.add(connection);
     return connection;
   }
 
   private static final class Connection {
-    private final SocketChannel channel;
+    private final ClientChannel channel;
     private final int port;
     private final ByteBuffer response = ByteBuffer.allocate(16 * 1024);
     private long sentNanos;
 
-    Connection(SocketChannel channel, int port) {
+    Connection(ClientChannel channel, int port) {
       this.channel = channel;
       this.port = port;
+    }
+
+    Connection register(Selector selector) throws IOException {
+      channel.register(selector, this);
+      return this;
     }
 
     void send(List<ByteBuffer> requests, SplittableRandom random) throws IOException {
       ByteBuffer request = requests.get(random.nextInt(requests.size())).duplicate();
       response.clear();
       sentNanos = System.nanoTime();
-      while (request.hasRemaining()) { // a request fits in the socket's send buffer
-        channel.write(request);
-      }
+      channel.write(request);
     }
 
     /** Returns the status code of a complete response, or 0 if more bytes are needed. */
     int receive() throws IOException {
-      if (channel.read(response) < 0) {
-        throw new EOFException("the server closed the connection");
-      }
+      channel.read(response);
       return HttpResponseParser.status(response.array(), response.position());
     }
   }

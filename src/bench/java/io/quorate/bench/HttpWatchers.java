@@ -1,11 +1,9 @@
 package io.quorate.bench;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
-import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -37,7 +35,12 @@ public final class HttpWatchers implements AutoCloseable {
    * @param eventMarker text that occurs once per event
    */
   public HttpWatchers(
-      List<Integer> ports, int count, String request, String openedMarker, String eventMarker)
+      Transport transport,
+      List<Integer> ports,
+      int count,
+      String request,
+      String openedMarker,
+      String eventMarker)
       throws IOException, InterruptedException {
     this.count = count;
     this.request = request.getBytes(StandardCharsets.UTF_8);
@@ -53,11 +56,9 @@ public final class HttpWatchers implements AutoCloseable {
           throw new IllegalStateException("a watch stream was closed by its server");
         }
       }
-      var channel =
-          SocketChannel.open(new InetSocketAddress("127.0.0.1", ports.get(i % ports.size())));
+      var channel = transport.channel(ports.get(i % ports.size()));
       channel.write(ByteBuffer.wrap(this.request));
-      channel.configureBlocking(false);
-      channel.register(selector, SelectionKey.OP_READ, new MarkerScanner());
+      channel.register(selector, new MarkerScanner(channel));
       selector.wakeup();
     }
     if (!watchesRegistered.await(120, TimeUnit.SECONDS)) {
@@ -90,11 +91,8 @@ public final class HttpWatchers implements AutoCloseable {
       while (!stopping) {
         selector.select(20);
         for (SelectionKey key : selector.selectedKeys()) {
-          in.clear();
-          if (((SocketChannel) key.channel()).read(in) < 0) {
-            throw new IOException("closed by the server");
-          }
           var scanner = (MarkerScanner) key.attachment();
+          scanner.channel.read(in.clear());
           for (int i = 0; i < in.position(); i++) {
             scanner.onByte(in.get(i));
           }
@@ -112,15 +110,20 @@ public final class HttpWatchers implements AutoCloseable {
     selector.wakeup();
     thread.join();
     for (SelectionKey key : selector.keys()) {
-      key.channel().close();
+      ((MarkerScanner) key.attachment()).channel.close();
     }
     selector.close();
   }
 
   /** Scans one response for the markers, including those split across reads. */
   private final class MarkerScanner {
+    private final ClientChannel channel;
     private boolean isOpen;
     private int matched;
+
+    MarkerScanner(ClientChannel channel) {
+      this.channel = channel;
+    }
 
     void onByte(byte next) {
       byte[] marker = isOpen ? eventMarker : openedMarker;

@@ -1,6 +1,9 @@
 package io.quorate.bench;
 
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -55,7 +58,8 @@ final class LatencyRecorder {
         latencyMicros.getValueAtPercentile(99.9) / 1e3,
         worstSecond(slices),
         longestEmptyRun(slices) * SLICE_MS,
-        failures);
+        failures,
+        Arrays.stream(slices).boxed().toList());
   }
 
   /**
@@ -101,5 +105,18 @@ final class LatencyRecorder {
       double p999Ms,
       long worstSecond,
       long pauseMs,
-      long failures) {}
+      long failures,
+      List<Integer> slices) {
+
+    /** Returns the throughput in each successive full interval of this length. */
+    List<Double> rates(Duration length) {
+      int count = Math.toIntExact(length.toMillis() / SLICE_MS);
+      var rates = new ArrayList<Double>();
+      for (int from = 0; from + count <= slices.size(); from += count) {
+        long sum = slices.subList(from, from + count).stream().mapToLong(Integer::longValue).sum();
+        rates.add(sum * 1e3 / length.toMillis());
+      }
+      return rates;
+    }
+  }
 }

@@ -71,14 +71,14 @@ final class LeaderKillWorkload {
   private Runnable writer(int index, List<ZooKeeper> clients) throws Exception {
     Write write;
     if (cluster.system().supportsZooKeeperProtocol()) {
-      var client = ZooKeeperLoadDriver.connect(cluster.connectString());
+      var client = ZooKeeperLoadDriver.connect(cluster.client(), cluster.connectString());
       clients.add(client);
       ZooKeeperLoadDriver.createIfAbsent(client, ZooKeeperLoadDriver.ROOT);
       write = () -> client.setData(ZooKeeperLoadDriver.ROOT, new byte[100], -1);
     } else {
       int port = cluster.httpPorts().get(index);
       byte[] data = "x".repeat(100).getBytes(StandardCharsets.US_ASCII);
-      write = () -> RestRequests.put(cluster.system(), port, "bench/leader", data);
+      write = () -> RestRequests.put(cluster, port, "bench/leader", data);
     }
     return () -> {
       while (!stopping) {

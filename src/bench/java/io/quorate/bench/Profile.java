@@ -31,8 +31,8 @@ enum Profile {
   REGIONS(0, 30, 0, SET.at(8), SET.at(64), PUT.at(64)),
   /** Each round restarts the next member under load, and measures it as soon as it is ready. */
   RESTART(0, 0, 0, REST_PUT.at(64)),
-  /** Each round starts new clusters, with {@code java -jar}. */
-  COLD(0, 0, 0, SET.at(1), SET.at(64), PUT.at(64), REST_PUT.at(64));
+  /** Each round starts a new cluster per row, and measures successive windows. */
+  COLD(0, 0, 0, SET.at(64), PUT.at(64), REST_PUT.at(64));
 
   /** What a row measures. */
   enum Operation {

@@ -28,7 +28,6 @@ import org.slf4j.LoggerFactory;
  * in reverse order in every other round. The run fails if a delay is not in effect.
  */
 final class ProfileBench {
-  private static final int COLD_PUTS = 20_000;
 
   private final ProfileOptions options;
   private final ProfileReport report;
@@ -189,7 +188,7 @@ final class ProfileBench {
     String label = cluster.candidate().label();
     if (profile == Profile.RESTART) {
       Sample first = cluster.restartNextMember(row.inFlight(), options.coldMeasurementTime());
-      add(profile, row, label, first, "on the restarted member");
+      add(profile, row, cluster, first, "on the restarted member");
       return;
     }
     List<SlowDisk.Counters> before = cluster.disk().counters();
@@ -216,45 +215,39 @@ final class ProfileBench {
             || sample.throughput() == 0
             || sample.p50Ms() >= minimumMs,
         "a write to %s takes only %s ms".formatted(label, formatMs(sample.p50Ms())));
-    add(profile, row, label, sample, details);
+    add(profile, row, cluster, sample, details);
   }
 
   /** Each operation gets a new cluster, because it would warm up the other's write path. */
   private void runCold() throws Exception {
     report.note(
-        "cold: medians of %d rounds that begin when all ports are open; %d s per `setData` or REST row, in order; %d puts"
-            .formatted(options.coldRounds(), options.coldMeasurementTime().toSeconds(), COLD_PUTS));
+        "cold: medians of %d rounds; windows of %d s, of which the first includes opening the REST and gRPC connections"
+            .formatted(options.coldRounds(), options.coldMeasurementTime().toSeconds()));
     for (int round = 1; round <= options.coldRounds(); round++) {
-      for (Operation operation : options.operations()) {
-        List<Row> rows =
-            options.rows(Profile.COLD).stream()
-                .filter(row -> row.operation() == operation)
-                .toList();
+      for (Row row : options.rows(Profile.COLD)) {
         for (Candidate candidate : inOrderOf(round, options.candidates())) {
-          if (!rows.isEmpty() && operation.isSupportedBy(candidate.system())) {
-            measureCold(candidate, rows);
+          if (row.operation().isSupportedBy(candidate.system())) {
+            measureCold(candidate, row);
           }
         }
       }
     }
   }
 
-  private void measureCold(Candidate candidate, List<Row> rows) throws Exception {
-    long launchNanos = System.nanoTime();
+  private void measureCold(Candidate candidate, Row row) throws Exception {
     try (var cluster = new ProfileCluster(candidate, true)) {
-      for (Row row : rows) {
-        long ageSeconds = Duration.ofNanos(System.nanoTime() - launchNanos).toSeconds();
-        Sample sample =
-            row.operation() == Operation.PUT
-                ? cluster.puts(row.inFlight(), COLD_PUTS)
-                : cluster.measure(row, options.coldMeasurementTime());
-        add(Profile.COLD, row, candidate.label(), sample, "from " + ageSeconds + " s after launch");
-      }
+      var start = cluster.measureCold(row, options.coldWindows(), options.coldMeasurementTime());
+      report.addCold(row, candidate.label(), start);
+      String name = "cold, %s, %s".formatted(row.operation().label(), candidate.label());
+      printProgress("%-56s %s".formatted(name, ProfileReport.coldCells(List.of(start))));
+      noteFailures(name, start.failures(), start.rates().getLast());
     }
   }
 
-  private void add(Profile profile, Row row, String label, Sample sample, String details) {
-    report.add(profile, row, label, sample);
+  private void add(Profile profile, Row row, ProfileCluster cluster, Sample sample, String details)
+      throws IOException {
+    String label = cluster.candidate().label();
+    report.add(profile, row, label, sample, cluster.rssMb());
     String name =
         "%s, %s, %d in flight, %s"
             .formatted(profile.label(), row.operation().label(), row.inFlight(), label);
@@ -264,11 +257,14 @@ final class ProfileBench {
                 name,
                 ProfileReport.cells(List.of(sample)).replace(" |", "/s |").replace('\u202f', ','),
                 details));
-    if (sample.failures() > 0 || sample.throughput() == 0) {
+    noteFailures(name, sample.failures(), sample.throughput());
+  }
+
+  private void noteFailures(String name, long failures, double throughput) {
+    if (failures > 0 || throughput == 0) {
       hasFailedRequests = true;
       report.note(
-          "%s: **%d requests failed**, %.0f/s succeeded"
-              .formatted(name, sample.failures(), sample.throughput()));
+          "%s: **%d requests failed**, %.0f/s succeeded".formatted(name, failures, throughput));
     }
   }
 

@@ -3,6 +3,7 @@ package io.quorate.bench;
 import io.quorate.bench.Profile.Operation;
 import io.quorate.bench.Profile.Row;
 import io.quorate.bench.ProfileOptions.Candidate;
+import io.quorate.bench.ProfileReport.ColdStart;
 import io.quorate.bench.ProfileReport.Sample;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -51,7 +52,7 @@ final class ProfileCluster implements AutoCloseable {
   /** Starts the members and waits until all ports are open. A cold cluster has no slow disk. */
   ProfileCluster(Candidate candidate, boolean cold) throws Exception {
     this.candidate = candidate;
-    this.options = candidate.options(cold);
+    this.options = candidate.options();
     var disk = new SlowDisk(options.home());
     this.disk = disk;
     this.cluster =
@@ -60,9 +61,7 @@ final class ProfileCluster implements AutoCloseable {
             MEMBERS,
             options,
             member -> cold ? List.of() : disk.commandPrefix(candidate.system(), member));
-    if (candidate.system().supportsHttp()) {
-      cluster.httpPorts();
-    }
+
     if (!candidate.setup().isEmpty()) {
       runSetup();
     }
@@ -71,12 +70,13 @@ final class ProfileCluster implements AutoCloseable {
   private void runSetup() throws Exception {
     sessions(); // creates the znodes
     var shell = new ProcessBuilder("sh", "-c", candidate.setup()).inheritIO();
+    shell.environment().putAll(cluster.operator().environment());
     shell
         .environment()
         .put(
             "QUORATE_SERVER",
             cluster.httpPorts().stream()
-                .map(port -> "http://127.0.0.1:" + port)
+                .map(port -> cluster.operator().uri(port).toString())
                 .collect(Collectors.joining(",")));
     int status = shell.start().waitFor();
     if (status != 0) {
@@ -99,6 +99,11 @@ final class ProfileCluster implements AutoCloseable {
   /** Returns the CPU time that all members have used. */
   double cpuSeconds() throws IOException {
     return cluster.usages().stream().mapToDouble(ServerProcess.Usage::cpuSeconds).sum();
+  }
+
+  /** Returns the largest RSS of a member. */
+  double rssMb() throws IOException {
+    return cluster.usages().stream().mapToDouble(ServerProcess.Usage::rssMb).max().orElseThrow();
   }
 
   void enter(Profile profile) throws IOException {
@@ -155,6 +160,33 @@ final class ProfileCluster implements AutoCloseable {
     };
   }
 
+  /** Measures the first load on a new cluster. */
+  ColdStart measureCold(Row row, int windows, Duration length) throws Exception {
+    double readySeconds = cluster.allPortsReadySeconds();
+    if (row.operation() == Operation.PUT) {
+      cluster.grantEtcdRole();
+      double loadSeconds = cluster.secondsSinceLaunch();
+      var rates = EtcdPutLoad.rates(cluster, row.inFlight(), windows, length, options.workDir());
+      return new ColdStart(readySeconds, loadSeconds, rates, Double.NaN, rssMb(), 0);
+    }
+    LoadGenerator load =
+        row.operation() == Operation.SET
+            ? sets(row.inFlight())
+            : onFollower(row.inFlight(), rest().puts());
+    double loadSeconds = cluster.secondsSinceLaunch();
+    var window = MeasurementWindow.after(Duration.ZERO, length.multipliedBy(windows));
+    load.start(window);
+    MeasurementWindow.sleepUntil(window.endNanos());
+    var summary = load.finish();
+    return new ColdStart(
+        readySeconds,
+        loadSeconds,
+        summary.rates(length),
+        summary.p99Ms(),
+        rssMb(),
+        summary.failures());
+  }
+
   /**
    * Restarts the next member while clients write through the others. Then measures the first writes
    * through the restarted member. The failures include those during the restart.
@@ -173,19 +205,24 @@ final class ProfileCluster implements AutoCloseable {
                 return null;
               });
       while (!restart.isDone()) {
-        var load = new HttpLoadGenerator(otherPorts, CLIENTS_DURING_RESTART, puts);
+        var load =
+            new HttpLoadGenerator(cluster.client(), otherPorts, CLIENTS_DURING_RESTART, puts);
         failures += run(Duration.ZERO, Duration.ofMillis(200), load).failures();
       }
       restart.get();
     }
-    Sample first = run(Duration.ZERO, time, new HttpLoadGenerator(List.of(port), inFlight, puts));
+    Sample first =
+        run(
+            Duration.ZERO,
+            time,
+            new HttpLoadGenerator(cluster.client(), List.of(port), inFlight, puts));
     return new Sample(
         first.throughput(), first.p50Ms(), first.p99Ms(), first.failures() + failures);
   }
 
   private LoadGenerator onFollower(int connections, List<ByteBuffer> requests) throws Exception {
     int port = cluster.httpPorts().get((cluster.leader() + 1) % MEMBERS);
-    return new HttpLoadGenerator(List.of(port), connections, requests);
+    return new HttpLoadGenerator(cluster.client(), List.of(port), connections, requests);
   }
 
   private RestRequests rest() throws IOException, InterruptedException {
@@ -208,9 +245,9 @@ final class ProfileCluster implements AutoCloseable {
     return sample;
   }
 
-  Sample puts(int clients, long total) throws IOException, InterruptedException {
-    return EtcdPutLoad.run(
-        cluster.grpcPorts(), clients, Math.max(MIN_PUTS, total), options.workDir());
+  private Sample puts(int clients, long total) throws IOException, InterruptedException {
+    cluster.grantEtcdRole();
+    return EtcdPutLoad.run(cluster, clients, Math.max(MIN_PUTS, total), options.workDir());
   }
 
   private LoadGenerator sets(int inFlight) throws Exception {
@@ -231,12 +268,13 @@ final class ProfileCluster implements AutoCloseable {
     int leader = cluster.leader();
     List<Integer> followers =
         IntStream.range(0, MEMBERS).filter(i -> i != leader).mapToObj(ports::get).toList();
-    return new HttpLoadGenerator(followers, connections, requests);
+    return new HttpLoadGenerator(cluster.client(), followers, connections, requests);
   }
 
   private ZooKeeperLoadDriver sessions() throws Exception {
     if (sessions == null) {
-      sessions = new ZooKeeperLoadDriver(cluster.zooKeeperPorts(), options.sessions());
+      sessions =
+          new ZooKeeperLoadDriver(cluster.client(), cluster.zooKeeperPorts(), options.sessions());
     }
     return sessions;
   }
@@ -244,7 +282,8 @@ final class ProfileCluster implements AutoCloseable {
   /** Runs the generators together. Returns the first one's statistics, with the failures of all. */
   private static Sample run(
       Duration leadIn, Duration time, LoadGenerator measured, LoadGenerator... background)
-      throws InterruptedException {
+      throws IOException, InterruptedException {
+    measured.connect();
     var window = MeasurementWindow.after(leadIn, time);
     measured.start(window);
     for (LoadGenerator generator : background) {

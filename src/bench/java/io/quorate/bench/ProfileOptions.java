@@ -27,6 +27,7 @@ record ProfileOptions(
     List<Integer> inFlight,
     int rounds,
     int coldRounds,
+    int coldWindows,
     Duration measurementTime,
     Duration coldMeasurementTime,
     Duration warmUp,
@@ -42,7 +43,7 @@ record ProfileOptions(
         cloud     1 ms round trip between members, 3 ms more per fsync
         regions   30 ms round trip between members
         restart   a rolling restart under REST writes: each round measures the next member as soon as it is ready
-        cold      new clusters, started with java -jar; the first setData and REST requests, and the first 20,000 puts
+        cold      a new cluster per operation: the time until it is ready, and the throughput in successive windows
 
       Options, with defaults in brackets:
         --profiles LIST         the profiles to run, or all
@@ -50,20 +51,21 @@ record ProfileOptions(
         --only LIST             operations: set (setData), read (linearizable, HTTP), put (etcd's load generator; needs
                                 etcd's benchmark binary), rest-put and rest-get (REST, beside etcd's JSON gateway)
                                 [set,read; all if etcd is among the systems]
-        --outstanding LIST      requests in flight, except for read [per profile]
+        --outstanding LIST      requests in flight, except for read; cold takes the last number [per profile]
         --rounds N              [3]
         --seconds N             measurement time per row and round [3]
         --cold-rounds N         [2]
-        --cold-seconds N        measurement time per row of restart and cold [10]
+        --cold-seconds N        measurement time per row of restart, and per window of cold [10]
+        --cold-windows N        [3]
         --first-warm-up N       JIT warm-up seconds for set and rest-put; put gets 1/2 of that, and each read 1/4 [60]
         --quorate ARGUMENTS     extra arguments for Quorate, but not for the baseline
         --quorate-java OPTIONS  extra JVM options for Quorate, but not for the baseline
-        --setup COMMAND         shell command to run before Quorate's load, with QUORATE_SERVER set; not for the baseline
+        --setup COMMAND         shell command to run before Quorate's load, with the operator's CLI variables; not for the baseline
         --baseline PATH         adds a second Quorate: a jar, or a checkout that has built one [as a system: this build]
         --baseline-quorate ARGUMENTS, --baseline-java OPTIONS
                                 extra arguments and JVM options for the baseline
         --out DIR               directory for profiles.md [target/bench]
-      --classes, --jar, --plain, --heap, --sessions, --zookeeper-java and --zookeeper-version apply as above.
+      --classes, --jar, --java-jar, --plaintext, --heap, --sessions, --zookeeper-java and --zookeeper-version apply as above.
       """;
 
   private static final Set<String> SHARED =
@@ -76,12 +78,8 @@ record ProfileOptions(
    * @param setup a shell command to run before the load, or empty
    */
   record Candidate(String label, SystemUnderTest system, List<String> arguments, String setup) {
-    BenchOptions options(boolean cold) {
-      var all = new ArrayList<>(arguments);
-      if (cold) {
-        all.add("--plain");
-      }
-      return BenchOptions.parse(all.toArray(String[]::new));
+    BenchOptions options() {
+      return BenchOptions.parse(arguments.toArray(String[]::new));
     }
   }
 
@@ -90,7 +88,7 @@ record ProfileOptions(
     var shared = new ArrayList<String>();
     for (int i = 0; i < arguments.length; i++) {
       String name = arguments[i];
-      if (name.equals("--plain")) {
+      if (BenchOptions.DEPLOYMENT_FLAGS.contains(name)) {
         shared.add(name);
       } else if (!name.startsWith("--") || i + 1 == arguments.length) {
         throw new IllegalArgumentException(name + " is not an option or is missing its value");
@@ -121,6 +119,7 @@ record ProfileOptions(
             reader.getIntList("outstanding", List.of()),
             positive(reader, "rounds", 3),
             positive(reader, "cold-rounds", 2),
+            positive(reader, "cold-windows", 3),
             Duration.ofSeconds(positive(reader, "seconds", 3)),
             Duration.ofSeconds(positive(reader, "cold-seconds", 10)),
             Duration.ofSeconds(positive(reader, "first-warm-up", 60)),
@@ -146,15 +145,17 @@ record ProfileOptions(
     }
     String baselinePath = reader.getString("baseline", "");
     boolean hasBaseline = names.remove("baseline") || !baselinePath.isEmpty();
-    // Another build has no launcher with an AOT cache, so both start with java -jar.
-    List<String> launch = baselinePath.isEmpty() ? shared : with(shared, "--plain");
+    // The launcher and its training run may not suit another build, so both start with java -jar.
+    if (!baselinePath.isEmpty()) {
+      shared.add("--java-jar");
+    }
     var candidates = new ArrayList<Candidate>();
     candidates.add(
         new Candidate(
             "Quorate",
             SystemUnderTest.QUORATE,
             with(
-                launch,
+                shared,
                 "--quorate",
                 reader.getString("quorate", ""),
                 "--quorate-java",
@@ -169,7 +170,7 @@ record ProfileOptions(
               "baseline",
               SystemUnderTest.QUORATE,
               with(
-                  baselinePath.isEmpty() ? launch : with(launch, "--jar", findJar(baselinePath)),
+                  baselinePath.isEmpty() ? shared : with(shared, "--jar", findJar(baselinePath)),
                   "--quorate",
                   reader.getString("baseline-quorate", ""),
                   "--quorate-java",
@@ -226,6 +227,8 @@ record ProfileOptions(
     for (Row row : profile.rows()) {
       if (inFlight.isEmpty() || row.operation() == Operation.READ) {
         rows.add(row);
+      } else if (profile == Profile.COLD) {
+        rows.add(row.operation().at(inFlight.getLast()));
       } else {
         inFlight.forEach(count -> rows.add(row.operation().at(count)));
       }

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Collects the samples of {@link ProfileBench} and formats them as Markdown. Not thread-safe. */
@@ -19,12 +20,29 @@ final class ProfileReport {
       | --- | --- | ---: | ---: | ---: | --- | ---: | ---: | ---: |
       """;
 
+  private static final String COLD_HEADER =
+      """
+      | cold operation | in flight | system | ready after | load from | requests/s per window | p99 in ms | largest RSS |
+      | --- | ---: | --- | ---: | ---: | --- | ---: | ---: |
+      """;
+
   private final String subject;
   private final Map<Key, Map<String, List<Sample>>> samples = new LinkedHashMap<>();
+  private final Map<String, List<ColdStart>> coldStarts = new LinkedHashMap<>();
+  private final Map<String, Double> maxRssMb = new LinkedHashMap<>();
   private final List<String> notes = new ArrayList<>();
 
   /** One round of one row on one system. */
   record Sample(double throughput, double p50Ms, double p99Ms, long failures) {}
+
+  /** One round on a new cluster. Times count from the launch. An unknown p99 is NaN. */
+  record ColdStart(
+      double readySeconds,
+      double loadSeconds,
+      List<Double> rates,
+      double p99Ms,
+      double rssMb,
+      long failures) {}
 
   private record Key(Profile profile, Row row) {}
 
@@ -34,11 +52,17 @@ final class ProfileReport {
   }
 
   /** Adds the next round of a row. */
-  void add(Profile profile, Row row, String system, Sample sample) {
+  void add(Profile profile, Row row, String system, Sample sample, double rssMb) {
+    maxRssMb.merge(system, rssMb, Math::max);
     samples
         .computeIfAbsent(new Key(profile, row), key -> new LinkedHashMap<>())
         .computeIfAbsent(system, key -> new ArrayList<>())
         .add(sample);
+  }
+
+  void addCold(Row row, String system, ColdStart start) {
+    String name = "%s | %d | %s".formatted(row.operation().label(), row.inFlight(), system);
+    coldStarts.computeIfAbsent(name, key -> new ArrayList<>()).add(start);
   }
 
   void note(String note) {
@@ -49,7 +73,7 @@ final class ProfileReport {
    * Returns the medians over the rounds. A ratio is the median of the rounds' throughput ratios.
    */
   String markdown() {
-    var text = new StringBuilder(HEADER);
+    var text = new StringBuilder(samples.isEmpty() ? "" : HEADER);
     samples.forEach(
         (key, systems) -> {
           List<Sample> ours = systems.get(subject);
@@ -75,7 +99,15 @@ final class ProfileReport {
                 }
               });
         });
+    if (!coldStarts.isEmpty()) {
+      text.append('\n').append(COLD_HEADER);
+    }
+    coldStarts.forEach(
+        (name, rounds) -> text.append("| %s | %s |\n".formatted(name, coldCells(rounds))));
     text.append('\n');
+    maxRssMb.forEach(
+        (system, mb) ->
+            text.append("- largest RSS of a warm %s member: %.0f MB\n".formatted(system, mb)));
     notes.forEach(note -> text.append("- ").append(note).append('\n'));
     return text.toString().replace('\u202f', ',');
   }
@@ -86,6 +118,19 @@ final class ProfileReport {
             formatNumber(median(rounds, Sample::throughput), 0),
             formatMs(median(rounds, Sample::p50Ms)),
             formatMs(median(rounds, Sample::p99Ms)));
+  }
+
+  static String coldCells(List<ColdStart> rounds) {
+    double p99Ms = median(rounds, ColdStart::p99Ms);
+    return "%s s | %s s | %s | %s | %.0f MB"
+        .formatted(
+            formatNumber(median(rounds, ColdStart::readySeconds), 1),
+            formatNumber(median(rounds, ColdStart::loadSeconds), 1),
+            IntStream.range(0, rounds.getFirst().rates().size())
+                .mapToObj(i -> formatNumber(median(rounds, round -> round.rates().get(i)), 0))
+                .collect(Collectors.joining("; ")),
+            Double.isNaN(p99Ms) ? "" : formatMs(p99Ms),
+            median(rounds, ColdStart::rssMb));
   }
 
   private static String ratio(List<Sample> ours, List<Sample> theirs) {
@@ -102,7 +147,7 @@ final class ProfileReport {
                 median, formatNumber(ratios[0], 2), formatNumber(ratios[ratios.length - 1], 2));
   }
 
-  private static double median(List<Sample> rounds, ToDoubleFunction<Sample> value) {
+  private static <T> double median(List<T> rounds, ToDoubleFunction<T> value) {
     return Report.median(rounds.stream().mapToDouble(value).toArray());
   }
 

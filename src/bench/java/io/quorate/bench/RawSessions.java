@@ -3,16 +3,13 @@ package io.quorate.bench;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
-import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.CreateMode;
@@ -36,7 +33,7 @@ final class RawSessions implements AutoCloseable {
   private static final int WATCH_XID = 1;
 
   private final Selector selector = Selector.open();
-  private final List<Session> sessions = new ArrayList<>();
+  private final List<Session> sessions = new CopyOnWriteArrayList<>();
   private final int timeoutMs;
   private final Thread thread;
   private volatile boolean stopping;
@@ -46,41 +43,48 @@ final class RawSessions implements AutoCloseable {
   private volatile int lostSessions;
   private volatile byte[] watchRequest = new byte[0];
 
-  RawSessions(List<Integer> ports, int count, int timeoutMs) throws IOException {
+  RawSessions(Transport transport, List<Integer> ports, int count, int timeoutMs)
+      throws IOException, InterruptedException {
     this.timeoutMs = timeoutMs;
+    // Pings start first, because thousands of TLS handshakes outlast the session timeout.
+    thread = Thread.ofPlatform().name("raw-sessions").start(this::run);
+    try {
+      open(transport, ports, count);
+    } catch (IOException e) {
+      close();
+      throw e;
+    }
+  }
+
+  private void open(Transport transport, List<Integer> ports, int count) throws IOException {
     for (int opened = 0; opened < count; ) {
       var connecting = new ArrayList<Session>();
       for (; opened < count && connecting.size() < MAX_CONCURRENT_CONNECTS; opened++) {
-        var session = new Session(ports.get(opened % ports.size()));
+        var session = new Session(transport.channel(ports.get(opened % ports.size())));
         session.channel.write(ByteBuffer.wrap(connectRequest(timeoutMs)));
         connecting.add(session);
       }
       for (Session session : connecting) {
         session.awaitHandshake();
-        sessions.add(session);
+        session.channel.register(selector, session);
       }
+      sessions.addAll(connecting);
     }
-    for (Session session : sessions) {
-      session.channel.configureBlocking(false);
-      session.channel.register(selector, SelectionKey.OP_READ, session);
-    }
-    thread = Thread.ofPlatform().name("raw-sessions").start(this::run);
   }
 
   /** Returns whether the server accepts a session and serves a read. */
-  static boolean canRead(int port) throws IOException {
-    return succeeds(port, readRequest(1, EXISTS, "/", false));
+  static boolean canRead(Transport transport, int port) throws IOException {
+    return succeeds(transport, port, readRequest(1, EXISTS, "/", false));
   }
 
   /** Returns whether the server accepts a session and acknowledges a create. */
-  static boolean canWrite(int port) throws IOException {
-    return succeeds(port, createRequest(1, "/first-write-"));
+  static boolean canWrite(Transport transport, int port) throws IOException {
+    return succeeds(transport, port, createRequest(1, "/first-write-"));
   }
 
-  private static boolean succeeds(int port, byte[] request) throws IOException {
-    try (var socket = new Socket()) {
-      socket.connect(new InetSocketAddress("127.0.0.1", port), 1_000);
-      socket.setSoTimeout(2_000);
+  private static boolean succeeds(Transport transport, int port, byte[] request)
+      throws IOException {
+    try (var socket = transport.socket(port, 2_000)) {
       var in = new DataInputStream(socket.getInputStream());
       socket.getOutputStream().write(connectRequest(10_000));
       in.readNBytes(in.readInt());
@@ -124,8 +128,9 @@ final class RawSessions implements AutoCloseable {
   }
 
   private void run() {
-    long startNanos = System.nanoTime();
-    long pingsSent = 0;
+    long previousNanos = System.nanoTime();
+    double pingsDue = 0;
+    int next = 0;
     try {
       while (!stopping) {
         selector.select(20);
@@ -140,12 +145,12 @@ final class RawSessions implements AutoCloseable {
         }
         // Ping round-robin, 3 times per session timeout, evenly spaced so that pings do not queue
         // behind each other.
-        long pingsDue =
-            (System.nanoTime() - startNanos) / 1_000_000 * 3 * sessions.size() / timeoutMs;
-        for (; pingsSent < pingsDue; pingsSent++) {
-          send(
-              sessions.get((int) (pingsSent % sessions.size())),
-              frame(8).putInt(PING_XID).putInt(PING).array());
+        long now = System.nanoTime();
+        pingsDue += (now - previousNanos) / 1e6 * 3 * sessions.size() / timeoutMs;
+        previousNanos = now;
+        for (; pingsDue >= 1; pingsDue--) {
+          next = (next + 1) % sessions.size();
+          send(sessions.get(next), frame(8).putInt(PING_XID).putInt(PING).array());
         }
       }
     } catch (IOException e) {
@@ -161,22 +166,15 @@ final class RawSessions implements AutoCloseable {
 
   private static void send(Session session, byte[] request) throws IOException {
     if (session.channel.isOpen()) {
-      var buffer = ByteBuffer.wrap(request);
-      while (buffer.hasRemaining()) {
-        session.channel.write(buffer);
-      }
+      session.channel.write(ByteBuffer.wrap(request));
     }
   }
 
-  private void receive(SelectionKey key) throws IOException {
+  private void receive(SelectionKey key) {
     var session = (Session) key.attachment();
-    int count;
     try {
-      count = session.channel.read(session.in);
+      session.channel.read(session.in);
     } catch (IOException e) {
-      count = -1;
-    }
-    if (count < 0) {
       lostSessions++; // only this thread writes it
       key.cancel();
       session.channel.close();
@@ -259,20 +257,16 @@ final class RawSessions implements AutoCloseable {
   }
 
   private static final class Session {
-    final SocketChannel channel;
-    final ByteBuffer in = ByteBuffer.allocate(1024);
+    final ClientChannel channel;
+    final ByteBuffer in = ByteBuffer.allocate(8 * 1024); // a TLS session ticket must fit
 
-    Session(int port) throws IOException {
-      channel = SocketChannel.open();
-      channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      channel.connect(new InetSocketAddress("127.0.0.1", port));
+    Session(ClientChannel channel) {
+      this.channel = channel;
     }
 
     void awaitHandshake() throws IOException {
       while (in.position() < 4 || in.position() < 4 + in.getInt(0)) {
-        if (channel.read(in) < 0) {
-          throw new EOFException("the server closed the connection during the handshake");
-        }
+        channel.read(in);
       }
       in.clear();
     }

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.recipes.locks.InterProcessMutex;
@@ -49,7 +50,9 @@ final class RecipeContest {
   }
 
   public static void main(String[] arguments) throws Exception {
-    BenchOptions options = BenchOptions.parse(arguments);
+    BenchOptions options =
+        BenchOptions.parse(
+            Stream.concat(Stream.of("--plaintext"), Stream.of(arguments)).toArray(String[]::new));
     Files.createDirectories(options.workDir());
     System.out.println("| workload (64 clients, 3 members) | throughput, op/s |\n| --- | --- |");
     for (int round = 0; round < options.rounds(); round++) {

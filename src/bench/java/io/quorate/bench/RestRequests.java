@@ -3,24 +3,13 @@ package io.quorate.bench;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
 /** Encoded writes and linearizable reads, for Quorate's REST API or etcd's JSON gateway. */
 record RestRequests(List<ByteBuffer> puts, List<ByteBuffer> gets) {
-  private static final HttpClient CLIENT =
-      HttpClient.newBuilder()
-          .version(HttpClient.Version.HTTP_1_1)
-          .connectTimeout(Duration.ofSeconds(1))
-          .build();
-
   /** Creates {@code keys} keys in the cluster, and returns the requests for them. */
   static RestRequests prepare(BenchCluster cluster, int keys, byte[] data)
       throws IOException, InterruptedException {
@@ -29,7 +18,7 @@ record RestRequests(List<ByteBuffer> puts, List<ByteBuffer> gets) {
     int port = cluster.httpPorts().getFirst();
     for (int i = 0; i < keys; i++) {
       String key = "bench/k" + i;
-      put(cluster.system(), port, key, data);
+      put(cluster, port, key, data);
       if (cluster.system() == SystemUnderTest.QUORATE) {
         puts.add(
             HttpLoadGenerator.request("PUT", "/znodes/" + key, "application/octet-stream", data));
@@ -46,19 +35,13 @@ record RestRequests(List<ByteBuffer> puts, List<ByteBuffer> gets) {
   }
 
   /** Writes a key and throws if the write is not acknowledged. */
-  static void put(SystemUnderTest system, int port, String key, byte[] data)
+  static void put(BenchCluster cluster, int port, String key, byte[] data)
       throws IOException, InterruptedException {
-    var request = HttpRequest.newBuilder().timeout(Duration.ofSeconds(5));
-    if (system == SystemUnderTest.QUORATE) {
-      request
-          .uri(URI.create("http://127.0.0.1:" + port + "/znodes/" + key + "?parents=true"))
-          .PUT(HttpRequest.BodyPublishers.ofByteArray(data));
-    } else {
-      request
-          .uri(URI.create("http://127.0.0.1:" + port + "/v3/kv/put"))
-          .POST(HttpRequest.BodyPublishers.ofByteArray(etcdPut(key, data)));
-    }
-    int status = CLIENT.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
+    var response =
+        cluster.system() == SystemUnderTest.QUORATE
+            ? cluster.client().send(port, "PUT", "/znodes/" + key + "?parents=true", data)
+            : cluster.client().send(port, "POST", "/v3/kv/put", etcdPut(key, data));
+    int status = response.statusCode();
     if (status / 100 != 2) {
       throw new IOException("the write of " + key + " failed with status " + status);
     }

@@ -1,41 +1,50 @@
 package io.quorate.bench;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A benchmarked system. Each constant defines how to launch one member with that system's default
- * settings and with fsync enabled.
+ * settings and with fsync enabled. For mTLS, all use the certificates from {@code quorate init}.
  */
 enum SystemUnderTest {
   QUORATE {
     @Override
-    Launch launch(Member member, List<Member> members, BenchOptions options) {
+    Launch launch(Member member, List<Member> members, BenchOptions options) throws IOException {
       String javaOptions = "-Xmx" + options.heap() + " " + options.quorateJavaOptions();
       var command = new ArrayList<String>();
-      if (options.plain()) {
+      if (options.javaJar()) {
         command.add(options.javaHome().resolve("bin/java").toString());
         command.addAll(List.of(javaOptions.strip().split("\\s+")));
         command.addAll(List.of("-jar", options.jar().toString()));
       } else {
-        command.add(options.home().resolve("tools/quorate").toString());
+        command.add(launcher(options));
+      }
+      Path config = member.config();
+      if (config != null) {
+        command.addAll(List.of("server", "--config", config.toString()));
       }
       command.addAll(
           List.of(
               "--server.address=127.0.0.1",
               "--server.port=" + member.httpPort(),
               "--quorate.id=" + member.id(),
-              "--quorate.zookeeper.port=" + member.zooKeeperPort(),
+              "--quorate.zookeeper."
+                  + (config == null ? "port=" : "secure-port=")
+                  + member.zooKeeperPort(),
               // allows 10,000 sessions from one address
               "--quorate.zookeeper.max-connections-per-address=0",
               "--quorate.data-dir=" + member.directory().resolve("data")));
-      if (members.size() > 1) {
+      if (members.size() > 1 || config != null) {
         command.add(
             "--quorate.members="
                 + join(members, other -> other.id() + "@127.0.0.1:" + other.peerPort()));
@@ -66,13 +75,30 @@ enum SystemUnderTest {
                   "initLimit=10",
                   "syncLimit=5",
                   "dataDir=" + directory.resolve("data"),
-                  "clientPort=" + member.zooKeeperPort(),
-                  "clientPortAddress=127.0.0.1",
                   // allows 10,000 sessions from one address, and srvr to find the leader
                   "maxClientCnxns=0",
                   "4lw.commands.whitelist=srvr,ruok",
                   "admin.enableServer=false"));
       Files.createDirectories(directory.resolve("data"));
+      Path config = member.config();
+      String portKey = config == null ? "clientPort" : "secureClientPort";
+      lines.add(portKey + "=" + member.zooKeeperPort());
+      lines.add(portKey + "Address=127.0.0.1");
+      if (config != null) {
+        Path keyStore = directory.resolve("member.pem");
+        Files.writeString(
+            keyStore,
+            Files.readString(config.resolve("member.key"))
+                + Files.readString(config.resolve("member.crt")));
+        lines.add("serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory");
+        lines.add("sslQuorum=true");
+        for (String prefix : List.of("ssl.", "ssl.quorum.")) {
+          lines.add(prefix + "clientAuth=need");
+          lines.add(prefix + "keyStore.location=" + keyStore);
+          lines.add(prefix + "trustStore.location=" + config.resolve("authority.crt"));
+          lines.add(prefix + "trustStore.type=PEM");
+        }
+      }
       if (members.size() > 1) {
         for (Member other : members) {
           lines.add(
@@ -112,26 +138,39 @@ enum SystemUnderTest {
   ETCD {
     @Override
     Launch launch(Member member, List<Member> members, BenchOptions options) {
-      String client = "http://127.0.0.1:" + member.httpPort();
-      String peer = "http://127.0.0.1:" + member.peerPort();
-      return new Launch(
-          List.of(
-              "etcd",
-              "--name=m" + member.id(),
-              "--data-dir=" + member.directory().resolve("data"),
-              "--listen-client-urls=" + client,
-              "--advertise-client-urls=" + client,
-              "--listen-peer-urls=" + peer,
-              "--initial-advertise-peer-urls=" + peer,
-              "--initial-cluster-state=new",
-              "--initial-cluster="
-                  + join(
-                      members,
-                      other -> "m" + other.id() + "=http://127.0.0.1:" + other.peerPort())),
-          Map.of());
+      Path config = member.config();
+      String host = (config == null ? "http" : "https") + "://127.0.0.1:";
+      String client = host + member.httpPort();
+      String peer = host + member.peerPort();
+      var command =
+          new ArrayList<>(
+              List.of(
+                  "etcd",
+                  "--name=m" + member.id(),
+                  "--data-dir=" + member.directory().resolve("data"),
+                  "--listen-client-urls=" + client,
+                  "--advertise-client-urls=" + client,
+                  "--listen-peer-urls=" + peer,
+                  "--initial-advertise-peer-urls=" + peer,
+                  "--initial-cluster-state=new",
+                  "--initial-cluster="
+                      + join(members, other -> "m" + other.id() + "=" + host + other.peerPort())));
+      if (config != null) {
+        // No roles: with them, the JSON gateway rejects certificates that have a common name.
+        for (String prefix : List.of("--", "--peer-")) {
+          command.add(prefix + "client-cert-auth");
+          command.add(prefix + "cert-file=" + config.resolve("member.crt"));
+          command.add(prefix + "key-file=" + config.resolve("member.key"));
+          command.add(prefix + "trusted-ca-file=" + config.resolve("authority.crt"));
+        }
+      }
+      return new Launch(command, Map.of());
     }
   };
 
+  private static final Map<Path, String> LAUNCHERS = new HashMap<>();
+
+  /** Writes the files that a member needs, and returns its command. */
   abstract Launch launch(Member member, List<Member> members, BenchOptions options)
       throws IOException;
 
@@ -155,16 +194,37 @@ enum SystemUnderTest {
     return name().toLowerCase(Locale.ROOT);
   }
 
+  private static String launcher(BenchOptions options) throws IOException {
+    String launcher = LAUNCHERS.get(options.jar());
+    if (launcher == null) {
+      var builder =
+          new ProcessBuilder(
+              options.home().resolve("tools/lib/packaged").toString(), options.jar().toString());
+      Process script = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
+      launcher = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+      if (launcher.isEmpty()) {
+        throw new IOException("cannot package " + options.jar() + "; start it with --java-jar");
+      }
+      LAUNCHERS.put(options.jar(), launcher);
+    }
+    return launcher;
+  }
+
   private static String join(List<Member> members, Function<Member, String> formatter) {
     return String.join(",", members.stream().map(formatter).toList());
   }
 
   record Launch(List<String> command, Map<String, String> environment) {}
 
-  /** A server's ID (starting at 1), directory and loopback ports. */
+  /**
+   * A server's ID (starting at 1), directory and loopback ports.
+   *
+   * @param config its folder from {@code quorate init}, or null for plaintext
+   */
   record Member(
       int id,
       Path directory,
+      @Nullable Path config,
       int zooKeeperPort,
       int httpPort,
       int grpcPort,

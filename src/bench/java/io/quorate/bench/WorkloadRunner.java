@@ -89,7 +89,8 @@ final class WorkloadRunner {
   }
 
   private void runZooKeeperWorkloads(List<Workload> workloads) throws Exception {
-    try (var generator = new ZooKeeperLoadDriver(cluster.zooKeeperPorts(), options.sessions())) {
+    try (var generator =
+        new ZooKeeperLoadDriver(cluster.client(), cluster.zooKeeperPorts(), options.sessions())) {
       warmUp(
           generator.generator(ZooKeeperLoadDriver.Operation.MIX, 64, DATA_BYTES),
           generator.generator(ZooKeeperLoadDriver.Operation.SET, 64, DATA_BYTES),
@@ -137,8 +138,8 @@ final class WorkloadRunner {
     byte[] data = "x".repeat(DATA_BYTES).getBytes(StandardCharsets.US_ASCII);
     var rest = RestRequests.prepare(cluster, KEYS, data);
     warmUp(
-        new HttpLoadGenerator(cluster.httpPorts(), 64, rest.puts()),
-        new HttpLoadGenerator(cluster.httpPorts(), 64, rest.gets()));
+        new HttpLoadGenerator(cluster.client(), cluster.httpPorts(), 64, rest.puts()),
+        new HttpLoadGenerator(cluster.client(), cluster.httpPorts(), 64, rest.gets()));
     for (Workload workload : List.of(Workload.HTTP_PUT, Workload.HTTP_GET)) {
       if (workloads.contains(workload)) {
         for (int concurrency : options.concurrencyLevels(workload)) {
@@ -146,7 +147,7 @@ final class WorkloadRunner {
           measure(
               workload,
               concurrency,
-              new HttpLoadGenerator(cluster.httpPorts(), concurrency, requests),
+              new HttpLoadGenerator(cluster.client(), cluster.httpPorts(), concurrency, requests),
               options.measurementTime());
         }
       }
@@ -154,8 +155,9 @@ final class WorkloadRunner {
   }
 
   /** Runs the generators in sequence, each for an equal share of the first warm-up period. */
-  private void warmUp(LoadGenerator... generators) throws InterruptedException {
+  private void warmUp(LoadGenerator... generators) throws IOException, InterruptedException {
     for (LoadGenerator generator : generators) {
+      generator.connect();
       var window =
           MeasurementWindow.after(
               Duration.ZERO, options.firstWarmUp().dividedBy(generators.length));
@@ -168,6 +170,7 @@ final class WorkloadRunner {
   private void measure(
       Workload workload, int concurrency, LoadGenerator generator, Duration duration)
       throws Exception {
+    generator.connect();
     var window = MeasurementWindow.after(options.warmUp(), duration);
     generator.start(window);
     MeasurementWindow.sleepUntil(window.startNanos());
@@ -193,10 +196,13 @@ final class WorkloadRunner {
   private void measureZooKeeperFanOut(int watchers) throws Exception {
     var latenciesMs = new ArrayList<Double>();
     try (var writer =
-        ZooKeeperLoadDriver.connect("127.0.0.1:" + cluster.zooKeeperPorts().getFirst())) {
+        ZooKeeperLoadDriver.connect(
+            cluster.client(), "127.0.0.1:" + cluster.zooKeeperPorts().getFirst())) {
       ZooKeeperLoadDriver.createIfAbsent(writer, ZooKeeperLoadDriver.ROOT);
       ZooKeeperLoadDriver.createIfAbsent(writer, "/" + WATCHED_KEY);
-      try (var sessions = new RawSessions(cluster.zooKeeperPorts(), watchers, SESSION_TIMEOUT_MS)) {
+      try (var sessions =
+          new RawSessions(
+              cluster.client(), cluster.zooKeeperPorts(), watchers, SESSION_TIMEOUT_MS)) {
         for (int i = 0; i < FAN_OUT_ROUNDS; i++) {
           sessions.watch("/" + WATCHED_KEY);
           long startNanos = System.nanoTime();
@@ -212,7 +218,7 @@ final class WorkloadRunner {
     boolean isQuorate = cluster.system() == SystemUnderTest.QUORATE;
     int port = cluster.httpPorts().getFirst();
     byte[] data = new byte[DATA_BYTES];
-    RestRequests.put(cluster.system(), port, WATCHED_KEY, data);
+    RestRequests.put(cluster, port, WATCHED_KEY, data);
     String create = "{\"create_request\":{\"key\":\"" + RestRequests.base64(WATCHED_KEY) + "\"}}";
     String request =
         isQuorate
@@ -223,6 +229,7 @@ final class WorkloadRunner {
     var latenciesMs = new ArrayList<Double>();
     try (var streams =
         new HttpWatchers(
+            cluster.client(),
             cluster.httpPorts(),
             watchers,
             request,
@@ -231,7 +238,7 @@ final class WorkloadRunner {
       for (int i = 0; i < FAN_OUT_ROUNDS; i++) {
         streams.expectEvent();
         long startNanos = System.nanoTime();
-        RestRequests.put(cluster.system(), port, WATCHED_KEY, data);
+        RestRequests.put(cluster, port, WATCHED_KEY, data);
         latenciesMs.add((streams.awaitNotified() - startNanos) / 1e6);
       }
     }
@@ -250,7 +257,11 @@ final class WorkloadRunner {
     var baseline = UsageSample.of(cluster, Workload.IDLE);
     long startNanos = System.nanoTime();
     try (var sessions =
-        new RawSessions(cluster.zooKeeperPorts(), options.idleSessions(), SESSION_TIMEOUT_MS)) {
+        new RawSessions(
+            cluster.client(),
+            cluster.zooKeeperPorts(),
+            options.idleSessions(),
+            SESSION_TIMEOUT_MS)) {
       double openedMs = (System.nanoTime() - startNanos) / 1e6;
       var before = UsageSample.of(cluster, Workload.IDLE);
       Thread.sleep(IDLE_TIME);

@@ -44,20 +44,30 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
     MIX
   }
 
-  ZooKeeperLoadDriver(List<Integer> ports, int sessionCount) throws Exception {
+  ZooKeeperLoadDriver(Transport transport, List<Integer> ports, int sessionCount) throws Exception {
     for (int i = 0; i < sessionCount; i++) {
-      sessions.add(connect("127.0.0.1:" + ports.get(i % ports.size())));
+      sessions.add(connect(transport, "127.0.0.1:" + ports.get(i % ports.size())));
     }
     createIfAbsent(sessions.getFirst(), ROOT);
-    for (int i = 0; i < KEYS; i++) {
-      createIfAbsent(sessions.getFirst(), key(i));
+    // Pipelined, so that the load on a cold cluster starts early. A missing key fails the load.
+    for (int i = 1; i < KEYS; i++) {
+      sessions
+          .getFirst()
+          .create(
+              key(i),
+              new byte[100],
+              ZooDefs.Ids.OPEN_ACL_UNSAFE,
+              CreateMode.PERSISTENT,
+              (code, path, context, name) -> {},
+              null);
     }
+    createIfAbsent(sessions.getFirst(), key(0));
     for (ZooKeeper session : sessions) {
       sync(session);
     }
   }
 
-  static ZooKeeper connect(String hosts) throws Exception {
+  static ZooKeeper connect(Transport transport, String hosts) throws Exception {
     var connected = new CountDownLatch(1);
     var client =
         new ZooKeeper(
@@ -67,7 +77,8 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
               if (event.getState() == Watcher.Event.KeeperState.SyncConnected) {
                 connected.countDown();
               }
-            });
+            },
+            transport.zooKeeperConfig());
     if (!connected.await(30, TimeUnit.SECONDS)) {
       client.close();
       throw new IllegalStateException(

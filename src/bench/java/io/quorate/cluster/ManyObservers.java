@@ -1,6 +1,7 @@
 package io.quorate.cluster;
 
 import io.quorate.bench.HttpWatchers;
+import io.quorate.bench.Transport;
 import io.quorate.testing.MemberProcess;
 import java.io.IOException;
 import java.net.http.HttpClient;
@@ -267,7 +268,12 @@ final class ManyObservers {
     String request = "GET /watch?path=/watched HTTP/1.1\r\nHost: localhost\r\n\r\n";
     try (var streams =
         new HttpWatchers(
-            List.of(httpPorts[size - 1]), WATCHERS, request, ": 0x", "event: changed")) {
+            Transport.PLAINTEXT,
+            List.of(httpPorts[size - 1]),
+            WATCHERS,
+            request,
+            ": 0x",
+            "event: changed")) {
       for (int round = 1; round <= 5; round++) {
         streams.expectEvent();
         long startNanos = System.nanoTime();
