@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -71,7 +72,9 @@ public class Quorate {
 
   static void runTraining(String directory, long seconds) {
     var trainingRun = new TrainingRun(Path.of(directory));
-    start(trainingRun.arguments(), Map.of());
+    var arguments = new ArrayList<>(trainingRun.arguments());
+    arguments.addAll(ConfigDirectory.springArguments(trainingRun.initialize().toString()));
+    start(arguments.toArray(String[]::new), Map.of());
     trainingRun.runWorkload(
         seconds, values -> new RunningMember(MemberConfiguration.from(values)).start());
   }

@@ -1,14 +1,14 @@
 package io.quorate.app.training;
 
+import io.quorate.cli.init.ClusterDirectory;
+import io.quorate.cli.init.Inventory;
 import io.quorate.config.ConfigValues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -25,14 +25,16 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>java -XX:AOTCacheOutput=FILE -jar quorate.jar rehearse DIRECTORY SECONDS</pre>
  *
- * <p>Runs a 3-member cluster and a standalone member in one process. Member 1 is a full server that
- * receives a few requests, first as a follower and then as the leader.
+ * <p>Runs a 3-member cluster and a standalone member in one process. Member 1 is a full server with
+ * the configuration from {@code quorate init}. It receives the requests of a {@link
+ * TrainingClient}, first as a follower and then as the leader.
  *
  * <p>The run logs when the workload starts and ends ({@code tools/lib/record-classes} waits for
  * these lines), and the process stays alive until it is terminated. Not thread-safe.
  */
 public final class TrainingRun {
   private static final int VOTERS = 3;
+  private static final int CERTIFICATE_DAYS = 365;
 
   /** ID of the member that runs the full server. */
   private static final int FULL_SERVER_ID = 1;
@@ -42,40 +44,68 @@ public final class TrainingRun {
 
   private static final long RETRY_DELAY_MS = 50;
 
-  /** The first etcd request loads that server, which can take over 10 s on a busy machine. */
-  private static final int CLIENT_TIMEOUT_MS = 60_000;
-
   private final Path directory;
   private final int httpPort;
   private final int etcdPort;
+  private final int zooKeeperPort;
+
+  /** For the CLI's training run, whose cache stays small without the TLS classes. */
+  private final int plainHttpPort;
 
   /** The value of {@code quorate.members}. */
   private final String members;
 
-  /** The ZooKeeper client ports of the voters, followed by that of the standalone member. */
-  private final List<Integer> clientPorts;
+  private interface Requests {
+    void send() throws IOException;
+  }
 
   public TrainingRun(Path directory) {
     this.directory = directory;
-    List<Integer> ports = freePorts(2 * VOTERS + 3);
+    List<Integer> ports = freePorts(VOTERS + 4);
     httpPort = ports.removeLast();
     etcdPort = ports.removeLast();
+    zooKeeperPort = ports.removeLast();
+    plainHttpPort = ports.removeLast();
     members =
         IntStream.rangeClosed(1, VOTERS)
             .mapToObj(id -> id + "@127.0.0.1:" + ports.get(id - 1))
             .collect(Collectors.joining(","));
-    clientPorts = ports.subList(VOTERS, ports.size());
   }
 
-  /** Command-line arguments of the full server. */
-  public String[] arguments() {
+  /**
+   * Runs {@code quorate init}, and returns the member's folder, whose certificate all voters use.
+   */
+  public Path initialize() {
+    try {
+      var cluster = new ClusterDirectory(directory, warning -> {});
+      if (cluster.isNew()) {
+        cluster.update(
+            cluster.inventory().withMembers(List.of(TrainingClient.HOST)),
+            ClusterDirectory.Issue.NEEDED,
+            CERTIFICATE_DAYS);
+      }
+      return memberFolder();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private Path memberFolder() {
+    return directory.resolve("member-1");
+  }
+
+  /** Command-line arguments of the full server, which override its folder. */
+  public List<String> arguments() {
     Map<String, String> keys = voterConfiguration(FULL_SERVER_ID);
     keys.put("server.address", "127.0.0.1");
     keys.put("server.port", Integer.toString(httpPort));
     keys.put("quorate.etcd.port", Integer.toString(etcdPort));
-    return keys.entrySet().stream()
-        .map(key -> "--" + key.getKey() + "=" + key.getValue())
-        .toArray(String[]::new);
+    keys.put("quorate.zookeeper.secure-port", Integer.toString(zooKeeperPort));
+    keys.put("quorate.tls.http-port", Integer.toString(plainHttpPort));
+    // Loads the token decoder. No request has a token, so the issuer is never contacted.
+    keys.put(
+        "spring.security.oauth2.resourceserver.jwt.issuer-uri", "https://127.0.0.1:" + httpPort);
+    return keys.entrySet().stream().map(key -> "--" + key.getKey() + "=" + key.getValue()).toList();
   }
 
   /**
@@ -87,16 +117,21 @@ public final class TrainingRun {
     for (int id = FULL_SERVER_ID + 1; id <= VOTERS; id++) {
       starter.accept(new ConfigValues(voterConfiguration(id)));
     }
-    starter.accept(new ConfigValues(baseConfiguration("alone", clientPorts.getLast())));
+    starter.accept(new ConfigValues(baseConfiguration("alone")));
     try {
+      var client = new TrainingClient(directory.resolve(Inventory.OPERATOR));
+      String open = "{\"grants\":[{\"who\":\"world:anyone\",\"perms\":[\"all\"]}]}";
+      retry(() -> client.send(httpPort, "PUT", "/policies?path=/", open)); // for the CLI
       for (int leader : List.of(FULL_SERVER_ID + 1, FULL_SERVER_ID)) {
-        transferLeadership(leader);
+        transferLeadership(client, leader);
         long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds) / 2;
         do {
-          sendRequests();
+          retry(() -> client.useHttp(httpPort));
+          retry(() -> client.useZooKeeper(zooKeeperPort));
+          retry(() -> client.useEtcd(etcdPort));
         } while (System.nanoTime() - endNanos < 0);
       }
-    } catch (IOException e) {
+    } catch (IOException | GeneralSecurityException | RuntimeException e) {
       log().warn("Training run client failed: error={}", e.toString());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -104,27 +139,34 @@ public final class TrainingRun {
     log().info("The training run is over");
   }
 
-  private void transferLeadership(int leader) throws IOException, InterruptedException {
-    send(httpPort, "POST", "/cluster/leader", "{\"id\":" + leader + "}");
+  private void transferLeadership(TrainingClient client, int leader)
+      throws IOException, InterruptedException {
+    retry(() -> client.send(httpPort, "POST", "/cluster/leader", "{\"id\":" + leader + "}"));
     log()
         .info(
             "The training run has clients at http://127.0.0.1:{}, led by member {}",
-            httpPort,
+            plainHttpPort,
             leader);
   }
 
   private Map<String, String> voterConfiguration(int id) {
-    Map<String, String> keys = baseConfiguration("voter-" + id, clientPorts.get(id - 1));
+    Map<String, String> keys = baseConfiguration("voter-" + id);
     keys.put("quorate.id", Integer.toString(id));
     keys.put("quorate.members", members);
+    keys.put("quorate.zookeeper.secure-port", "0");
+    keys.put("quorate.tls.certificates", memberFolder().resolve("member.crt").toString());
+    keys.put("quorate.tls.key", memberFolder().resolve("member.key").toString());
+    keys.put("quorate.tls.trusted", memberFolder().resolve("authority.crt").toString());
+    keys.put("quorate.operators", "x509:CN=" + Inventory.OPERATOR);
+    keys.put("quorate.closed", "true");
     return keys;
   }
 
-  private Map<String, String> baseConfiguration(String name, int clientPort) {
+  private Map<String, String> baseConfiguration(String name) {
     return new HashMap<>(
         Map.of(
             "quorate.listen", "127.0.0.1",
-            "quorate.zookeeper.port", Integer.toString(clientPort),
+            "quorate.zookeeper.port", "0",
             "quorate.data-dir", directory.resolve(name).toString()));
   }
 
@@ -151,30 +193,11 @@ public final class TrainingRun {
     return ports;
   }
 
-  private void sendRequests() throws IOException, InterruptedException {
-    send(httpPort, "PUT", "/znodes/training", "1");
-    send(httpPort, "GET", "/znodes/training", "");
-    send(httpPort, "GET", "/actuator/health/readiness", "");
-    send(etcdPort, "POST", "/v3/kv/put", "{\"key\":\"YQ==\"}");
-    send(etcdPort, "POST", "/v3/kv/range", "{\"key\":\"YQ==\"}");
-  }
-
-  private static void send(int port, String method, String path, String body)
-      throws IOException, InterruptedException {
+  private static void retry(Requests requests) throws IOException, InterruptedException {
     long deadlineNanos = System.nanoTime() + RETRY_TIMEOUT_NANOS;
     while (true) {
       try {
-        var connection =
-            (HttpURLConnection)
-                URI.create("http://127.0.0.1:" + port + path).toURL().openConnection();
-        connection.setRequestMethod(method);
-        connection.setReadTimeout(CLIENT_TIMEOUT_MS);
-        if (!body.isEmpty()) {
-          connection.setDoOutput(true);
-          connection.setRequestProperty("Content-Type", "application/json");
-          connection.getOutputStream().write(body.getBytes(StandardCharsets.UTF_8));
-        }
-        connection.getInputStream().close(); // throws on an error status
+        requests.send();
         return;
       } catch (IOException e) {
         if (System.nanoTime() - deadlineNanos > 0) {
