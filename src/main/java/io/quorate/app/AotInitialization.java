@@ -3,6 +3,8 @@ package io.quorate.app;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.core.SpringProperties;
@@ -14,8 +16,8 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Enables Spring's ahead-of-time (AOT) bean definitions, which cuts startup time by 1/3. The build
- * evaluated their conditions against the built-in properties, so if any other Spring property is
- * set, Spring falls back to normal bean discovery.
+ * evaluated their conditions against the built-in properties, so if a property is set that a
+ * condition may read, Spring falls back to normal bean discovery.
  */
 final class AotInitialization implements ApplicationListener<ApplicationEnvironmentPreparedEvent> {
   private static final String AOT_ENABLED_PROPERTY = "spring.aot.enabled";
@@ -28,20 +30,41 @@ final class AotInitialization implements ApplicationListener<ApplicationEnvironm
 
   /** Prefixes within {@link #CONDITION_PREFIXES} that no condition depends on. */
   private static final List<String> EXEMPT_PREFIXES =
-      List.of(
-          "spring.application.",
-          "spring.config.",
-          "spring.backgroundpreinitializer.",
-          "server.port",
-          "server.address");
+      Stream.of(
+              "spring.application.",
+              "spring.config.",
+              "spring.backgroundpreinitializer.",
+              "spring.lifecycle.",
+              "spring.security.oauth2.resourceserver.jwt.", // see TokenDecoderConfiguration
+              "management.endpoint.health.show-",
+              "management.endpoints.web.base-path",
+              "management.endpoints.web.path-mapping.",
+              "management.metrics.distribution.",
+              "management.metrics.enable.",
+              "management.metrics.tags.",
+              "server.port",
+              "server.address",
+              "server.max-http-request-header-size",
+              "server.servlet.context-path",
+              "server.tomcat.")
+          .map(AotInitialization::canonical)
+          .toList();
 
   @Override
   public void onApplicationEvent(ApplicationEnvironmentPreparedEvent event) {
     if (SpringProperties.getProperty(AOT_ENABLED_PROPERTY) == null
         && isPackaged()
-        && ClassUtils.isPresent(AOT_INITIALIZER_CLASS, Quorate.class.getClassLoader())
-        && matchesBuildTimeProperties(event.getEnvironment())) {
-      SpringProperties.setFlag(AOT_ENABLED_PROPERTY);
+        && ClassUtils.isPresent(AOT_INITIALIZER_CLASS, Quorate.class.getClassLoader())) {
+      List<String> keys = conflictingKeys(event.getEnvironment());
+      if (keys.isEmpty()) {
+        SpringProperties.setFlag(AOT_ENABLED_PROPERTY);
+      } else {
+        LoggerFactory.getLogger("quorate")
+            .info(
+                "Spring AOT is off, because settings may change the beans: keys={}. Startup is"
+                    + " faster without them",
+                keys);
+      }
     }
   }
 
@@ -50,21 +73,28 @@ final class AotInitialization implements ApplicationListener<ApplicationEnvironm
     return Quorate.class.getPackage().getImplementationVersion() != null;
   }
 
-  /** Whether every property that can affect a bean condition has its built-in value. */
-  static boolean matchesBuildTimeProperties(ConfigurableEnvironment environment) {
+  /** Returns the keys that can affect a bean condition and differ from their built-in values. */
+  static List<String> conflictingKeys(ConfigurableEnvironment environment) {
     PropertySource<?> defaults = environment.getPropertySources().get("defaultProperties");
     return environment.getPropertySources().stream()
         .filter(EnumerablePropertySource.class::isInstance)
         .flatMap(source -> Arrays.stream(((EnumerablePropertySource<?>) source).getPropertyNames()))
         .filter(AotInitialization::affectsConditions)
-        .allMatch(name -> defaults != null && hasDefaultValue(name, defaults, environment));
+        .filter(name -> defaults == null || !hasDefaultValue(name, defaults, environment))
+        .distinct()
+        .toList();
   }
 
   private static boolean affectsConditions(String name) {
     String key =
         name.toLowerCase(Locale.ROOT).replace('_', '.'); // also matches environment variables
     return CONDITION_PREFIXES.stream().anyMatch(key::startsWith)
-        && EXEMPT_PREFIXES.stream().noneMatch(key::startsWith);
+        && EXEMPT_PREFIXES.stream().noneMatch(canonical(key)::startsWith);
+  }
+
+  /** An environment variable may omit a hyphen, or replace it like a dot. */
+  private static String canonical(String key) {
+    return key.replace(".", "").replace("-", "");
   }
 
   private static boolean hasDefaultValue(

@@ -22,7 +22,7 @@ class AotInitializationTest {
         .getPropertySources()
         .addLast(new MapPropertySource("file", Map.of("spring.threads.virtual.enabled", "true")));
 
-    assertThat(AotInitialization.matchesBuildTimeProperties(environment)).isTrue();
+    assertThat(AotInitialization.conflictingKeys(environment)).isEmpty();
   }
 
   @ParameterizedTest
@@ -34,10 +34,18 @@ class AotInitializationTest {
         "SERVER_PORT",
         "spring.config.additional-location",
         "spring.application.pid",
+        "spring.security.oauth2.resourceserver.jwt.issuer-uri",
+        "server.tomcat.remoteip.remote-ip-header",
+        "SPRING_SECURITY_OAUTH2_RESOURCESERVER_JWT_ISSUER_URI",
+        "server.tomcat.max-connections",
+        "SERVER_MAX_HTTP_REQUEST_HEADER_SIZE",
+        "SERVER_SERVLET_CONTEXTPATH",
+        "management.endpoints.web.base-path",
+        "management.metrics.tags.site",
         "QUORATE_ID"
       })
   void aotIsUsedWithKeysThatAffectNoBeanCondition(String key) throws IOException {
-    assertThat(AotInitialization.matchesBuildTimeProperties(environment(key, "1"))).isTrue();
+    assertThat(AotInitialization.conflictingKeys(environment(key, "1"))).isEmpty();
   }
 
   @ParameterizedTest
@@ -48,13 +56,12 @@ class AotInitializationTest {
         "springdoc.api-docs.enabled",
         "spring.profiles.active",
         "spring.threads.virtual.enabled",
-        "spring.security.oauth2.resourceserver.jwt.issuer-uri",
-        "server.tomcat.remoteip.remote-ip-header",
+        "server.forward-headers-strategy",
         "MANAGEMENT_SERVER_PORT",
         "SPRING_AUTOCONFIGURE_EXCLUDE"
       })
   void aotIsSkippedWithKeyThatMayAffectBeanCondition(String key) throws IOException {
-    assertThat(AotInitialization.matchesBuildTimeProperties(environment(key, "1"))).isFalse();
+    assertThat(AotInitialization.conflictingKeys(environment(key, "1"))).startsWith(key);
   }
 
   private static StandardEnvironment environment(String key, String value) throws IOException {

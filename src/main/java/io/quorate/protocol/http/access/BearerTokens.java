@@ -16,15 +16,12 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Lazy;
 import org.springframework.security.oauth2.core.OAuth2Error;
 import org.springframework.security.oauth2.jwt.BadJwtException;
 import org.springframework.security.oauth2.jwt.Jwt;
 import org.springframework.security.oauth2.jwt.JwtDecoder;
 import org.springframework.security.oauth2.jwt.JwtDecoderInitializationException;
 import org.springframework.security.oauth2.jwt.JwtException;
-import org.springframework.security.oauth2.jwt.JwtTypeValidator;
 import org.springframework.security.oauth2.jwt.JwtValidationException;
 import org.springframework.stereotype.Component;
 
@@ -88,18 +85,6 @@ public final class BearerTokens {
     this.authenticator = authenticator;
     this.clock = clock;
     this.settings = settings;
-  }
-
-  /**
-   * Accepts the access token types of RFC 9068; by default Spring accepts only {@code JWT}.
-   * Spring's decoder picks up this bean.
-   */
-  @Bean
-  @Lazy
-  static JwtTypeValidator tokenTypes() {
-    var types = new JwtTypeValidator("JWT", "at+jwt", "application/at+jwt");
-    types.setAllowEmpty(true);
-    return types;
   }
 
   /** Whether an OpenID Connect provider is configured. */

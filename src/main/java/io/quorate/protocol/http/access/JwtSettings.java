@@ -67,6 +67,12 @@ final class JwtSettings {
     return value("issuer-uri");
   }
 
+  /** Whether a key that enables bearer tokens is set. */
+  boolean hasKeySource() {
+    return Stream.of("issuer-uri", "jwk-set-uri", "public-key-location")
+        .anyMatch(key -> !value(key).orElse("").isBlank());
+  }
+
   String subjectClaim() {
     return subjectClaim;
   }
