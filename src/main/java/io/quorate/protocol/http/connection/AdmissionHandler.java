@@ -144,6 +144,28 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
     }
   }
 
+  /**
+   * Waits until a TLS handshake may start. It costs as much CPU time as many requests, so a fleet
+   * that reconnects would otherwise delay the heartbeats on open connections.
+   */
+  boolean admitHandshake(HttpConnection connection) {
+    if (!scheduler.isCongested(connection.readyNanos)) {
+      return true;
+    }
+    RequestScheduler.Start start =
+        connection.isFromProber()
+            ? scheduler.enqueue(connection.readyNanos, RequestClass.PROBE).join()
+            : scheduler.enqueueHandshake(connection.readyNanos).join();
+    if (start != RequestScheduler.Start.PROMPT || scheduler.areHandshakesLate()) {
+      overload.get().onOverload(OverloadCause.CPU);
+    }
+    if (start == RequestScheduler.Start.TIMED_OUT) {
+      overload.get().onRejected(ClientProtocol.HTTP, OverloadCause.CPU);
+      return false;
+    }
+    return true;
+  }
+
   /** Waits until the request may start. Otherwise sends a rejection and returns false. */
   private boolean admit(SocketWrapperBase<NioChannel> socket, HttpConnection connection)
       throws IOException {

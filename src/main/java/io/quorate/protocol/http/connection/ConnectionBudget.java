@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Charges the connections and requests of one HTTP port to the {@link ClientMemory}. A connection
@@ -22,7 +23,14 @@ final class ConnectionBudget {
   /** Measured: the socket's buffers, and the state of a stream or WebSocket. */
   private static final long CONNECTION_BYTES = 24 << 10;
 
-  private static final long TLS_CONNECTION_BYTES = 96 << 10;
+  /** Measured: also the TLS engine, with its keys and the client's certificate. */
+  private static final long TLS_CONNECTION_BYTES = 28 << 10;
+
+  /** TLS records that are partly received, read or sent may fill 1/16 of the heap. */
+  private static final int TLS_RECORDS_HEAP_DIVISOR = 16;
+
+  /** A connection may keep this much beyond that limit, which suffices for a usual handshake. */
+  private static final int SMALL_TLS_RECORD_BYTES = 4 << 10;
 
   /** Measured: Tomcat's buffers except that for the request's headers, and the thread's stack. */
   private static final long REQUEST_BYTES = 96 << 10;
@@ -44,6 +52,7 @@ final class ConnectionBudget {
   private final long requestBytes;
   private final ClientMemory memory;
   private final int maxConnections;
+  private final AtomicLong tlsBytes = new AtomicLong();
 
   // Guarded by this.
   private final Map<String, Usage> usageByClient = new HashMap<>();
@@ -115,7 +124,6 @@ final class ConnectionBudget {
 
   /** Returns whether {@code client} may open a connection. */
   synchronized Admission admitConnection(String client) {
-
     Usage usage = usageByClient.get(client);
     int held = usage == null ? 0 : usage.connections;
     return held < CONNECTIONS_PER_PROBER && probers.contains(client)
@@ -132,6 +140,22 @@ final class ConnectionBudget {
     if (probers.size() < MAX_PROBERS) {
       probers.add(client);
     }
+  }
+
+  synchronized boolean isProber(String client) {
+    return probers.contains(client);
+  }
+
+  /** Charges TLS records in transit, or releases them if {@code bytes} is negative. */
+  void addTlsBytes(long bytes) {
+    tlsBytes.addAndGet(bytes);
+    memory.add(Kind.CONNECTIONS, bytes);
+  }
+
+  /** Returns whether a connection without a request may keep {@code bytes}, which are charged. */
+  boolean allowsTlsBytes(int bytes) {
+    return bytes <= SMALL_TLS_RECORD_BYTES
+        || tlsBytes.get() <= memory.heapBytes() / TLS_RECORDS_HEAP_DIVISOR;
   }
 
   synchronized void addConnection(String client) {

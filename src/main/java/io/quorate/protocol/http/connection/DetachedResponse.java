@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * request's buffers, which cost several times as much as the connection. {@link #close} ends the
  * body and returns the connection to Tomcat.
  *
- * <p>One thread at a time writes. It uses the socket only under the socket's lock, because Tomcat
- * gives the buffers of a closed socket to the next connection.
+ * <p>One thread at a time writes. It uses the socket only under the socket's lock, which guards the
+ * {@link ShrinkableBuffers}.
  */
 public final class DetachedResponse extends OutputStream {
   /** Smaller writes are joined into one chunk. */

@@ -3,6 +3,7 @@ package io.quorate.protocol.http.connection;
 import io.quorate.server.overload.RequestClass;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.tomcat.util.net.SocketWrapperBase;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,9 @@ final class HttpConnection {
   private final ConnectionBudget budget;
   private final AtomicBoolean hasRequest = new AtomicBoolean();
 
+  /** The bytes that the {@link TlsChannel} keeps between operations. */
+  private final AtomicInteger tlsBytes = new AtomicInteger();
+
   HttpConnection(SocketWrapperBase<?> socket, String client, ConnectionBudget budget) {
     this.socket = socket;
     this.client = client;
@@ -40,11 +44,29 @@ final class HttpConnection {
     return admission;
   }
 
+  /** Returns whether the client's address sends liveness probes. */
+  boolean isFromProber() {
+    return budget.isProber(client);
+  }
+
   /** Idempotent. */
   void endRequest() {
     if (hasRequest.getAndSet(false)) {
       budget.removeRequest(client);
     }
+  }
+
+  /** Replaces the charge for TLS records in transit. Returns false if the connection must close. */
+  boolean tryKeepTlsBytes(int bytes) {
+    int added = bytes - tlsBytes.getAndSet(bytes);
+    if (added == 0) {
+      return true;
+    }
+    budget.addTlsBytes(added);
+    if (socket.isClosed()) {
+      budget.addTlsBytes(-tlsBytes.getAndSet(0)); // onClosed may have run already
+    }
+    return added < 0 || hasRequest.get() || budget.allowsTlsBytes(bytes);
   }
 
   /** The caller must hold the socket's lock. Returns null if the connection has been closed. */
@@ -101,6 +123,7 @@ final class HttpConnection {
   void onClosed() {
     ParkedRequest request = unpark();
     endRequest();
+    budget.addTlsBytes(-tlsBytes.getAndSet(0));
     budget.removeConnection(client);
     if (request != null) {
       request.onEnded();

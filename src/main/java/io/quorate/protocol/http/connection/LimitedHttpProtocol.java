@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.apache.coyote.Processor;
 import org.apache.coyote.http11.Http11NioProtocol;
 import org.apache.tomcat.util.net.NioChannel;
@@ -47,8 +48,10 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
   private LimitedHttpProtocol(Endpoint endpoint) {
     super(endpoint);
     this.endpoint = endpoint;
-    endpoint.setHandler(
-        new AdmissionHandler(endpoint.getHandler(), endpoint.open, () -> endpoint.overload));
+    var admission =
+        new AdmissionHandler(endpoint.getHandler(), endpoint.open, () -> endpoint.overload);
+    endpoint.setHandler(admission);
+    endpoint.handshakeAdmission = admission::admitHandshake;
   }
 
   /** Whether more than 75 % of the port's connections or of the client memory are in use. */
@@ -98,12 +101,10 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
         endpoint.budget.maxConnections()
             + ConnectionBudget.MAX_PROBERS * ConnectionBudget.CONNECTIONS_PER_PROBER
             + 1);
-    if (!isSSLEnabled()) {
-      endpoint.getSocketProperties().setAppReadBufSize(ShrinkableBuffers.IDLE_READ_BYTES);
-      endpoint.getSocketProperties().setAppWriteBufSize(ShrinkableBuffers.IDLE_WRITE_BYTES);
-      // A reused channel would share its buffers with a request of the closed connection.
-      endpoint.getSocketProperties().setBufferPool(0);
-    }
+    endpoint.getSocketProperties().setAppReadBufSize(ShrinkableBuffers.IDLE_READ_BYTES);
+    endpoint.getSocketProperties().setAppWriteBufSize(ShrinkableBuffers.IDLE_WRITE_BYTES);
+    // A reused channel would share its buffers with a request of the closed connection.
+    endpoint.getSocketProperties().setBufferPool(0);
     super.init();
   }
 
@@ -152,6 +153,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
     private OverloadState overload = new OverloadState(() -> 0);
     private ConnectionBudget budget = new ConnectionBudget(memory, false, 0, 0);
     private ConnectionLimiter connectionLimiter = RateLimiter.NONE.newConnectionLimiter();
+    private Predicate<HttpConnection> handshakeAdmission = connection -> true;
 
     Endpoint() {
       connections = new Connections();
@@ -167,10 +169,12 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       return super.processSocket(socket, event, dispatch);
     }
 
-    /** TLS needs buffers that hold a whole record. */
     @Override
     protected NioChannel createChannel(SocketBufferHandler buffers) {
-      return super.createChannel(isSSLEnabled() ? buffers : new ShrinkableBuffers(buffers));
+      var shrinkable = new ShrinkableBuffers(buffers);
+      return isSSLEnabled()
+          ? new TlsChannel(shrinkable, this, handshakeAdmission)
+          : new NioChannel(shrinkable);
     }
 
     /** Accepts a new connection, or closes it if it exceeds a limit. */
@@ -251,7 +255,11 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
       public SocketWrapperBase<NioChannel> put(
           SocketChannel socket, SocketWrapperBase<NioChannel> wrapper) {
         String network = network(socket);
-        open.put(wrapper, new HttpConnection(wrapper, network, budget));
+        var connection = new HttpConnection(wrapper, network, budget);
+        open.put(wrapper, connection);
+        if (wrapper.getSocket() instanceof TlsChannel tls) {
+          tls.attach(connection);
+        }
         connectionLimiter.register(id(wrapper), network);
         return super.put(socket, wrapper);
       }

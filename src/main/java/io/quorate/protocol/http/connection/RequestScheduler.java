@@ -13,6 +13,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Starts requests by {@link RequestClass} while the CPUs cannot keep up. Requests then queue here,
@@ -42,6 +43,9 @@ final class RequestScheduler {
   /** Every 8th request is the oldest that is not stale, whatever its class. */
   private static final int FAIR_PERIOD = 8;
 
+  /** A TLS handshake takes about as much CPU time as this many requests. */
+  private static final int HANDSHAKE_COST = 4;
+
   /** With fewer waiting requests, a delay is due to a pause of the process and not to overload. */
   private static final int MIN_OVERLOAD_REQUESTS = 32;
 
@@ -54,6 +58,7 @@ final class RequestScheduler {
   private final Map<RequestClass, Deque<Waiter>> queues = new EnumMap<>(RequestClass.class);
   private int size;
   private final Deque<Waiter> stale = new ArrayDeque<>();
+  private final Deque<Waiter> handshakes = new ArrayDeque<>();
   private long startCount;
   private boolean draining;
 
@@ -89,11 +94,28 @@ final class RequestScheduler {
         || runnableCount.getAsLong() > CONGESTION_BATCHES * batchSize;
   }
 
+  /** Returns whether handshakes, and the heartbeats behind them, are delayed by overload. */
+  synchronized boolean areHandshakesLate() {
+    return size >= MIN_OVERLOAD_REQUESTS && hasWaited(handshakes, OverloadState.OVERLOAD_DELAY_MS);
+  }
+
   CompletableFuture<Start> enqueue(long arrivalNanos, RequestClass requestClass) {
+    return add(arrivalNanos, () -> queues.computeIfAbsent(requestClass, key -> new ArrayDeque<>()));
+  }
+
+  /**
+   * Handshakes get what the requests leave of a batch, and at least 1 position. The newest goes
+   * first. Otherwise clients would time out after their handshake, and need another.
+   */
+  CompletableFuture<Start> enqueueHandshake(long arrivalNanos) {
+    return add(arrivalNanos, () -> handshakes);
+  }
+
+  private CompletableFuture<Start> add(long arrivalNanos, Supplier<Deque<Waiter>> queue) {
     var waiter = new Waiter(arrivalNanos, new CompletableFuture<>());
     boolean wasDraining;
     synchronized (this) {
-      queues.computeIfAbsent(requestClass, key -> new ArrayDeque<>()).add(waiter);
+      queue.get().add(waiter);
       size++;
       wasDraining = draining;
       draining = true;
@@ -126,12 +148,22 @@ final class RequestScheduler {
       while (hasWaited(stale, MAX_WAIT_MS)) {
         batch.add(stale.remove());
       }
-      for (int i = 0; i < batchSize && batch.size() < size; i++) {
+      while (hasWaited(handshakes, MAX_WAIT_MS)) {
+        batch.add(handshakes.remove());
+      }
+      int free = batchSize;
+      for (; free > 0 && batch.size() + handshakes.size() < size; free--) {
         batch.add(takeNext());
+      }
+      for (int i = Math.max(1, free / HANDSHAKE_COST); i > 0 && !handshakes.isEmpty(); i--) {
+        batch.add(handshakes.removeLast());
       }
       size -= batch.size();
       draining = !batch.isEmpty();
-      congested = !stale.isEmpty() || hasWaited(oldestQueue(), CONGESTION_MS);
+      congested =
+          !stale.isEmpty()
+              || hasWaited(oldestQueue(), CONGESTION_MS)
+              || hasWaited(handshakes, CONGESTION_MS);
     }
     for (Waiter waiter : batch) {
       waiter.start.complete(isLongQueue ? startAfter(waitedMs(waiter.arrivalNanos)) : Start.PROMPT);

@@ -5,8 +5,8 @@ import org.apache.tomcat.util.net.SocketBufferHandler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The buffers of a plaintext socket. They are small, except during a request or a large write.
- * Tomcat's class can only grow, so this one delegates to an instance that it replaces.
+ * The buffers of a socket. They are small, except during a request or a large write. Tomcat's class
+ * can only grow, so this one delegates to an instance that it replaces.
  */
 final class ShrinkableBuffers extends SocketBufferHandler {
   static final int IDLE_READ_BYTES = 1_024;

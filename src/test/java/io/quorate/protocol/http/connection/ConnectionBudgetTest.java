@@ -16,7 +16,7 @@ class ConnectionBudgetTest {
 
   /** The table in limits.md. */
   @ParameterizedTest
-  @CsvSource({"256, 2730, 682", "614, 6549, 1637", "2048, 21845, 5461"})
+  @CsvSource({"256, 2730, 2340", "614, 6549, 5613", "2048, 21845, 18724"})
   void connectionLimitFollowsFromTheHeap(long heapMb, int plain, int tls) {
     assertThat(budget(heapMb, false).maxConnections()).isEqualTo(plain);
     assertThat(budget(heapMb, true).maxConnections()).isEqualTo(tls);

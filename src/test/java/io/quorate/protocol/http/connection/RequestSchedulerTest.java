@@ -53,6 +53,35 @@ class RequestSchedulerTest {
   }
 
   @Test
+  void handshakesFollowEachBatchOfRequestsNewestFirst() {
+    for (String name : List.of("old", "new")) {
+      scheduler.enqueueHandshake(nanos()).thenRun(() -> started.add(name));
+    }
+    for (String name : List.of("a", "b", "c", "d", "e")) {
+      enqueue(name, RequestClass.WAITING);
+    }
+
+    tasks.remove().run();
+
+    assertThat(started).containsExactly("a", "b", "c", "d", "new", "e", "old");
+  }
+
+  @Test
+  void waitingHandshakesAreOverloadAndTimeOut() {
+    var first = scheduler.enqueueHandshake(nanos());
+    for (int i = 1; i < 32; i++) {
+      scheduler.enqueueHandshake(nanos());
+    }
+    assertThat(scheduler.areHandshakesLate()).isFalse();
+    nowMs += 5_000;
+    assertThat(scheduler.areHandshakesLate()).isTrue();
+
+    tasks.remove().run();
+
+    assertThat(first).isCompletedWithValue(Start.TIMED_OUT);
+  }
+
+  @Test
   void staleRequestsStartLastAndNewestFirst() {
     for (String name : List.of("a", "b", "c", "d")) {
       enqueue(name, RequestClass.ORDINARY);
