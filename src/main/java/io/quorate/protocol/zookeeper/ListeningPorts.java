@@ -27,7 +27,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -84,10 +83,9 @@ final class ListeningPorts {
   /**
    * Binds the configured ports.
    *
-   * @param handshakeExecutor runs the CPU-intensive parts of TLS handshakes
    * @throws UncheckedIOException if an address is in use
    */
-  void open(Executor handshakeExecutor) {
+  void open(HandshakeQueue handshakes) {
     if (options.port() >= 0) {
       plain = bind(options.port(), channel -> {});
     }
@@ -97,7 +95,8 @@ final class ListeningPorts {
           bind(
               options.secure().get().port(),
               channel -> {
-                SslHandler tls = context.newHandler(channel.alloc(), handshakeExecutor);
+                SslHandler tls =
+                    context.newHandler(channel.alloc(), handshakes.executorFor(channel));
                 tls.setHandshakeTimeoutMillis(options.handshakeTimeout().toMillis());
                 tls.setWrapDataSize(0); // one TLS record per write; see ReplyOutput
                 channel.pipeline().addLast(tls);

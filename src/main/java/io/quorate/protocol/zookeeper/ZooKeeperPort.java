@@ -238,7 +238,11 @@ public final class ZooKeeperPort implements AdminCommands, AutoCloseable {
     var listening = new ListeningPorts(options, () -> new ZooKeeperConnection(this));
     ports = listening;
     try {
-      listening.open(authExecutor);
+      listening.open(
+          new HandshakeQueue(
+              authExecutor,
+              Clock.SYSTEM::monotonicMs,
+              () -> coordinator.overload().onOverload(OverloadCause.CPU)));
     } catch (UncheckedIOException e) {
       close();
       throw e;
