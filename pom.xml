@@ -41,6 +41,8 @@
     <springdoc.version>3.1.1</springdoc.version>
     <microraft.version>0.9</microraft.version>
     <hash4j.version>0.30.0</hash4j.version>
+    <corretto-crypto.version>2.5.0</corretto-crypto.version>
+    <corretto-crypto.platform>linux-x86_64</corretto-crypto.platform>
     <tink.version>1.24.0</tink.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <re2j.version>1.8</re2j.version>
@@ -144,6 +146,12 @@
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <version>${corretto-crypto.version}</version>
+      <classifier>${corretto-crypto.platform}</classifier>
     </dependency>
     <dependency>
       <groupId>com.h2database</groupId>
@@ -817,6 +825,18 @@
   </build>
 
   <profiles>
+    <!-- The provider's jars have the same classes, so a build can contain only one. -->
+    <profile>
+      <id>arm64</id>
+      <activation>
+        <os>
+          <arch>aarch64</arch>
+        </os>
+      </activation>
+      <properties>
+        <corretto-crypto.platform>linux-aarch_64</corretto-crypto.platform>
+      </properties>
+    </profile>
     <!-- Spring finds the beans at build time, which saves a third of each start: see app.AotInitialization. The plugin
          compiles in Maven's own Java; where that is too old, the program finds them at each start. -->
     <profile>

@@ -1,5 +1,6 @@
 package io.quorate.app;
 
+import io.quorate.app.jvm.NativeCrypto;
 import io.quorate.config.ConfigValues;
 import io.quorate.config.MemberConfiguration;
 import java.nio.file.Files;
@@ -99,6 +100,12 @@ final class EarlyMemberStarter
     ForeignDataDirectory.reject(configuration.dataDir());
     StandaloneDataCheck.run(configuration, hasConfigDirectory);
     isRestart = Files.exists(configuration.dataDir().resolve("log"));
+    if (configuration.tls().files().isPresent()
+        || configuration.cluster().secret().isPresent()
+        || configuration.encryption().isPresent()
+        || configuration.archive().isPresent()) {
+      NativeCrypto.install();
+    }
     return new RunningMember(configuration);
   }
 
