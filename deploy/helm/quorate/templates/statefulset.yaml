@@ -140,6 +140,10 @@ spec:
             - name: QUORATE_ARCHIVE_KEEP
               value: {{ .Values.archive.keep | quote }}
             {{- end }}
+            {{- with ((.Values.resources).requests).cpu }}
+            - name: QUORATE_CPUS # selects the JIT compiler
+              value: {{ . | quote }}
+            {{- end }}
             {{- with .Values.javaOptions }}
             - name: JDK_JAVA_OPTIONS
               value: {{ . | quote }}

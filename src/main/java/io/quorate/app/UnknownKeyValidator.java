@@ -48,6 +48,7 @@ final class UnknownKeyValidator
       Set.of(
           "QUORATE_HOME",
           "QUORATE_JAVA_OPTIONS",
+          "QUORATE_CPUS",
           "QUORATE_SERVER",
           "QUORATE_FENCE",
           "QUORATE_USER",

@@ -67,6 +67,45 @@ class LauncherTest {
 
   @ParameterizedTest
   @CsvSource({
+    "'', 0-3, max, -1, false",
+    "'', 12, max, -1, true",
+    "'', '0,2', 200000, -1, false",
+    "'', 0-3, 150000, -1, true",
+    "'', 0-3, max, 50000, true",
+    "2, 0, 50000, -1, false",
+    "2000m, 0, max, -1, false",
+    "500m, 0-3, max, -1, true",
+    "1.5, 0-3, max, -1, true",
+    "many, 0, max, -1, true"
+  })
+  void memberWithLessThanTwoCpusUsesOnlyC1(
+      String variable,
+      String affinity,
+      String quotaV2,
+      String quotaV1,
+      boolean isC1,
+      @TempDir Path root)
+      throws IOException {
+    Path process = Files.createDirectories(root.resolve("proc/self"));
+    Files.writeString(process.resolve("status"), "Cpus_allowed_list:\t" + affinity + "\n");
+    Files.writeString(process.resolve("cgroup"), "1:cpu,cpuacct:/host/pod\n0::/slice/unit\n");
+    Path v1 = Files.createDirectories(root.resolve("sys/fs/cgroup/cpu"));
+    Files.writeString(v1.resolve("cpu.cfs_quota_us"), quotaV1 + "\n");
+    Files.writeString(v1.resolve("cpu.cfs_period_us"), "100000\n");
+    Path v2 = Files.createDirectories(root.resolve("sys/fs/cgroup/slice"));
+    Files.writeString(v2.resolve("cpu.max"), quotaV2 + " 100000\n");
+    String script = ". $0; PATH=; QUORATE_CPUS=$1; quorate_scan; quorate_compiler_option \"$2\"/";
+
+    for (String shell : List.of("sh", "bash")) {
+      var builder = new ProcessBuilder(shell, "-euc", script, SHARED, variable, root.toString());
+
+      assertThat(builder.start().inputReader().readLine())
+          .isEqualTo(isC1 ? "-XX:TieredStopAtLevel=1" : null);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
     "run /c -- program --data-dir D, wrapper::",
     "lock /c program restore --data-dir=D --config C, wrapper::",
     "--server restore -o json register web --port 1 program --data-dir D, wrapper::",
