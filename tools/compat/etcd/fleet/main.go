@@ -1,15 +1,21 @@
 // A fleet of service instances: each holds a session, registers an ephemeral entry and watches its service's other instances.
-// Usage: fleet zookeeper|http|websocket|etcd|grpc HOST:PORT,... CLIENTS TIMEOUT_SECONDS
+// Usage: fleet zookeeper|http|websocket|etcd|grpc HOST:PORT,... CLIENTS TIMEOUT_SECONDS [FOLDER]
+// FOLDER is a client's folder from "quorate init". With it, every connection has a full mTLS handshake.
 // Prints "served expired rejected" 10 times a second. A line on standard input silences every second client, as a lost zone would.
 // Clients retry as stock ones do: another member, after up to 1 s. Each has its own loopback source address.
 package main
 
 import (
 	"bufio"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
 	"fmt"
+	"log"
 	"math/rand"
 	"net"
 	"os"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -24,6 +30,7 @@ var (
 	expired  atomic.Int64
 	rejected atomic.Int64 // HTTP responses with Retry-After
 	halved   atomic.Bool
+	secure   *tls.Config // nil for plaintext
 )
 
 type client struct {
@@ -42,8 +49,15 @@ func (c *client) served() bool {
 	return !c.silenced() && c.watching.Load() && time.Since(time.Unix(0, c.lastAck.Load())) < timeout*2/3
 }
 func (c *client) dialHost(host string) (net.Conn, error) {
+	if isCPUSaturated() {
+		return nil, errors.New("the clients' process lacks CPU time")
+	}
 	source := &net.TCPAddr{IP: net.IPv4(127, 1, byte(c.n/200), byte(1+c.n%200))}
-	return (&net.Dialer{LocalAddr: source, Timeout: timeout / 3}).Dial("tcp", host)
+	dialer := &net.Dialer{LocalAddr: source, Timeout: timeout / 3}
+	if secure != nil {
+		return (&tls.Dialer{NetDialer: dialer, Config: secure}).Dial("tcp", host)
+	}
+	return dialer.Dial("tcp", host)
 }
 func (c *client) dial() net.Conn {
 	for {
@@ -55,7 +69,33 @@ func (c *client) dial() net.Conn {
 }
 func jitter() { time.Sleep(time.Duration(rand.Int63n(int64(time.Second)))) }
 
+// isCPUSaturated reports whether goroutines wait for a CPU. Real clients have their own. These would time out in their
+// own run queue, after the member has done its part of the handshake, so they retry later.
+func isCPUSaturated() bool {
+	start := time.Now()
+	runtime.Gosched()
+	return time.Since(start) > 100*time.Millisecond
+}
+
+func loadCredentials(folder, protocol string) *tls.Config {
+	identity, identityErr := tls.LoadX509KeyPair(folder+"/client.crt", folder+"/client.key")
+	ca, caErr := os.ReadFile(folder + "/authority.crt")
+	if err := errors.Join(identityErr, caErr); err != nil {
+		log.Fatal(err)
+	}
+	// Only etcd would accept Go's post-quantum default, and pay for it.
+	config := &tls.Config{Certificates: []tls.Certificate{identity}, RootCAs: x509.NewCertPool(), CurvePreferences: []tls.CurveID{tls.X25519, tls.CurveP256}}
+	config.RootCAs.AppendCertsFromPEM(ca)
+	if protocol == "grpc" || protocol == "etcd" {
+		config.NextProtos = []string{"h2"}
+	}
+	return config
+}
+
 func main() {
+	if len(os.Args) > 5 {
+		secure = loadCredentials(os.Args[5], os.Args[1])
+	}
 	hosts = strings.Split(os.Args[2], ",")
 	count, _ := strconv.Atoi(os.Args[3])
 	seconds, _ := strconv.Atoi(os.Args[4])

@@ -55,6 +55,13 @@ enum SystemUnderTest {
           Map.of(
               "JAVA_HOME",
               options.javaHome().toString(),
+              // an equal share for each member and for the clients
+              "QUORATE_CPUS",
+              System.getenv()
+                  .getOrDefault(
+                      "QUORATE_CPUS",
+                      1_000 * Runtime.getRuntime().availableProcessors() / (members.size() + 1)
+                          + "m"),
               "QUORATE_JAVA_OPTIONS",
               javaOptions,
               // a variable, which builds without an etcd port ignore
