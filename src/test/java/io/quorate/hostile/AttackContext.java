@@ -102,7 +102,12 @@ final class AttackContext implements AutoCloseable {
   }
 
   UntrustedConnection http(int member) throws IOException {
-    return track(new UntrustedConnection(nextSourceAddress(), cluster.httpPort(member)));
+    return track(untrackedHttp(member));
+  }
+
+  /** Returns a connection that stays open after the deadline. The caller closes it. */
+  UntrustedConnection untrackedHttp(int member) throws IOException {
+    return new UntrustedConnection(nextSourceAddress(), cluster.httpPort(member));
   }
 
   UntrustedConnection replication(int member) throws IOException {
@@ -131,7 +136,7 @@ final class AttackContext implements AutoCloseable {
 
   UntrustedConnection.Response request(
       int member, String method, String target, byte[] body, String... headers) throws IOException {
-    try (var connection = new UntrustedConnection(nextSourceAddress(), cluster.httpPort(member))) {
+    try (var connection = untrackedHttp(member)) {
       return connection.sendRequest(method, target, body, headers).readResponse();
     }
   }

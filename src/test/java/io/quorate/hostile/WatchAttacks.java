@@ -3,6 +3,7 @@ package io.quorate.hostile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.Deflater;
 
 /** Attacks on event streams and WebSockets. */
@@ -51,7 +52,8 @@ final class WatchAttacks {
               WatchAttacks::eventFanOut),
           new Attack(
               "events-for-one-socket",
-              "writes a znode 9,000 times in one transaction while a socket has 1,000 subscriptions to it",
+              "writes a znode 9,000 times in one transaction while a socket has 1,000 subscriptions"
+                  + " to it",
               WatchAttacks::subscriptionFanOut));
 
   private static final int TEXT = 1;
@@ -275,24 +277,42 @@ final class WatchAttacks {
 
   private static void eventFanOut(AttackContext context) throws Exception {
     context.request(context.randomMember(), "PUT", "/znodes/popular");
-    // Connected first, because the streams may fill the port.
-    var writers =
-        List.of(context.http(context.randomMember()), context.http(context.randomMember()));
-    context.runConcurrently(
-        5_000,
-        worker ->
-            context
-                .http(context.randomMember())
-                .sendRequest(
-                    "GET", "/watch?path=/popular", new byte[0], "Accept: text/event-stream"));
-    byte[] txn = largeTransaction();
-    context.repeat(
-        2,
-        worker ->
-            writers
-                .get(worker)
-                .sendRequest("POST", "/txn", txn, "Content-Type: application/json")
-                .readResponse());
+    // Connected first, because the streams may fill the port. The deadline does not close the first
+    // writer, so that a short run also gets a response.
+    try (var first = context.untrackedHttp(context.randomMember())) {
+      var writers =
+          List.of(context.http(context.randomMember()), context.http(context.randomMember()));
+      context.runConcurrently(
+          5_000,
+          worker ->
+              context
+                  .http(context.randomMember())
+                  .sendRequest(
+                      "GET", "/watch?path=/popular", new byte[0], "Accept: text/event-stream"));
+      byte[] txn = largeTransaction();
+      var hasWritten = new AtomicBoolean(tryCommit(first, txn));
+      context.repeat(
+          2, worker -> hasWritten.compareAndSet(false, commit(writers.get(worker), txn)));
+      if (!hasWritten.get()) {
+        context.reportViolation("no transaction succeeded, so the streams got no events");
+      }
+    }
+  }
+
+  private static boolean commit(UntrustedConnection writer, byte[] txn) throws IOException {
+    return writer
+            .sendRequest("POST", "/txn", txn, "Content-Type: application/json")
+            .readResponse()
+            .status()
+        == 200;
+  }
+
+  private static boolean tryCommit(UntrustedConnection writer, byte[] txn) {
+    try {
+      return commit(writer, txn);
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private static void subscriptionFanOut(AttackContext context) throws Exception {
