@@ -1,22 +1,12 @@
 package io.quorate.spring;
 
-import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Constructor;
-import java.lang.reflect.Field;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
-import java.util.Objects;
 import java.util.SequencedMap;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanInstantiationException;
 import org.springframework.beans.BeanUtils;
-import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.AutowireCapableBeanFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
-import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBean;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindException;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindingPostProcessor;
@@ -24,11 +14,7 @@ import org.springframework.boot.context.properties.bind.validation.BindValidatio
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.origin.Origin;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.EnvironmentAware;
-import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.convert.ConversionFailedException;
-import org.springframework.core.env.PropertyResolver;
-import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
 /**
@@ -44,6 +30,7 @@ final class BoundBean {
   private final SequencedMap<ConfigurationPropertyName, BoundProperty> properties =
       new LinkedHashMap<>();
   private final DerivedValues derivedValues;
+  private boolean reusesBoundValues;
 
   BoundBean(
       ConfigurableApplicationContext context,
@@ -75,63 +62,37 @@ final class BoundBean {
 
   void onInitialized() {
     derivedValues.afterInitialization();
+    properties.values().forEach(BoundProperty::onInitialized);
   }
 
-  boolean dependsOn(ImportChangeEvent change) {
-    return change.affects(prefix)
-        || mayReadOtherProperties()
-        || requiresHelper()
-        || holdsInjectedBean();
+  boolean isAffectedBy(ImportChangeEvent change) {
+    return change.affects(prefix);
   }
 
-  /** Repeats the bean's lifecycle in place, as Spring Cloud does. */
-  synchronized void rebind() {
+  boolean reusesBoundValues() {
+    return reusesBoundValues;
+  }
+
+  /**
+   * Repeats the bean's lifecycle in place, as Spring Cloud does. Every change needs this, because
+   * setters and initialization may read any property.
+   *
+   * @param reusesBoundValues whether to skip the binder, which would replace what code has changed
+   *     in configured values
+   */
+  synchronized void rebind(boolean reusesBoundValues) {
     validateOnNewInstance();
+    properties.values().forEach(BoundProperty::beforeRebind);
     AutowireCapableBeanFactory factory = context.getAutowireCapableBeanFactory();
     factory.destroyBean(instance);
     derivedValues.undo();
     factory.autowireBean(instance);
-    factory.initializeBean(instance, name);
-  }
-
-  private boolean mayReadOtherProperties() {
-    var members = new ArrayList<AnnotatedElement>();
-    ReflectionUtils.doWithFields(instance.getClass(), members::add);
-    ReflectionUtils.doWithMethods(instance.getClass(), members::add);
-    return instance instanceof EnvironmentAware
-        || members.stream()
-            .anyMatch(
-                member ->
-                    AnnotatedElementUtils.isAnnotated(member, Value.class)
-                        || AnnotatedElementUtils.isAnnotated(member, Autowired.class)
-                        || (member instanceof Field field && providesProperties(field.getType())));
-  }
-
-  /** A helper may read any property for the bean, and need not be a bean itself. */
-  private boolean requiresHelper() {
-    return !(instance instanceof Record)
-        && Arrays.stream(instance.getClass().getDeclaredConstructors())
-            .allMatch(
-                constructor ->
-                    !Arrays.stream(constructor.getParameterTypes())
-                        .allMatch(BeanUtils::isSimpleProperty));
-  }
-
-  /** Ignores a bean that only the {@code @Bean} method used, since that does not run again. */
-  private boolean holdsInjectedBean() {
-    var values = new ArrayList<@Nullable Object>();
-    ReflectionUtils.doWithFields(
-        instance.getClass(), field -> values.add(field.get(instance)), Field::trySetAccessible);
-    return Arrays.stream(context.getBeanFactory().getDependenciesForBean(name))
-        .map(context.getBeanFactory()::getSingleton)
-        .filter(Objects::nonNull)
-        .anyMatch(bean -> values.stream().anyMatch(value -> value == bean));
-  }
-
-  private static boolean providesProperties(Class<?> type) {
-    return PropertyResolver.class.isAssignableFrom(type)
-        || BeanFactory.class.isAssignableFrom(type)
-        || type.isAnnotationPresent(ConfigurationProperties.class);
+    this.reusesBoundValues = reusesBoundValues;
+    try {
+      factory.initializeBean(instance, name);
+    } finally {
+      this.reusesBoundValues = false;
+    }
   }
 
   /** Keeps an invalid value out of the bean that the application is using. */

@@ -30,6 +30,12 @@ final class BoundProperty {
   /** Null until it is needed, and if the property is unreadable. */
   private @Nullable SavedValue original;
 
+  /** The binder's last result. Null once code has changed the property. */
+  private @Nullable SavedValue configured;
+
+  /** The value after the bean's initialization. Null during a rebind, and if it is unreadable. */
+  private @Nullable SavedValue initialized;
+
   /** Whether the owner holds a configured value, or is about to. */
   private boolean isBound;
 
@@ -82,7 +88,7 @@ final class BoundProperty {
   /** Precedes the call of the setter. */
   void onBound(Object result) {
     if (!isBound && original == null) {
-      original = readOriginal();
+      original = save();
     } else if (isBound
         && result instanceof Map
         && target.getValue() != null
@@ -91,6 +97,38 @@ final class BoundProperty {
     }
     isBound = true;
     isFinished = true;
+    configured = SavedValue.of(result);
+  }
+
+  void onInitialized() {
+    initialized = save();
+  }
+
+  void beforeRebind() {
+    SavedValue current = save();
+    if (initialized != null
+        && (current == null || !Objects.deepEquals(initialized.contents(), current.contents()))) {
+      configured = null;
+    }
+    initialized = null;
+  }
+
+  /** Sets the binder's last result again, unless code has changed the property. */
+  void repeatSetter() {
+    Method setter = setter().orElse(null);
+    if (configured == null || setter == null) {
+      return;
+    }
+    try {
+      ReflectionUtils.makeAccessible(setter);
+      ReflectionUtils.invokeMethod(setter, owner, configured.restored());
+    } catch (RuntimeException e) { // a started connection pool must not hold back other changes
+      LOG.warn(
+          "A setter rejected its unchanged value: property="
+              + name
+              + ", reason="
+              + e.getClass().getSimpleName());
+    }
   }
 
   void restore() {
@@ -152,7 +190,7 @@ final class BoundProperty {
   }
 
   /** An unset field takes priority over its getter, which may compute a fallback. */
-  private @Nullable SavedValue readOriginal() {
+  private @Nullable SavedValue save() {
     try {
       Optional<SavedValue> stored =
           field().map(field -> SavedValue.of(ReflectionUtils.getField(field, owner)));

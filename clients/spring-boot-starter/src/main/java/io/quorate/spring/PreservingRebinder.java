@@ -1,6 +1,7 @@
 package io.quorate.spring;
 
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration.RefreshProperties;
@@ -51,9 +52,8 @@ public final class PreservingRebinder extends ConfigurationPropertiesRebinder {
     if (event instanceof ImportChangeEvent change && boundBeans.belongTo(event.getSource())) {
       getErrors().clear();
       getBeanNames().stream()
-          .filter(name -> boundBeans.find(name).map(bean -> bean.dependsOn(change)).orElse(true))
           .sorted(boundBeans.initializationOrder())
-          .forEach(this::rebind);
+          .forEach(name -> rebind(name, bean -> !bean.isAffectedBy(change)));
     } else {
       super.onApplicationEvent(event);
     }
@@ -67,6 +67,10 @@ public final class PreservingRebinder extends ConfigurationPropertiesRebinder {
 
   @Override
   public boolean rebind(String name) {
+    return rebind(name, bean -> false);
+  }
+
+  private boolean rebind(String name, Predicate<BoundBean> reusesBoundValues) {
     BoundBean bean = boundBeans.find(name).orElse(null);
     if (bean == null) {
       return super.rebind(name);
@@ -77,7 +81,7 @@ public final class PreservingRebinder extends ConfigurationPropertiesRebinder {
       return false;
     }
     try {
-      bean.rebind();
+      bean.rebind(reusesBoundValues.test(bean));
       return true;
     } catch (RuntimeException e) {
       getErrors().put(name, e);

@@ -41,6 +41,10 @@ final class RestoringBindHandler extends AbstractBindHandler {
     }
     if (context.getDepth() == 0 && target.getValue() != null) {
       bean = beans.findByInstance(target.getValue().get()).orElse(null);
+      if (bean != null && bean.reusesBoundValues()) {
+        bean.properties().values().forEach(BoundProperty::repeatSetter);
+        return null;
+      }
       restoreRemoved(context);
     }
     Object owner = ownerOf(name, context);

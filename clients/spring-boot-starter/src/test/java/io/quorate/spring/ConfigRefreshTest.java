@@ -145,6 +145,35 @@ class ConfigRefreshTest {
     }
   }
 
+  public static class StaticRoute implements InitializingBean {
+    private String host;
+    private String region;
+
+    public void setHost(String host) {
+      this.host = host + "." + StaticRouteConfiguration.region();
+    }
+
+    @Override
+    public void afterPropertiesSet() {
+      region = StaticRouteConfiguration.region();
+    }
+  }
+
+  static class StaticRouteConfiguration {
+    private static Environment environment;
+
+    static String region() {
+      return environment.getProperty("region");
+    }
+
+    @Bean
+    @ConfigurationProperties("route")
+    static StaticRoute route(Environment current) {
+      environment = current;
+      return new StaticRoute();
+    }
+  }
+
   static class HostsConfiguration {
     @Bean
     @ConfigurationProperties("hosts")
@@ -176,14 +205,19 @@ class ConfigRefreshTest {
   @Test
   void passwordSetByCodeSurvivesChangesOfOtherProperties() {
     set("db/size", "5");
+    set("db/routes/a/min", "2");
     try (var context = start()) {
       var database = context.getBean("database", ComparedApplication.Settings.class);
       database.setPassword("rotated");
       database.setSize(6);
+      database.getRoutes().get("a").setMax(3);
 
-      set("greeting", "hello");
-      awaitProperty(context, "greeting", "hello");
+      for (String greeting : List.of("hello", "again")) {
+        set("greeting", greeting);
+        awaitProperty(context, "greeting", greeting);
+      }
       assertThat(database.getSize()).isEqualTo(6);
+      assertThat(database.getRoutes().get("a")).hasToString("2..3");
       set("db/size", "7");
       awaitProperty(context, "db.size", "7");
 
@@ -216,6 +250,21 @@ class ConfigRefreshTest {
       assertThat(context.getBeansOfType(Route.class).values())
           .extracting(route -> route.region)
           .containsExactly("new", "new");
+    }
+  }
+
+  @Test
+  void beanThatReadsAnotherPrefixThroughAStaticMethodIsRebound() {
+    set("route/host", "db");
+    set("region", "old");
+    try (var context = start("spring.main.sources=" + StaticRouteConfiguration.class.getName())) {
+      for (String region : List.of("east", "west")) {
+        set("region", region);
+        awaitProperty(context, "region", region);
+
+        assertThat(context.getBean(StaticRoute.class).region).isEqualTo(region);
+        assertThat(context.getBean(StaticRoute.class).host).isEqualTo("db." + region);
+      }
     }
   }
 
