@@ -257,30 +257,53 @@ export class Connection extends EventTarget {
   }
 
   /**
+   * Starts `fallback` after `timeoutMs`. A late acknowledgement counts until that completes: under load, a new
+   * connection is slower than the socket.
+   *
    * @param {string} token the session token
    * @param {number} timeoutMs
    * @param {AbortSignal} signal
-   * @returns {Promise<{ephemerals?: string[]} | undefined>} undefined if the heartbeat must be repeated over HTTP
+   * @param {(signal: AbortSignal) => Promise<{sent: Stopwatch}>} fallback repeats the heartbeat over HTTP
+   * @returns {Promise<{sent: Stopwatch, ephemerals?: string[]}>}
    */
-  async heartbeat(token, timeoutMs, signal) {
+  async heartbeat(token, timeoutMs, signal, fallback) {
+    const sent = new Stopwatch();
     const [id, handle] = [`heartbeat-${++this.#lastId}`, this.#handle];
     const response = new Promise((resolve) => {
       this.#heartbeats.set(id, resolve);
     });
     this.#send({ op: 'heartbeat', id, token });
-    const frame = await within(timeoutMs, signal, response).catch(() => {});
-    this.#heartbeats.delete(id);
-    if (frame?.op === 'alive') {
-      handle.opened();
-      return frame;
-    }
-    if (frame?.code !== 'SESSIONEXPIRED' && !signal.aborted && handle.socket === this.#socket) {
-      this.#sinceHeartbeatFailure = new Stopwatch();
-      if (frame?.status !== 400) { // Earlier releases do not know this frame.
+    let frame;
+    const received = response.then((value) => {
+      frame = value;
+    });
+    const isAlive = () => frame?.op === 'alive';
+    const hasFailed = () => !isAlive() && frame?.code !== 'SESSIONEXPIRED' && !signal.aborted && handle.socket === this.#socket;
+    const superseded = new AbortController();
+    const abort = () => superseded.abort();
+    signal.addEventListener('abort', abort);
+    try {
+      await within(timeoutMs, signal, received).catch(() => signal.throwIfAborted());
+      if (hasFailed() && frame?.status !== 400) { // Earlier releases do not know this frame.
         handle.fail();
       }
+      if (!isAlive()) {
+        received.then(() => isAlive() && abort());
+        return await fallback(superseded.signal);
+      }
+    } catch (e) {
+      if (!isAlive()) {
+        throw e;
+      }
+    } finally {
+      signal.removeEventListener('abort', abort);
+      this.#heartbeats.delete(id);
+      if (hasFailed()) {
+        this.#sinceHeartbeatFailure = new Stopwatch();
+      }
     }
-    return undefined;
+    handle.opened();
+    return { sent, ephemerals: frame.ephemerals };
   }
 
   /** Subscribes under a new ID, because the member may not have released the previous one yet. */

@@ -1,5 +1,5 @@
 import { QuorateError, notSent } from './error.js';
-import { Stopwatch, after, backoffMs, sleep } from './time.js';
+import { after, backoffMs, sleep } from './time.js';
 
 const HEARTBEATS_PER_TIMEOUT = 4;
 const MAX_ATTEMPT_MS = 5_000;
@@ -167,17 +167,16 @@ export class Session {
     }
   }
 
-  /** @returns {Promise<{sent: Stopwatch, ephemerals?: string[]}>} `sent` started with the acknowledged attempt */
+  /** @returns {Promise<{sent: import('./time.js').Stopwatch, ephemerals?: string[]}>} `sent` started with the acknowledged attempt */
   async #renew() {
     const { connection } = this.#members;
-    const sent = new Stopwatch();
-    const alive = connection?.acceptsHeartbeats && (await connection.heartbeat(this.headers['Quorate-Session'], this.#attemptMs, this.#stopped.signal));
-    if (alive) {
-      return { sent, ephemerals: alive.ephemerals };
-    }
-    const response = await this.#send('PUT');
-    response.expect(204);
-    return response;
+    const stopped = this.#stopped.signal;
+    const overHttp = async (signal) => {
+      const response = await this.#send('PUT', { signal });
+      response.expect(204);
+      return response;
+    };
+    return connection?.acceptsHeartbeats ? connection.heartbeat(this.headers['Quorate-Session'], this.#attemptMs, stopped, overHttp) : overHttp(stopped);
   }
 
   get #attemptMs() {

@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable, Optional
 
 import quorate
-from fake import FakeMember, Received, Reply, document, problem, session
+from fake import FakeMember, PausedClock, Received, Reply, document, problem, session
 from members import WAIT_SECONDS, eventually
 from quorate._http import Response
 from quorate._members import _retry_after
@@ -190,6 +190,19 @@ class FailuresTest(unittest.TestCase):
 
         with FakeMember(handler) as member, quorate.connect(member.address).lock("/r") as lock:
             self.assertTrue(eventually(lambda: member.requests[-1].method == "GET"))
+
+            self.assertFalse(lock.lost)
+
+    def test_heartbeat_extends_the_deadline_although_the_ownership_check_fails(self) -> None:
+        def handler(request: Received) -> Optional[Reply]:
+            if request.method == "POST":
+                return session(90_000) if request.target == "/sessions" else document(201, place="p", fence="0x1")
+            return None if request.method == "GET" else Reply(204)
+
+        with PausedClock() as clock, FakeMember(handler) as member, quorate.connect(member.address).lock("/r") as lock:
+            clock.elapsed = 31
+            self.assertTrue(eventually(lambda: member.requests[-1].method == "GET"))
+            clock.elapsed = 90
 
             self.assertFalse(lock.lost)
 

@@ -149,6 +149,8 @@ class Session:
         """Sends a heartbeat, and returns the time at which the acknowledged attempt was sent."""
         expected = dict(self.ephemerals)
         sent_at, paths = await self._renew(interval)
+        self._check_deadline()  # A late acknowledgement must not mask a missed deadline.
+        self._deadline = max(self._deadline, sent_at + SAFE_FRACTION * self.timeout)
         if expected:
             if paths is None:
                 paths = (await self._call("GET", interval, 200).send()).field("ephemerals")
@@ -156,22 +158,26 @@ class Session:
             for path, deleted in expected.items():
                 if path not in existing and self.ephemerals.get(path) is deleted:
                     deleted()
-        self._check_deadline()  # A late acknowledgement must not mask a missed deadline.
-        self._deadline = max(self._deadline, sent_at + SAFE_FRACTION * self.timeout)
         return sent_at
 
     async def _renew(self, interval: float) -> tuple[float, Optional[list[str]]]:
         """Returns the send time of the acknowledged attempt, and the ephemerals if the response lists them."""
         members, sent_at = self._members, _clock.now()
         seconds = min(ATTEMPT_SECONDS, interval / 2)
-        alive = await members.sockets.heartbeat(self.header[1], seconds, self.closing, members.fail_over)
-        if alive is not None:
-            member, frame = alive
-            members.state.responded(members.addresses[member])
-            return sent_at, frame.get("ephemerals")
-        heartbeat = self._call("PUT", interval, 204)
-        await heartbeat.send()
-        return heartbeat.sent_at, None
+        resent_at = sent_at
+
+        async def over_http() -> None:
+            nonlocal resent_at
+            heartbeat = self._call("PUT", interval, 204)
+            await heartbeat.send()
+            resent_at = heartbeat.sent_at
+
+        alive = await members.sockets.heartbeat(self.header[1], seconds, self.closing, members.fail_over, over_http)
+        if alive is None:
+            return resent_at, None
+        member, frame = alive
+        members.state.responded(members.addresses[member])
+        return sent_at, frame.get("ephemerals")
 
     def _call(self, method: str, timeout: float, status: int) -> Call:
         closes = method == "DELETE"

@@ -9,13 +9,13 @@ import json
 import math
 import os
 import time
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Coroutine
 from typing import Any, Callable, Optional
 
 from . import _websocket
 from ._errors import Problem
 from ._http import Connection, Endpoint, Headers, Response
-from ._runtime import Interrupted, Signal, race, spawn
+from ._runtime import Interrupted, Signal, race, sleep, spawn
 
 Frame = dict[str, Any]
 
@@ -181,22 +181,54 @@ class Sockets:
         return Response(200, {name: frame[field] for name, field in fields.items() if frame[field]}), subscription
 
     async def heartbeat(
-        self, token: str, seconds: float, stop: Signal, fail_over: Callable[[int], None]
+        self,
+        token: str,
+        seconds: float,
+        stop: Signal,
+        fail_over: Callable[[int], None],
+        fallback: Callable[[], Coroutine[Any, Any, None]],
     ) -> Optional[tuple[int, Frame]]:
-        """Returns the member and its acknowledgement, or ``None`` if the heartbeat must be sent over HTTP."""
+        """Returns the member and its acknowledgement, or ``None`` if ``fallback`` has renewed the session.
+
+        That starts after ``seconds``, and a late acknowledgement counts until it completes: under load, a new
+        connection is slower than the socket.
+        """
         socket = next((each for each in self._open() if each.heartbeats_from <= time.monotonic()), None)
         if socket is None:
+            await fallback()
             return None
-        exchange = _Exchange(socket, {"op": "heartbeat", "token": token})
-        with contextlib.closing(exchange), contextlib.suppress(TimeoutError):
-            frame = await exchange.next(seconds, stop)
+        frame: Frame = {}
+        responded, acknowledged = Signal(), Signal()
+
+        async def receive() -> None:
+            frame.update(await exchange.next(math.inf))
+            responded.set()
             if frame["op"] == "alive":
-                return socket.member, frame
-            if frame.get("code") == "SESSIONEXPIRED":
+                acknowledged.set()
+
+        def has_failed() -> bool:
+            return not (acknowledged.is_set or stop.is_set or frame.get("code") == "SESSIONEXPIRED")
+
+        exchange = _Exchange(socket, {"op": "heartbeat", "token": token})
+        receiver = asyncio.ensure_future(receive())
+        try:
+            await sleep(seconds, responded, stop)
+            if stop.is_set:
+                raise Interrupted
+            if has_failed():
+                fail_over(socket.member)
+            if not acknowledged.is_set:
+                await race(fallback(), None, acknowledged)
                 return None
-        socket.heartbeats_from = time.monotonic() + HEARTBEAT_SUSPENSION_SECONDS
-        fail_over(socket.member)
-        return None
+        except Interrupted:
+            if not acknowledged.is_set:
+                raise
+        finally:
+            receiver.cancel()
+            exchange.close()
+            if has_failed():
+                socket.heartbeats_from = time.monotonic() + HEARTBEAT_SUSPENSION_SECONDS
+        return socket.member, frame
 
     def _on_timeout(self, socket: _Socket) -> None:
         if not socket.is_retired:

@@ -55,6 +55,11 @@ public final class PlayerProxy implements AutoCloseable {
     STALLED,
     /** Forwards requests but delays responses. */
     MUTED,
+    /**
+     * Delays each heartbeat acknowledgement on a WebSocket until the player repeats the heartbeat
+     * over HTTP, and drops that request.
+     */
+    LAGGING,
     /** Responds to each request with 404, as a proxy without a route does. */
     NO_ROUTE,
     /** Forwards requests only to the last member. Open streams from the others continue. */
@@ -92,6 +97,8 @@ public final class PlayerProxy implements AutoCloseable {
   private final int diversionTarget;
   private Condition condition = Condition.HEALTHY; // guarded by lock
   private int stalledMember; // guarded by lock
+  private int droppedHeartbeats; // guarded by lock
+  private int delayedAcknowledgements; // guarded by lock
   private volatile int lastMember;
 
   /**
@@ -114,7 +121,7 @@ public final class PlayerProxy implements AutoCloseable {
           tls.setNeedClientAuth(true);
         }
         listeners.add(listener);
-        Thread.ofVirtual().start(() -> accept(listener, member));
+        startThread(() -> accept(listener, member));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -148,13 +155,21 @@ public final class PlayerProxy implements AutoCloseable {
     return used.size();
   }
 
+  /**
+   * Virtual threads are not preempted: those that re-encrypt a burst of events would occupy every
+   * carrier, and delay the heartbeats of all players by seconds.
+   */
+  private static void startThread(Runnable task) {
+    Thread.ofPlatform().daemon().name("player-proxy").start(task);
+  }
+
   private void accept(ServerSocket listener, int member) {
     while (!listener.isClosed()) {
       try {
         Socket client = listener.accept();
         sockets.add(client);
         Socket upstream = transport.upstreams().createSocket();
-        Thread.ofVirtual().start(() -> connect(client, upstream, member));
+        startThread(() -> connect(client, upstream, member));
       } catch (IOException e) {
         // The listener was closed, which ends the loop.
       }
@@ -174,7 +189,7 @@ public final class PlayerProxy implements AutoCloseable {
           upstream.bind(new InetSocketAddress("127.0.0.99", 0));
         }
         upstream.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), member));
-        Thread.ofVirtual().start(() -> forward(upstream, client, member, false));
+        startThread(() -> forward(upstream, client, member, false));
         forward(client, upstream, member, true);
         return;
       }
@@ -199,9 +214,16 @@ public final class PlayerProxy implements AutoCloseable {
           respond(from, NOT_FOUND);
           break;
         }
+        String text = new String(chunk, 0, count, StandardCharsets.ISO_8859_1);
+        if (current == Condition.LAGGING && text.startsWith("PUT /sessions/")) {
+          dropHeartbeat();
+          continue;
+        }
+        if (current == Condition.LAGGING && text.contains("\"alive\"")) {
+          delayAcknowledgement();
+        }
         if (isRequest) {
           lastMember = member;
-          String text = new String(chunk, 0, count, StandardCharsets.ISO_8859_1);
           recordRequest(from, text);
           if (current == Condition.STANDBY && text.startsWith("PUT /services/")) {
             setCondition(Condition.HEALTHY);
@@ -216,10 +238,32 @@ public final class PlayerProxy implements AutoCloseable {
           out.write(chunk, 0, count);
         }
       }
-    } catch (IOException e) {
+    } catch (IOException | InterruptedException e) {
       // One side has closed; close the other too.
     }
     closeBoth(from, to);
+  }
+
+  int droppedHeartbeats() {
+    synchronized (lock) {
+      return droppedHeartbeats;
+    }
+  }
+
+  private void dropHeartbeat() {
+    synchronized (lock) {
+      droppedHeartbeats++;
+      lock.notifyAll();
+    }
+  }
+
+  private void delayAcknowledgement() throws InterruptedException {
+    synchronized (lock) {
+      delayedAcknowledgements++;
+      while (condition == Condition.LAGGING && droppedHeartbeats < delayedAcknowledgements) {
+        lock.wait();
+      }
+    }
   }
 
   private void recordRequest(Socket client, String text) {

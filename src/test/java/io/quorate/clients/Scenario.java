@@ -56,6 +56,7 @@ record Scenario(String name, String sessionTimeout, List<Line> lines) {
   boolean inspectsHttp() {
     return hasFault("proxy")
         || hasFault("downgrade")
+        || hasFault("lag")
         || hasFault("standby")
         || lines.stream().anyMatch(Line.Connections.class::isInstance);
   }
@@ -104,6 +105,7 @@ record Scenario(String name, String sessionTimeout, List<Line> lines) {
           "hang",
           "stall",
           "mute",
+          "lag",
           "proxy",
           "divert",
           "balance",

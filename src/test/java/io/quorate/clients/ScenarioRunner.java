@@ -23,6 +23,9 @@ import java.util.stream.IntStream;
 final class ScenarioRunner {
   static final List<String> PLAYER_NAMES = List.of("a", "b", "c");
 
+  /** This many heartbeats of one session span its timeout. */
+  private static final int LAGGING_HEARTBEATS = 4;
+
   private final LocalCluster cluster;
   private final Path directory;
   private Optional<MemberProcess> pausedLeader = Optional.empty();
@@ -202,6 +205,7 @@ final class ScenarioRunner {
         pausedLeader = Optional.of(cluster.member(cluster.leader()));
         pausedLeader.get().pause();
       }
+      case "lag" -> lag(selectPlayers(fault.target(), players));
       case "thaw" -> resumeLeader();
       case "partition" -> observerCluster.orElseThrow().partition();
       case "heal" -> observerCluster.orElseThrow().heal();
@@ -224,6 +228,15 @@ final class ScenarioRunner {
           }
         }
       }
+    }
+  }
+
+  private static void lag(List<Player> players) {
+    players.forEach(player -> player.proxy().setCondition(PlayerProxy.Condition.LAGGING));
+    for (Player player : players) {
+      await("repeated heartbeats of " + player)
+          .atMost(Player.RESPONSE_TIMEOUT)
+          .until(player.proxy()::droppedHeartbeats, count -> count >= LAGGING_HEARTBEATS);
     }
   }
 

@@ -9,6 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -249,15 +251,15 @@ final class Session implements AutoCloseable {
   private void heartbeat() throws InterruptedException {
     List<Consumer<Set<String>>> checks =
         listeners().stream().flatMap(listener -> listener.ownershipCheck().stream()).toList();
+    var overHttp = new FutureTask<>(this::heartbeatOverHttp);
     try {
       Stopwatch sinceSent = cluster.stopwatches.get();
-      Optional<SharedSocket.Frame> alive = heartbeatOnSocket();
+      Optional<SharedSocket.Frame> alive = heartbeatOnSocket(overHttp);
       if (alive.isEmpty()) {
-        long totalTimeoutMs = heartbeatTimeoutMs();
-        if (totalTimeoutMs <= 0) {
+        Response response = runOrAwait(overHttp).orElse(null);
+        if (response == null) {
           return;
         }
-        Response response = sendHeartbeat(timeoutMs / HEARTBEATS_PER_TIMEOUT, totalTimeoutMs);
         if (!response.isSuccess()) {
           markExpired();
           return;
@@ -288,15 +290,37 @@ final class Session implements AutoCloseable {
             isAuthFailure ? Level.WARNING : Level.DEBUG,
             "Heartbeat failed: session=" + id + ", reason=" + e.getMessage());
       }
+    } finally {
+      overHttp.cancel(true);
     }
   }
 
-  private Optional<SharedSocket.Frame> heartbeatOnSocket() throws InterruptedException {
+  /** Returns empty if the local deadline has passed. */
+  private Optional<Response> heartbeatOverHttp() {
+    long totalTimeoutMs = heartbeatTimeoutMs();
+    return totalTimeoutMs <= 0
+        ? Optional.empty()
+        : Optional.of(sendHeartbeat(timeoutMs / HEARTBEATS_PER_TIMEOUT, totalTimeoutMs));
+  }
+
+  private static <T> T runOrAwait(FutureTask<T> task) throws InterruptedException {
+    task.run(); // does nothing if it has started
+    try {
+      return task.get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+    }
+  }
+
+  private Optional<SharedSocket.Frame> heartbeatOnSocket(FutureTask<?> fallback)
+      throws InterruptedException {
     Optional<SharedSocket> socket = cluster.sockets.forHeartbeat();
     long waitMs = Math.min(timeoutMs / HEARTBEATS_PER_TIMEOUT, heartbeatTimeoutMs());
     return socket.isEmpty() || waitMs <= 0
         ? Optional.empty()
-        : socket.get().heartbeat(headers.get("Quorate-Session"), waitMs, cluster.connectionTracker);
+        : socket
+            .get()
+            .heartbeat(headers.get("Quorate-Session"), waitMs, cluster.connectionTracker, fallback);
   }
 
   private long heartbeatTimeoutMs() {

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
@@ -145,21 +146,40 @@ final class SharedSocket implements WebSocket.Listener, AutoCloseable {
             .isEmpty();
   }
 
-  /** Returns the acknowledgement, or empty if the heartbeat must be repeated over HTTP. */
-  Optional<Frame> heartbeat(String token, long timeoutMs, ConnectionTracker tracker)
+  /**
+   * Returns the acknowledgement, or empty if the caller needs the result of {@code fallback}. That
+   * starts after {@code timeoutMs}, and a late acknowledgement counts until it completes: under
+   * load, a new connection is slower than this one.
+   */
+  Optional<Frame> heartbeat(
+      String token, long timeoutMs, ConnectionTracker tracker, FutureTask<?> fallback)
       throws InterruptedException {
     var frames = new LinkedBlockingQueue<Frame>();
     String id = request("heartbeat", Map.of("token", token), frames);
     try {
-      Frame response =
-          Optional.ofNullable(frames.poll(timeoutMs, TimeUnit.MILLISECONDS)).orElse(CLOSED);
+      Frame response = frames.poll(timeoutMs, TimeUnit.MILLISECONDS);
+      boolean isLate = response == null;
+      if (response == null) {
+        tracker.failOverFrom(member);
+        Thread.ofPlatform()
+            .daemon()
+            .name("quorate-heartbeat")
+            .start(
+                () -> {
+                  fallback.run();
+                  frames.add(CLOSED);
+                });
+        response = frames.take();
+      }
       if (response.get("op").equals("alive")) {
         tracker.onResponse(member);
         return Optional.of(response);
       }
       if (!response.get("code").equals(ErrorCode.SESSIONEXPIRED.name())) {
         sinceHeartbeatFailure = Optional.of(Stopwatch.begin());
-        tracker.failOverFrom(member);
+        if (!isLate) {
+          tracker.failOverFrom(member);
+        }
       }
       return Optional.empty();
     } finally {
