@@ -3,7 +3,6 @@ package io.quorate.app;
 import io.quorate.app.jvm.NativeCrypto;
 import io.quorate.config.ConfigValues;
 import io.quorate.config.MemberConfiguration;
-import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -12,8 +11,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.ApplicationRunner;
@@ -32,17 +29,9 @@ import org.springframework.context.ApplicationListener;
  */
 final class EarlyMemberStarter
     implements ApplicationListener<SpringApplicationEvent>, ApplicationRunner {
-  private static final long MAX_HEAD_START_MS = 2_000;
-
-  /** Time to serve the first requests of clients that were waiting for the port to open. */
-  private static final long FIRST_REQUESTS_MS = 300;
-
   private final Map<String, String> environment;
   private final CompletableFuture<RunningMember> opened = new CompletableFuture<>();
   private @Nullable FutureTask<RunningMember> startup;
-
-  /** Whether the data directory had a write-ahead log. If not, no clients are waiting. */
-  private volatile boolean isRestart;
 
   /**
    * @param environment the variables to check for etcd's settings
@@ -74,7 +63,6 @@ final class EarlyMemberStarter
     var task = new FutureTask<>(() -> start(values, hasConfigDirectory));
     startup = task;
     Thread.ofPlatform().name("quorate-start").daemon().start(task);
-    giveHeadStart(task);
   }
 
   private RunningMember start(ConfigValues values, boolean hasConfigDirectory) {
@@ -99,7 +87,6 @@ final class EarlyMemberStarter
         configuration.tls().files().isPresent());
     ForeignDataDirectory.reject(configuration.dataDir());
     StandaloneDataCheck.run(configuration, hasConfigDirectory);
-    isRestart = Files.exists(configuration.dataDir().resolve("log"));
     if (configuration.tls().files().isPresent()
         || configuration.cluster().secret().isPresent()
         || configuration.encryption().isPresent()
@@ -107,23 +94,6 @@ final class EarlyMemberStarter
       NativeCrypto.install();
     }
     return new RunningMember(configuration);
-  }
-
-  /**
-   * Delays Spring briefly. The two would compete for CPU; with a head start, the member serves
-   * ZooKeeper clients 0.5 s earlier.
-   */
-  private void giveHeadStart(FutureTask<RunningMember> task) {
-    try {
-      task.get(MAX_HEAD_START_MS, TimeUnit.MILLISECONDS);
-      if (isRestart) {
-        TimeUnit.MILLISECONDS.sleep(FIRST_REQUESTS_MS);
-      }
-    } catch (TimeoutException | ExecutionException ignored) {
-      // A long load continues while the web server starts. run() reports any failure.
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   /** Returns the member, which may still be loading, or rethrows its startup failure. */

@@ -29,11 +29,9 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,17 +44,12 @@ import org.springframework.core.annotation.Order;
 import org.springframework.stereotype.Component;
 
 /**
- * Manages the etcd client port. Binds it after all other ports, starts the etcd server when clients
- * are expected or the first one connects, and closes it before the member stops.
+ * Manages the etcd client port. Opens it after all other ports, and closes it before the member
+ * stops.
  */
 @Component
 final class EtcdLifecycle implements SmartLifecycle, WarmUp.EtcdPort {
   private static final Logger LOG = LoggerFactory.getLogger("quorate");
-
-  /**
-   * If keys exist, clients of other members may fail over to this one and should not have to wait.
-   */
-  private static final Duration KEY_POLL_INTERVAL = Duration.ofSeconds(10);
 
   private final MemberConfiguration configuration;
   private final QuorateServer server;
@@ -146,22 +139,11 @@ final class EtcdLifecycle implements SmartLifecycle, WarmUp.EtcdPort {
     if (configuration.etcd().port().orElse(0) < 0) {
       return;
     }
-    if (configuration.cluster().all().size() > 1 && (isClientExpected() || isNewEtcdCluster())) {
-      open(() -> true);
-    } else {
-      Thread.ofPlatform()
-          .name("quorate-etcd-start")
-          .daemon()
-          .start(() -> open(this::isClientExpected));
-    }
-  }
-
-  private void open(BooleanSupplier isClientExpected) {
     try {
       BoundPort port = bind();
       if (port == null) {
         stop(); // closes the metrics port
-      } else if (port.awaitClient(isClientExpected, KEY_POLL_INTERVAL)) {
+      } else {
         serve(port);
       }
     } catch (IOException | RuntimeException e) {
@@ -170,17 +152,6 @@ final class EtcdLifecycle implements SmartLifecycle, WarmUp.EtcdPort {
       }
       stop(); // otherwise clients would hang in the accept backlog
     }
-  }
-
-  /** With a metrics port, the server starts immediately, because probes have short timeouts. */
-  private boolean isClientExpected() {
-    return configuration.etcd().metricsAddress().isPresent()
-        || !server.coordinator().state().keys().isEmpty();
-  }
-
-  /** Before the first write, only the configuration shows which protocols the clients will use. */
-  private boolean isNewEtcdCluster() {
-    return configuration.etcd().port().orElse(0) > 0 && server.coordinator().state().zxid() == 0;
   }
 
   /** Starts the server outside the lock, so that a shutdown does not wait for its class loading. */
@@ -258,13 +229,17 @@ final class EtcdLifecycle implements SmartLifecycle, WarmUp.EtcdPort {
   }
 
   /** The reported term is monotonic, even if this member temporarily sees an older one. */
-  private Supplier<MemberRaftStatus> positionSupplier(ClusterAdmin cluster) {
+  Supplier<MemberRaftStatus> positionSupplier(ClusterAdmin cluster) {
     var term = new AtomicLong();
-    long clusterId = MemberRaftStatus.numericClusterId(cluster.view().clusterId());
+    var clusterId = new AtomicLong();
     return () -> {
+      if (clusterId.get() == 0) {
+        String id = cluster.view().clusterId(); // empty until this member has joined a cluster
+        clusterId.compareAndSet(0, id.isEmpty() ? 0 : MemberRaftStatus.numericClusterId(id));
+      }
       Leadership leadership = replicator.leadership();
       return new MemberRaftStatus(
-          clusterId,
+          clusterId.get(),
           configuration.id(),
           term.accumulateAndGet(leadership.term(), Math::max),
           leadership.leaderId());

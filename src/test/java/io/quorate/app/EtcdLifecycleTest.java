@@ -7,8 +7,10 @@ import static org.mockito.Mockito.when;
 
 import io.quorate.config.ConfigValues;
 import io.quorate.config.MemberConfiguration;
-import io.quorate.testing.MemberProcess;
+import io.quorate.protocol.etcd.rpc.MemberRaftStatus;
+import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.testing.TestServer;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -28,28 +30,10 @@ class EtcdLifecycleTest {
               starter.complete(Thread.currentThread());
               return resumed.join();
             });
-    var values =
-        new ConfigValues(
-            Map.of(
-                "quorate.etcd.port",
-                "0",
-                "quorate.etcd.metrics-port",
-                "127.0.0.1:" + MemberProcess.freePort()));
     try (TestServer member = TestServer.start()) {
-      var lifecycle =
-          new EtcdLifecycle(
-              MemberConfiguration.from(values),
-              member.server,
-              member.replicator,
-              mock(),
-              mock(),
-              mock(),
-              tls,
-              mock(),
-              mock(),
-              mock());
+      EtcdLifecycle lifecycle = lifecycle(member, tls);
       lifecycle.start();
-      lifecycle.onReady();
+      Thread.ofPlatform().start(lifecycle::onReady);
       await().until(starter::isDone);
       try {
         await().until(CompletableFuture.runAsync(lifecycle::stop)::isDone);
@@ -59,5 +43,33 @@ class EtcdLifecycleTest {
       }
       await().until(() -> !starter.join().isAlive());
     }
+  }
+
+  @Test
+  void reportsIdOfClusterThatFormsAfterTheServerStarts() throws Exception {
+    ClusterAdmin cluster = mock();
+    when(cluster.view()).thenReturn(new ClusterAdmin.View("", List.of()));
+    try (TestServer member = TestServer.start()) {
+      var status = lifecycle(member, mock()).positionSupplier(cluster);
+      assertThat(status.get().clusterId()).isZero();
+
+      when(cluster.view()).thenReturn(new ClusterAdmin.View("formed", List.of()));
+
+      assertThat(status.get().clusterId()).isEqualTo(MemberRaftStatus.numericClusterId("formed"));
+    }
+  }
+
+  private static EtcdLifecycle lifecycle(TestServer member, TlsCredentials tls) {
+    return new EtcdLifecycle(
+        MemberConfiguration.from(new ConfigValues(Map.of("quorate.etcd.port", "0"))),
+        member.server,
+        member.replicator,
+        mock(),
+        mock(),
+        mock(),
+        tls,
+        mock(),
+        mock(),
+        mock());
   }
 }

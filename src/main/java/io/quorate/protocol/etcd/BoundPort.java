@@ -4,20 +4,14 @@ import io.quorate.server.Localhost;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.channels.ClosedSelectorException;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 
 /**
  * The listening sockets of the etcd port, bound before an {@link EtcdServer} starts to accept from
- * them. Until then, new connections wait in the kernel's accept backlog. This allows a lazy start:
- * a member whose etcd port is unused never loads Vert.x or Protocol Buffers.
+ * them. Until then, new connections wait in the kernel's accept backlog.
  */
 public final class BoundPort implements AutoCloseable {
   /**
@@ -27,12 +21,9 @@ public final class BoundPort implements AutoCloseable {
    */
   static final int BACKLOG = 128;
 
-  private final Selector selector;
   private final List<ServerSocketChannel> sockets = new ArrayList<>();
 
-  private BoundPort() throws IOException {
-    selector = Selector.open();
-  }
+  private BoundPort() {}
 
   /**
    * Binds the listening sockets.
@@ -63,7 +54,7 @@ public final class BoundPort implements AutoCloseable {
     ServerSocketChannel socket = ServerSocketChannel.open();
     try {
       socket.bind(new InetSocketAddress(address, port), BACKLOG);
-      socket.configureBlocking(false).register(selector, SelectionKey.OP_ACCEPT);
+      socket.configureBlocking(false);
       sockets.add(socket);
     } catch (IOException e) {
       socket.close();
@@ -75,25 +66,6 @@ public final class BoundPort implements AutoCloseable {
     return sockets.getFirst().socket().getLocalPort();
   }
 
-  /**
-   * Blocks until a client connects or {@code clientExpected} returns true. May be called only once.
-   *
-   * @param clientExpected polled immediately, and then every {@code pollInterval}
-   * @return false if the port was closed during the wait
-   */
-  public boolean awaitClient(BooleanSupplier clientExpected, Duration pollInterval)
-      throws IOException {
-    try (selector) {
-      boolean connected = false;
-      while (!connected && !clientExpected.getAsBoolean()) {
-        connected = selector.select(pollInterval.toMillis()) > 0;
-      }
-      return selector.isOpen();
-    } catch (ClosedSelectorException e) {
-      return false;
-    }
-  }
-
   List<ServerSocketChannel> sockets() {
     return List.copyOf(sockets);
   }
@@ -101,7 +73,6 @@ public final class BoundPort implements AutoCloseable {
   /** May be called from any thread. */
   @Override
   public void close() throws IOException {
-    selector.close();
     for (ServerSocketChannel socket : sockets) {
       socket.close();
     }

@@ -179,7 +179,7 @@ class AuthorizationMatrixIT {
   /** Creates the users and the policy, and returns the leader's ID. */
   private int setUpCallers() throws Exception {
     EtcdGateway unauthenticated = EtcdGateway.at(ports(1).etcd());
-    for (int id : members.keySet()) { // each member starts its etcd server for the first client
+    for (int id : members.keySet()) {
       await()
           .ignoreExceptions()
           .until(() -> EtcdGateway.at(ports(id).etcd()).put("ready", "yes") > 0);

@@ -12,27 +12,18 @@ import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 class BoundPortTest {
-  private static final Duration NEVER = Duration.ofHours(1);
-
   @Test
   void clientsConnectedBeforeServerStartAreServed() throws Exception {
     try (BoundPort port = EtcdTestServer.anyPort();
         Socket first = requestVersion(port.port());
         Socket second = requestVersion(port.port())) {
-
-      assertThat(port.awaitClient(() -> false, NEVER)).isTrue();
-
       try (var server = new EtcdTestServer(port, Optional.empty(), ClientMemories.largeBudget());
           Socket later = requestVersion(server.port())) {
         for (Socket client : new Socket[] {first, second, later}) {
@@ -109,36 +100,14 @@ class BoundPortTest {
   }
 
   @Test
-  void awaitClientReturnsWhenClientIsExpected() throws Exception {
-    var polls = new AtomicInteger();
-    try (BoundPort port = EtcdTestServer.anyPort()) {
-
-      assertThat(port.awaitClient(() -> polls.incrementAndGet() == 3, Duration.ofMillis(1)))
-          .isTrue();
-
-      assertThat(polls).hasValue(3);
-    }
-  }
-
-  @Test
-  void closeUnblocksAwaitClientAndFreesPort() throws Exception {
+  void closeFreesPort() throws Exception {
     InetAddress address = InetAddress.getByName("127.0.0.1");
     BoundPort port = BoundPort.bind(address, 0);
     int portNumber = port.port();
-    var pollStarted = new CountDownLatch(1);
-    BooleanSupplier noClientExpected =
-        () -> {
-          pollStarted.countDown();
-          return false;
-        };
-    var waiting = new FutureTask<>(() -> port.awaitClient(noClientExpected, NEVER));
-    Thread.ofPlatform().start(waiting);
-    pollStarted.await();
     assertThatThrownBy(() -> BoundPort.bind(address, portNumber)).isInstanceOf(BindException.class);
 
     port.close();
 
-    assertThat(waiting.get()).isFalse();
     try (BoundPort rebound = BoundPort.bind(address, portNumber)) {
       assertThat(rebound.port()).isEqualTo(portNumber);
     }

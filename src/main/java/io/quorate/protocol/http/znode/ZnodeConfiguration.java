@@ -1,11 +1,8 @@
 package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.description.ApiRoutes;
-import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.ResponseWriter;
 import io.quorate.protocol.http.handler.DirectFilter;
-import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
-import io.quorate.protocol.http.znode.ZnodeSchemas.Written;
 import io.quorate.server.Coordinator;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.servlet.filter.OrderedCharacterEncodingFilter;
@@ -20,15 +17,6 @@ import org.springframework.web.filter.ServerHttpObservationFilter;
 /** Registers the filter that serves {@code /znodes} without Spring's dispatcher. */
 @Configuration(proxyBeanMethods = false)
 class ZnodeConfiguration {
-
-  /**
-   * Builds Jackson's serializers during startup, so that the first write does not wait for them.
-   */
-  ZnodeConfiguration() {
-    var sample =
-        new Written("/", "0x0", new StatDocument(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, null, null));
-    Thread.ofPlatform().name("quorate-json-warm-up").daemon().start(() -> Json.bytes(sample));
-  }
 
   /**
    * Ordered before Spring's filters: direct requests record their own metrics, read only bytes and
