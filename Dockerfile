@@ -20,4 +20,4 @@ COPY tools/lib/record-classes /app/
 RUN /app/record-classes "$(command -v java)" /app /home/quorate
 VOLUME /data
 EXPOSE 8080 2181 2281 2379 9641
-ENTRYPOINT ["java", "-XX:Flags=/app/jvm.flags", "-XX:AOTCache=/home/quorate/quorate.aot", "-jar", "/app/quorate.jar"]
+ENTRYPOINT ["java", "-XX:Flags=/app/jvm.flags", "-Xlog:aot*=off,cds*=off", "-XX:AOTCache=/home/quorate/quorate.aot", "-jar", "/app/quorate.jar"]

@@ -6,6 +6,8 @@
 quorate_member_options='-XX:+UseCompactObjectHeaders -XX:+AlwaysActAsServerClassMachine -XX:+UseTransparentHugePages'
 quorate_container_options="-XX:MaxRAMPercentage=60 $quorate_member_options"
 quorate_command_options='-XX:+UseCompactObjectHeaders -XX:TieredStopAtLevel=1 -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED'
+# The JVM runs without a cache that it cannot use. Its messages about that would break a JSON log, or a command's output.
+quorate_cache_options='-Xlog:aot*=off,cds*=off'
 # A wrapper's heap grows only with its live data. Without UsePerfData, tools that attach to every JVM do not send it SIGQUIT.
 quorate_wrapper_options='-Xms8m -Xmn2m -XX:TrimNativeHeapInterval=10000 -XX:-UsePerfData'
 # Relocation would give each wrapper a private copy of the AOT cache.

@@ -80,6 +80,6 @@ whole_jar=$app/quorate.jar command_jar=$commands/quorate.jar
 if ! is_unpacked; then
   whole_jar=$jar command_jar=$jar # a cache that an earlier build left would mix its classes with these
 elif [ -n "$modern" ]; then
-  [ ! -f "$app/quorate.aot" ] || options+=(-XX:AOTCache="$app/quorate.aot")
-  [ ! -f "$app/commands.aot" ] || quick+=(-XX:AOTCache="$app/commands.aot")
+  [ ! -f "$app/quorate.aot" ] || options+=("$quorate_cache_options" -XX:AOTCache="$app/quorate.aot")
+  [ ! -f "$app/commands.aot" ] || quick+=("$quorate_cache_options" -XX:AOTCache="$app/commands.aot")
 fi
