@@ -321,7 +321,7 @@ class ArchitectureTest {
         "io.netty..",
         "io.quorate.protocol.dns",
         "io.quorate.server.discovery", // parses IP addresses without resolving names
-        "io.quorate.security.tls", // likewise
+        "io.quorate.security.tls", // likewise, and buffers the input of TLS handlers
         "io.quorate.protocol.zookeeper..",
         "io.quorate.consensus.transport..",
         "io.quorate.protocol.etcd");

@@ -1,6 +1,7 @@
 package io.quorate.protocol.etcd;
 
 import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
 import io.quorate.config.ClientAuthMode;
 import io.quorate.protocol.etcd.auth.AuthService;
 import io.quorate.protocol.etcd.auth.EtcdAuthenticator;
@@ -21,6 +22,7 @@ import io.quorate.protocol.etcd.rpc.PeriodicScheduler;
 import io.quorate.protocol.etcd.rpc.ResponseHeaders;
 import io.quorate.protocol.etcd.rpc.RpcMethod;
 import io.quorate.security.auth.Authenticator;
+import io.quorate.security.tls.HeapCumulator;
 import io.quorate.security.tls.ReloadingCredentials;
 import io.quorate.server.kv.KvStore;
 import io.quorate.server.monitoring.AuditLog;
@@ -41,6 +43,7 @@ import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.impl.HttpServerConnection;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.net.KeyCertOptions;
 import io.vertx.core.net.TrustOptions;
@@ -389,6 +392,14 @@ public final class EtcdServer implements AutoCloseable {
   }
 
   private void onConnection(HttpConnection connection) {
+    SslHandler tls =
+        ((HttpServerConnection) connection)
+            .channelHandlerContext()
+            .pipeline()
+            .get(SslHandler.class);
+    if (tls != null) {
+      tls.setCumulator(HeapCumulator.INSTANCE);
+    }
     PacketCoalescing.install(connection);
     AuthorityHeaderFilter.install(connection);
     callerResolver.onConnection(connection);

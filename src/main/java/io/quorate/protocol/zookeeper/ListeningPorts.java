@@ -19,6 +19,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.quorate.consensus.CriticalThreads;
+import io.quorate.security.tls.HeapCumulator;
 import io.quorate.server.Localhost;
 import io.quorate.server.monitoring.EventLoopMonitor;
 import java.io.IOException;
@@ -98,6 +99,7 @@ final class ListeningPorts {
                 SslHandler tls =
                     context.newHandler(channel.alloc(), handshakes.executorFor(channel));
                 tls.setHandshakeTimeoutMillis(options.handshakeTimeout().toMillis());
+                tls.setCumulator(HeapCumulator.INSTANCE);
                 tls.setWrapDataSize(0); // one TLS record per write; see ReplyOutput
                 channel.pipeline().addLast(tls);
               });

@@ -166,6 +166,14 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
     return true;
   }
 
+  void onTlsRecordRejected(HttpConnection connection) {
+    overload.get().onRejected(ClientProtocol.HTTP, OverloadCause.MEMORY);
+    rejectionLog.log(
+        "Closed HTTPS connection, too many incomplete TLS records: client={}. To allow more, raise"
+            + " the heap size.",
+        connection.client);
+  }
+
   /** Waits until the request may start. Otherwise sends a rejection and returns false. */
   private boolean admit(SocketWrapperBase<NioChannel> socket, HttpConnection connection)
       throws IOException {

@@ -142,8 +142,11 @@ final class ConnectionBudget {
     }
   }
 
+  /** False for a load balancer that probes, but also carries the connections of clients. */
   synchronized boolean isProber(String client) {
-    return probers.contains(client);
+    Usage usage = usageByClient.get(client);
+    return probers.contains(client)
+        && (usage == null || usage.connections <= CONNECTIONS_PER_PROBER);
   }
 
   /** Charges TLS records in transit, or releases them if {@code bytes} is negative. */

@@ -56,8 +56,14 @@ final class HttpConnection {
     }
   }
 
-  /** Replaces the charge for TLS records in transit. Returns false if the connection must close. */
-  boolean tryKeepTlsBytes(int bytes) {
+  /**
+   * Replaces the charge for TLS records in transit. Returns false if the connection must close.
+   *
+   * @param incompleteBytes those that wait for the client
+   * @param unreadBytes those that wait for this member, which are no reason to close
+   */
+  boolean tryKeepTlsBytes(int incompleteBytes, int unreadBytes) {
+    int bytes = incompleteBytes + unreadBytes;
     int added = bytes - tlsBytes.getAndSet(bytes);
     if (added == 0) {
       return true;
@@ -66,7 +72,7 @@ final class HttpConnection {
     if (socket.isClosed()) {
       budget.addTlsBytes(-tlsBytes.getAndSet(0)); // onClosed may have run already
     }
-    return added < 0 || hasRequest.get() || budget.allowsTlsBytes(bytes);
+    return added < 0 || hasRequest.get() || budget.allowsTlsBytes(incompleteBytes);
   }
 
   /** The caller must hold the socket's lock. Returns null if the connection has been closed. */

@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import org.apache.coyote.Processor;
 import org.apache.coyote.http11.Http11NioProtocol;
 import org.apache.tomcat.util.net.NioChannel;
@@ -48,10 +47,8 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
   private LimitedHttpProtocol(Endpoint endpoint) {
     super(endpoint);
     this.endpoint = endpoint;
-    var admission =
-        new AdmissionHandler(endpoint.getHandler(), endpoint.open, () -> endpoint.overload);
-    endpoint.setHandler(admission);
-    endpoint.handshakeAdmission = admission::admitHandshake;
+    endpoint.setHandler(
+        new AdmissionHandler(endpoint.getHandler(), endpoint.open, () -> endpoint.overload));
   }
 
   /** Whether more than 75 % of the port's connections or of the client memory are in use. */
@@ -153,7 +150,6 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
     private OverloadState overload = new OverloadState(() -> 0);
     private ConnectionBudget budget = new ConnectionBudget(memory, false, 0, 0);
     private ConnectionLimiter connectionLimiter = RateLimiter.NONE.newConnectionLimiter();
-    private Predicate<HttpConnection> handshakeAdmission = connection -> true;
 
     Endpoint() {
       connections = new Connections();
@@ -173,7 +169,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
     protected NioChannel createChannel(SocketBufferHandler buffers) {
       var shrinkable = new ShrinkableBuffers(buffers);
       return isSSLEnabled()
-          ? new TlsChannel(shrinkable, this, handshakeAdmission)
+          ? new TlsChannel(shrinkable, this, (AdmissionHandler) getHandler())
           : new NioChannel(shrinkable);
     }
 

@@ -46,6 +46,9 @@ final class RequestScheduler {
   /** A TLS handshake takes about as much CPU time as this many requests. */
   private static final int HANDSHAKE_COST = 4;
 
+  /** Handshakes get 1/4 of a batch even if the requests leave nothing. */
+  private static final int MIN_HANDSHAKE_DIVISOR = 4;
+
   /** With fewer waiting requests, a delay is due to a pause of the process and not to overload. */
   private static final int MIN_OVERLOAD_REQUESTS = 32;
 
@@ -104,8 +107,8 @@ final class RequestScheduler {
   }
 
   /**
-   * Handshakes get what the requests leave of a batch, and at least 1 position. The newest goes
-   * first. Otherwise clients would time out after their handshake, and need another.
+   * Handshakes get what the requests leave of a batch. The newest goes first. Otherwise clients
+   * would time out after their handshake, and need another.
    */
   CompletableFuture<Start> enqueueHandshake(long arrivalNanos) {
     return add(arrivalNanos, () -> handshakes);
@@ -155,7 +158,9 @@ final class RequestScheduler {
       for (; free > 0 && batch.size() + handshakes.size() < size; free--) {
         batch.add(takeNext());
       }
-      for (int i = Math.max(1, free / HANDSHAKE_COST); i > 0 && !handshakes.isEmpty(); i--) {
+      int handshakeCount =
+          Math.max(1, Math.max(free, batchSize / MIN_HANDSHAKE_DIVISOR) / HANDSHAKE_COST);
+      for (int i = handshakeCount; i > 0 && !handshakes.isEmpty(); i--) {
         batch.add(handshakes.removeLast());
       }
       size -= batch.size();

@@ -4,7 +4,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
-import java.util.function.Predicate;
 import javax.net.ssl.SSLEngineResult;
 import org.apache.tomcat.util.collections.SynchronizedStack;
 import org.apache.tomcat.util.net.NioEndpoint;
@@ -19,12 +18,17 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe: a WebSocket reads and writes concurrently. Nothing blocks under the monitor.
  */
 final class TlsChannel extends SecureNioChannel {
+  /** Tomcat keeps the name of each offered suite for as long as the connection is open. */
+  private static final int MAX_CIPHER_SUITES = 400;
+
+  private static final int RECORD_LENGTH_OFFSET = 3;
+  private static final int SESSION_ID_OFFSET = 43;
   private static final int POOL_SIZE = 64;
   private static final SynchronizedStack<ByteBuffer> POOL =
       new SynchronizedStack<>(POOL_SIZE, POOL_SIZE);
 
   private final ShrinkableBuffers buffers;
-  private final Predicate<HttpConnection> handshakeAdmission;
+  private final AdmissionHandler admission;
   private final int pooledCapacity = netInBuffer.capacity();
 
   /** Set before the first operation. */
@@ -43,16 +47,10 @@ final class TlsChannel extends SecureNioChannel {
     long run() throws IOException;
   }
 
-  /**
-   * @param handshakeAdmission waits until a handshake may start, or rejects it
-   */
-  TlsChannel(
-      ShrinkableBuffers buffers,
-      NioEndpoint endpoint,
-      Predicate<HttpConnection> handshakeAdmission) {
+  TlsChannel(ShrinkableBuffers buffers, NioEndpoint endpoint, AdmissionHandler admission) {
     super(buffers, endpoint);
     this.buffers = buffers;
-    this.handshakeAdmission = handshakeAdmission;
+    this.admission = admission;
     // Between operations, both hold exactly the bytes that are left over.
     netInBuffer = emptyBuf;
     netOutBuffer = emptyBuf;
@@ -65,7 +63,7 @@ final class TlsChannel extends SecureNioChannel {
   @Override
   public int handshake(boolean read, boolean write) throws IOException {
     HttpConnection owner = connection;
-    if (!sniComplete && owner != null && !handshakeAdmission.test(owner)) {
+    if (!sniComplete && owner != null && !admission.admitHandshake(owner)) {
       return -1;
     }
     return (int)
@@ -87,7 +85,14 @@ final class TlsChannel extends SecureNioChannel {
     int interest = super.processSNI();
     capacity = Math.max(netInBuffer.capacity(), netOutBuffer.capacity());
     buffers.shrink();
-    return interest;
+    return interest == 0 && cipherSuiteCount(netInBuffer) > MAX_CIPHER_SUITES ? -1 : interest;
+  }
+
+  /** Reads a ClientHello's first record (RFC 8446 §4.1.2). Returns 0 if that ends too early. */
+  private static int cipherSuiteCount(ByteBuffer hello) {
+    int offset = SESSION_ID_OFFSET + 1 + Byte.toUnsignedInt(hello.get(SESSION_ID_OFFSET));
+    int end = Math.min(hello.position(), hello.getChar(RECORD_LENGTH_OFFSET));
+    return offset + Character.BYTES > end ? 0 : hello.getChar(offset) / Character.BYTES;
   }
 
   @Override
@@ -201,10 +206,11 @@ final class TlsChannel extends SecureNioChannel {
   }
 
   private void chargeLeftovers() throws IOException {
-    int bytes = netInBuffer.capacity() + netOutBuffer.capacity() + unread.capacity();
+    int bytes =
+        netInBuffer.capacity() + netOutBuffer.capacity() + (handshakeComplete ? 0 : handshakeBytes);
     HttpConnection owner = connection;
-    if (owner != null
-        && !owner.tryKeepTlsBytes(handshakeComplete ? bytes : bytes + handshakeBytes)) {
+    if (owner != null && !owner.tryKeepTlsBytes(bytes, unread.capacity())) {
+      admission.onTlsRecordRejected(owner);
       throw new IOException("the limit on incomplete TLS records is reached");
     }
   }

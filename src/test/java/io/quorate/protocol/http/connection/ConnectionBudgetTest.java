@@ -151,6 +151,17 @@ class ConnectionBudgetTest {
     return count;
   }
 
+  @Test
+  void addressWithManyConnectionsIsNoProber() {
+    budget.onLivenessProbe("balancer");
+    for (int i = 0; i <= ConnectionBudget.CONNECTIONS_PER_PROBER; i++) {
+      assertThat(budget.isProber("balancer")).isTrue();
+      budget.addConnection("balancer");
+    }
+
+    assertThat(budget.isProber("balancer")).isFalse();
+  }
+
   private static ConnectionBudget budget(long heapMb, boolean tls) {
     return new ConnectionBudget(new ClientMemory(heapMb << 20), tls, 32 << 10, Integer.MAX_VALUE);
   }

@@ -129,6 +129,20 @@ class TlsChannelTest {
     assertEchoes(secure(connect()), List.of(new byte[100_000]));
   }
 
+  @Test
+  void clientHelloWithHundredsOfCipherSuitesIsRejected() throws IOException {
+    int suiteBytes = 2 * 401;
+    var hello = ByteBuffer.allocate(48 + suiteBytes).put(new byte[] {22, 3, 3});
+    hello.putShort((short) (43 + suiteBytes)).putInt((1 << 24) + 39 + suiteBytes);
+    hello.putShort((short) 0x303).position(44).putShort((short) suiteBytes);
+    hello.putShort((short) 0xc02b).putShort((short) 0xc02f).put(46 + suiteBytes, (byte) 1);
+    Socket socket = connect();
+
+    socket.getOutputStream().write(hello.array());
+
+    assertThat(socket.getInputStream().read()).as("the end of input, or an alert").isIn(-1, 21);
+  }
+
   private void awaitCharge(long bytes) {
     await()
         .untilAsserted(
