@@ -23,8 +23,7 @@ import org.slf4j.LoggerFactory;
 public final class NativeCrypto {
   private static final Logger LOG = LoggerFactory.getLogger(NativeCrypto.class);
   private static final String ENABLED_PROPERTY = "io.quorate.nativeCrypto";
-  private static final String LIBRARY =
-      "/com/amazon/corretto/crypto/provider/libamazonCorrettoCryptoProvider.so";
+  private static final String LIBRARY = "libamazonCorrettoCryptoProvider.so";
 
   /** Offset of the 2 bytes of an ELF header that name the architecture. */
   private static final int ELF_MACHINE_OFFSET = 18;
@@ -64,6 +63,11 @@ public final class NativeCrypto {
     if (!MessageDigest.getInstance("SHA-256").getProvider().getName().equals("SUN")) {
       return Optional.of("another security provider is configured"); // as in FIPS mode
     }
+    // The runtime of the package and the image has the library, so that no /tmp is needed.
+    if (Files.exists(Path.of(System.getProperty("java.home"), "lib", LIBRARY))) {
+      System.setProperty("com.amazon.corretto.crypto.provider.useExternalLib", "true");
+      return Optional.empty();
+    }
     return matchesPlatform()
         ? Optional.empty()
         : Optional.of("the native library is for another platform");
@@ -76,7 +80,9 @@ public final class NativeCrypto {
         || Files.readString(maps, StandardCharsets.ISO_8859_1).contains("/ld-musl")) {
       return false;
     }
-    try (InputStream library = NativeCrypto.class.getResourceAsStream(LIBRARY);
+    try (InputStream library =
+            NativeCrypto.class.getResourceAsStream(
+                "/com/amazon/corretto/crypto/provider/" + LIBRARY);
         InputStream java = Files.newInputStream(Path.of("/proc/self/exe"))) {
       return library != null && Arrays.equals(architectureOf(library), architectureOf(java));
     }
