@@ -40,7 +40,8 @@ allowedHosts: []
 # and the collector is G1 whatever the limits.
 javaOptions: ""
 
-# With a request of less than 2 CPUs, members use only the C1 compiler: they warm up sooner, to a lower peak throughput.
+# With less than 2 CPUs, by the limit or else the request, members use only the C1 compiler. They then warm up sooner, to a
+# lower peak throughput.
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 1Gi}

@@ -140,7 +140,7 @@ spec:
             - name: QUORATE_ARCHIVE_KEEP
               value: {{ .Values.archive.keep | quote }}
             {{- end }}
-            {{- with ((.Values.resources).requests).cpu }}
+            {{- with ((.Values.resources).limits).cpu | default ((.Values.resources).requests).cpu }}
             - name: QUORATE_CPUS # selects the JIT compiler
               value: {{ . | quote }}
             {{- end }}
