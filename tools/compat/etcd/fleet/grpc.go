@@ -31,7 +31,9 @@ func (g *grpcConn) write(frames func()) {
 	g.Lock()
 	defer g.Unlock()
 	frames()
-	g.out.WriteTo(g.conn)
+	if _, err := g.out.WriteTo(g.conn); err != nil {
+		g.conn.Close() // with TLS, every later write would fail too
+	}
 }
 
 // serveGrpc publishes the connection once its handshake is complete, and reads until it fails.
