@@ -47,7 +47,7 @@ def put_rate(cluster: Cluster, count: int) -> int:
 
 def run(cpus: float, is_tiered: bool, options: argparse.Namespace, cleanup: contextlib.ExitStack) -> None:
     group = create_cgroup(cpus, cleanup)
-    options.cpus = 2 if is_tiered else 1
+    options.cpus = 1 if is_tiered else 0.5
     cluster = Cluster("quorate", 1, options, cleanup)
     member = cluster.members[0]
     stop(member.process)
@@ -65,7 +65,7 @@ def run(cpus: float, is_tiered: bool, options: argparse.Namespace, cleanup: cont
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="tools/bench compilers", description=__doc__)
-    parser.add_argument("--windows", type=int, default=7, help="with tiered compilation; C1 is warm in the second")
+    parser.add_argument("--windows", type=int, default=6, help="with tiered compilation; C1 is warm in the second")
     parser.add_argument("quotas", nargs="*", type=float, default=[0.5, 1, 2], help="in CPUs")
     add_cluster_options(parser)
     options = parser.parse_args()

@@ -44,8 +44,8 @@ quorate_needs_server() {
   [ "$quorate_kind" = member ] || [ -n "$quorate_data" ]
 }
 
-# quorate_compiler_option /: selects C1 only for a member with less than 2 CPUs, where C2 would compete with the requests.
-# QUORATE_CPUS, such as 2, 0.5 or 500m, overrides the CPU affinity and the cgroup quotas. Tests pass another root directory.
+# quorate_compiler_option /: selects C1 only for a member with less than 1 CPU, where C2 would compete with the requests.
+# QUORATE_CPUS, such as 2, 0.5 or 500m, overrides the cgroup quotas. Tests pass another root directory.
 quorate_compiler_option() {
   [ "$quorate_kind" != member ] || ! quorate_has_few_cpus "$1" || echo -XX:TieredStopAtLevel=1
 }
@@ -54,20 +54,17 @@ quorate_has_few_cpus() (
   case ${QUORATE_CPUS:-} in
     '') ;;
     *[!0-9.m]* | *m?* | *.*[.m]* | [.m]) echo "quorate: ignoring QUORATE_CPUS=$QUORATE_CPUS; write a number such as 2, 0.5 or 500m" >&2 ;;
-    *m) [ "${QUORATE_CPUS%m}" -lt 2000 ]; exit ;;
-    *) [ "0${QUORATE_CPUS%.*}" -lt 2 ]; exit ;;
+    *m) [ "${QUORATE_CPUS%m}" -lt 1000 ]; exit ;;
+    *) [ "0${QUORATE_CPUS%.*}" -lt 1 ]; exit ;;
   esac
   exec 2>/dev/null
-  while read -r key value; do
-    [ "$key" != Cpus_allowed_list: ] || [ "$value" != "${value%[-,]*}" ] || exit 0
-  done <"$1proc/self/status"
   while IFS=: read -r key controllers group; do
     case ,$controllers, in ,, | *,cpu,*) group=${group%/}/ ;; *) continue ;; esac
     while [ -n "$group" ]; do # the cgroup and its ancestors, in version 2 or 1
       group=${group%/*} quota=max period=0
       read -r quota period <"$1sys/fs/cgroup$group/cpu.max" ||
         { read -r quota <"$1sys/fs/cgroup/cpu$group/cpu.cfs_quota_us" && read -r period <"$1sys/fs/cgroup/cpu$group/cpu.cfs_period_us"; }
-      case $quota in max | -1) ;; *) [ "$quota" -ge $((2 * period)) ] || exit 0 ;; esac
+      case $quota in max | -1) ;; *) [ "$quota" -ge "$period" ] || exit 0 ;; esac
     done
   done <"$1proc/self/cgroup"
   exit 1

@@ -40,7 +40,7 @@ allowedHosts: []
 # and the collector is G1 whatever the limits.
 javaOptions: ""
 
-# With less than 2 CPUs, by the limit or else the request, members use only the C1 compiler. They then warm up sooner, to a
+# With less than 1 CPU, by the limit or else the request, members use only the C1 compiler. They then warm up sooner, to a
 # lower peak throughput.
 resources:
   requests: {cpu: 500m, memory: 1Gi}

@@ -67,27 +67,20 @@ class LauncherTest {
 
   @ParameterizedTest
   @CsvSource({
-    "'', 0-3, max, -1, false",
-    "'', 12, max, -1, true",
-    "'', '0,2', 200000, -1, false",
-    "'', 0-3, 150000, -1, true",
-    "'', 0-3, max, 50000, true",
-    "2, 0, 50000, -1, false",
-    "2000m, 0, max, -1, false",
-    "500m, 0-3, max, -1, true",
-    "1.5, 0-3, max, -1, true",
-    "many, 0, max, -1, true"
+    "'', max, -1, false",
+    "'', 100000, -1, false",
+    "'', 90000, -1, true",
+    "'', max, 50000, true",
+    "1, 50000, -1, false",
+    "1000m, 50000, -1, false",
+    "500m, max, -1, true",
+    "0.5, max, -1, true",
+    "many, 50000, -1, true"
   })
-  void memberWithLessThanTwoCpusUsesOnlyC1(
-      String variable,
-      String affinity,
-      String quotaV2,
-      String quotaV1,
-      boolean isC1,
-      @TempDir Path root)
+  void memberWithLessThanOneCpuUsesOnlyC1(
+      String variable, String quotaV2, String quotaV1, boolean isC1, @TempDir Path root)
       throws IOException {
     Path process = Files.createDirectories(root.resolve("proc/self"));
-    Files.writeString(process.resolve("status"), "Cpus_allowed_list:\t" + affinity + "\n");
     Files.writeString(process.resolve("cgroup"), "1:cpu,cpuacct:/host/pod\n0::/slice/unit\n");
     Path v1 = Files.createDirectories(root.resolve("sys/fs/cgroup/cpu"));
     Files.writeString(v1.resolve("cpu.cfs_quota_us"), quotaV1 + "\n");

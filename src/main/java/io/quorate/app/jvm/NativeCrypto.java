@@ -49,7 +49,7 @@ public final class NativeCrypto {
     if (isC1Only()) {
       LOG.warn(
           "Using the JDK's cryptography, which is slow without the C2 compiler: reason={}. To"
-              + " enable C2, set QUORATE_CPUS=2",
+              + " enable C2, set QUORATE_CPUS=1",
           obstacle.get());
     } else {
       LOG.info("Using the JDK's cryptography: reason={}", obstacle.get());
