@@ -1,10 +1,16 @@
 package io.quorate.spring;
 
 import java.lang.reflect.Constructor;
+import java.lang.reflect.InvocationTargetException;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
+import java.util.Set;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.BeanInstantiationException;
 import org.springframework.beans.BeanUtils;
+import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.config.AutowireCapableBeanFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBean;
@@ -22,6 +28,8 @@ import org.springframework.util.StringUtils;
  * replaced. Confined to the thread that creates the bean, and then guarded by {@link #rebind}.
  */
 final class BoundBean {
+  private static final Log LOG = LogFactory.getLog(BoundBean.class);
+
   private final ConfigurableApplicationContext context;
   private final String name;
   private final Object instance;
@@ -30,7 +38,8 @@ final class BoundBean {
   private final SequencedMap<ConfigurationPropertyName, BoundProperty> properties =
       new LinkedHashMap<>();
   private final DerivedValues derivedValues;
-  private boolean reusesBoundValues;
+  private final Set<ConfigurationPropertyName> skipped = new HashSet<>();
+  private boolean isPrefixUnchanged;
 
   BoundBean(
       ConfigurableApplicationContext context,
@@ -54,6 +63,7 @@ final class BoundBean {
   }
 
   void onBound() {
+    properties.values().forEach(BoundProperty::beforeInitialization);
     if (!StringUtils.hasText(
         definition.getInitMethodName())) { // rebinding does not repeat that method
       derivedValues.beforeInitialization(instance);
@@ -69,30 +79,81 @@ final class BoundBean {
     return change.affects(prefix);
   }
 
-  boolean reusesBoundValues() {
-    return reusesBoundValues;
+  /** Returns true during a rebind for a change of other prefixes. */
+  boolean isPrefixUnchanged() {
+    return isPrefixUnchanged;
+  }
+
+  /** Excludes a property from the rest of the current rebind, if the prefix is unchanged. */
+  void skip(ConfigurationPropertyName property) {
+    skipped.add(property);
+  }
+
+  boolean skips(ConfigurationPropertyName property) {
+    return isPrefixUnchanged && skipped.contains(property);
   }
 
   /**
    * Repeats the bean's lifecycle in place, as Spring Cloud does. Every change needs this, because
    * setters and initialization may read any property.
    *
-   * @param reusesBoundValues whether to skip the binder, which would replace what code has changed
-   *     in configured values
+   * @param isPrefixUnchanged whether to keep configured values that code has changed, and to only
+   *     log a failure of a setter or of the initialization
    */
-  synchronized void rebind(boolean reusesBoundValues) {
+  synchronized void rebind(boolean isPrefixUnchanged) {
     validateOnNewInstance();
     properties.values().forEach(BoundProperty::beforeRebind);
     AutowireCapableBeanFactory factory = context.getAutowireCapableBeanFactory();
     factory.destroyBean(instance);
+    skipped.clear();
+    properties.forEach(
+        (key, property) -> {
+          if (property.onDestroyed()) {
+            skip(key);
+          }
+        });
     derivedValues.undo();
     factory.autowireBean(instance);
-    this.reusesBoundValues = reusesBoundValues;
+    this.isPrefixUnchanged = isPrefixUnchanged;
     try {
-      factory.initializeBean(instance, name);
+      initialize();
     } finally {
-      this.reusesBoundValues = false;
+      this.isPrefixUnchanged = false;
     }
+  }
+
+  private void initialize() {
+    int skippedBefore = skipped.size();
+    try {
+      context.getAutowireCapableBeanFactory().initializeBean(instance, name);
+    } catch (ConfigurationPropertiesBindException e) {
+      if (!isPrefixUnchanged || !e.contains(InvocationTargetException.class) || skips(prefix)) {
+        throw e;
+      }
+      warn("A setter rejected its unchanged value", e); // as in a started connection pool
+      if (skipped.size() == skippedBefore) {
+        skip(prefix); // the setter is not tracked, so the binder cannot get past it
+      }
+      initialize(); // continues after that setter
+    } catch (BeanCreationException e) {
+      if (!isPrefixUnchanged) {
+        throw e;
+      }
+      warn("A bean with unchanged properties failed to initialize again", e);
+      onInitialized();
+    }
+  }
+
+  /** Omits the exception's message, which may quote a value. */
+  private void warn(String event, BeanCreationException failure) {
+    LOG.warn(
+        event
+            + ": bean="
+            + name
+            + ", reason="
+            + failure.getMostSpecificCause().getClass().getSimpleName()
+            + ". Make the bean @RefreshScope, or add it to"
+            + " spring.cloud.refresh.never-refreshable.");
   }
 
   /** Keeps an invalid value out of the bean that the application is using. */

@@ -6,6 +6,7 @@ import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -30,11 +31,14 @@ final class BoundProperty {
   /** Null until it is needed, and if the property is unreadable. */
   private @Nullable SavedValue original;
 
-  /** The binder's last result. Null once code has changed the property. */
-  private @Nullable SavedValue configured;
+  /** The flattened value at the last lifecycle step. Null during a binding. */
+  private @Nullable List<?> snapshot;
 
-  /** The value after the bean's initialization. Null during a rebind, and if it is unreadable. */
-  private @Nullable SavedValue initialized;
+  private boolean isChangedByCode;
+  private boolean areContentsChangedByInitialization;
+
+  /** Whether the value is a nested bean whose properties are tracked separately. */
+  private boolean isNested;
 
   /** Whether the owner holds a configured value, or is about to. */
   private boolean isBound;
@@ -97,38 +101,36 @@ final class BoundProperty {
     }
     isBound = true;
     isFinished = true;
-    configured = SavedValue.of(result);
+    isChangedByCode = false;
+    isNested = result == nestedBean();
+  }
+
+  void beforeInitialization() {
+    updateSnapshot();
   }
 
   void onInitialized() {
-    initialized = save();
+    boolean hasContents = snapshot != null && snapshot.size() > 1;
+    areContentsChangedByInitialization = updateSnapshot() && hasContents && !isChangedByCode;
   }
 
   void beforeRebind() {
-    SavedValue current = save();
-    if (initialized != null
-        && (current == null || !Objects.deepEquals(initialized.contents(), current.contents()))) {
-      configured = null;
-    }
-    initialized = null;
+    isChangedByCode |= updateSnapshot();
   }
 
-  /** Sets the binder's last result again, unless code has changed the property. */
-  void repeatSetter() {
-    Method setter = setter().orElse(null);
-    if (configured == null || setter == null) {
-      return;
-    }
-    try {
-      ReflectionUtils.makeAccessible(setter);
-      ReflectionUtils.invokeMethod(setter, owner, configured.restored());
-    } catch (RuntimeException e) { // a started connection pool must not hold back other changes
-      LOG.warn(
-          "A setter rejected its unchanged value: property="
-              + name
-              + ", reason="
-              + e.getClass().getSimpleName());
-    }
+  /** Returns true if code has changed the value, and no lifecycle method needs a new one. */
+  boolean onDestroyed() {
+    boolean isChangedByDestruction = updateSnapshot();
+    snapshot = null;
+    return isChangedByCode && !isChangedByDestruction && !areContentsChangedByInitialization;
+  }
+
+  /** Returns true if the value differs from the previous snapshot. */
+  private boolean updateSnapshot() {
+    List<?> previous = snapshot;
+    SavedValue saved = save();
+    snapshot = saved == null ? List.of() : isNested ? List.of(saved) : saved.flatten();
+    return previous != null && !previous.equals(snapshot);
   }
 
   void restore() {

@@ -127,7 +127,7 @@ final class DerivedValues {
     }
   }
 
-  private static boolean holdsNestedProperties(Field field) {
+  static boolean holdsNestedProperties(Field field) {
     return field.isAnnotationPresent(NestedConfigurationProperty.class)
         || field.getType().getPackageName().equals(field.getDeclaringClass().getPackageName());
   }

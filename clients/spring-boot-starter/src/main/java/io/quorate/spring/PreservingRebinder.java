@@ -70,7 +70,7 @@ public final class PreservingRebinder extends ConfigurationPropertiesRebinder {
     return rebind(name, bean -> false);
   }
 
-  private boolean rebind(String name, Predicate<BoundBean> reusesBoundValues) {
+  private boolean rebind(String name, Predicate<BoundBean> isPrefixUnchanged) {
     BoundBean bean = boundBeans.find(name).orElse(null);
     if (bean == null) {
       return super.rebind(name);
@@ -81,7 +81,7 @@ public final class PreservingRebinder extends ConfigurationPropertiesRebinder {
       return false;
     }
     try {
-      bean.rebind(reusesBoundValues.test(bean));
+      bean.rebind(isPrefixUnchanged.test(bean));
       return true;
     } catch (RuntimeException e) {
       getErrors().put(name, e);

@@ -10,6 +10,7 @@ import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.UnboundConfigurationPropertiesException;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
@@ -41,11 +42,10 @@ final class RestoringBindHandler extends AbstractBindHandler {
     }
     if (context.getDepth() == 0 && target.getValue() != null) {
       bean = beans.findByInstance(target.getValue().get()).orElse(null);
-      if (bean != null && bean.reusesBoundValues()) {
-        bean.properties().values().forEach(BoundProperty::repeatSetter);
-        return null;
-      }
       restoreRemoved(context);
+    }
+    if (bean != null && bean.skips(name)) {
+      return null;
     }
     Object owner = ownerOf(name, context);
     if (bean == null || owner == null || beans.isNeverReset(target.getType().toClass())) {
@@ -76,11 +76,18 @@ final class RestoringBindHandler extends AbstractBindHandler {
       } else if (result != null) {
         property.onBound(result);
         bean.properties().put(name, property);
-      } else if (bean.properties().remove(name) != null) { // such as an empty number
-        property.restore();
+        bean.skip(name);
+      } else if (!bean.isPrefixUnchanged() && bean.properties().remove(name) != null) {
+        property.restore(); // such as for an empty number
       }
     }
-    super.onFinish(name, target, context, result);
+    try {
+      super.onFinish(name, target, context, result);
+    } catch (UnboundConfigurationPropertiesException e) {
+      if (bean == null || !bean.isPrefixUnchanged()) { // skipped properties count as unknown
+        throw e;
+      }
+    }
     if (bean != null && context.getDepth() == 0) {
       bean.onBound();
     }

@@ -1,12 +1,21 @@
 package io.quorate.spring;
 
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanUtils;
+import org.springframework.util.ObjectUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * A value at one point in time.
@@ -31,6 +40,45 @@ record SavedValue(@Nullable Object reference, @Nullable Object contents) {
 
   boolean matches(@Nullable Object value) {
     return Objects.equals(contents, of(value).contents);
+  }
+
+  /** Lists the value's elements and nested fields as they are now, for a deep comparison. */
+  List<?> flatten() {
+    var parts = new ArrayList<@Nullable Object>();
+    try {
+      flatten(contents, parts, Collections.newSetFromMap(new IdentityHashMap<>()));
+    } catch (RuntimeException | LinkageError e) {
+      parts.clear(); // a concurrent change or a missing optional class must not fail the binding
+    }
+    return parts;
+  }
+
+  private static void flatten(
+      @Nullable Object value, List<@Nullable Object> parts, Set<Object> visited) {
+    if (value == null || BeanUtils.isSimpleValueType(value.getClass()) || !visited.add(value)) {
+      parts.add(value);
+    } else if (value instanceof Map<?, ?> map) {
+      parts.addAll(map.keySet());
+      flatten(map.values(), parts, visited);
+    } else if (value instanceof Collection<?> items) {
+      parts.add(items.size());
+      items.forEach(item -> flatten(item, parts, visited));
+    } else if (value.getClass().isArray()) {
+      flatten(Arrays.asList(ObjectUtils.toObjectArray(value)), parts, visited);
+    } else {
+      parts.add(value);
+      ReflectionUtils.doWithFields(
+          value.getClass(),
+          field -> {
+            Object part = field.get(value);
+            if (of(part).isContainer() || DerivedValues.holdsNestedProperties(field)) {
+              flatten(part, parts, visited);
+            } else {
+              parts.add(part);
+            }
+          },
+          field -> !Modifier.isStatic(field.getModifiers()) && field.trySetAccessible());
+    }
   }
 
   /** Returns the value, with its saved contents. */

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.client.Quorate;
+import jakarta.annotation.PostConstruct;
+import jakarta.annotation.PreDestroy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -174,6 +176,47 @@ class ConfigRefreshTest {
     }
   }
 
+  @ConfigurationProperties(prefix = "pool", ignoreUnknownFields = false)
+  public static class Pool extends ComparedApplication.Settings {
+    private List<ComparedApplication.Limits> ranges = List.of();
+    private int starts;
+
+    public void setRanges(List<ComparedApplication.Limits> ranges) {
+      this.ranges = ranges;
+    }
+
+    public void setCapacity(int capacity) {
+      if (starts > 0) {
+        throw new IllegalStateException("started");
+      }
+    }
+
+    @PostConstruct
+    void start() {
+      starts++;
+      ranges.forEach(range -> range.setMin(100 + range.getMin()));
+    }
+
+    @PreDestroy
+    void stop() {
+      getTags().clear();
+      getRoles().clear();
+    }
+  }
+
+  @ConfigurationProperties("worker")
+  public static class Worker extends ComparedApplication.Limits {
+    private boolean isStarted;
+
+    @PostConstruct
+    void start() {
+      if (isStarted) {
+        throw new IllegalStateException("started");
+      }
+      isStarted = true;
+    }
+  }
+
   static class HostsConfiguration {
     @Bean
     @ConfigurationProperties("hosts")
@@ -212,10 +255,7 @@ class ConfigRefreshTest {
       database.setSize(6);
       database.getRoutes().get("a").setMax(3);
 
-      for (String greeting : List.of("hello", "again")) {
-        set("greeting", greeting);
-        awaitProperty(context, "greeting", greeting);
-      }
+      changeGreetingTwice(context);
       assertThat(database.getSize()).isEqualTo(6);
       assertThat(database.getRoutes().get("a")).hasToString("2..3");
       set("db/size", "7");
@@ -265,6 +305,50 @@ class ConfigRefreshTest {
         assertThat(context.getBean(StaticRoute.class).region).isEqualTo(region);
         assertThat(context.getBean(StaticRoute.class).host).isEqualTo("db." + region);
       }
+    }
+  }
+
+  @Test
+  void initializationGetsNewElementsOnAnUnrelatedChange() {
+    set("application.yml", "pool.ranges: [{min: 2}]");
+    try (var context = start("spring.main.sources=" + Pool.class.getName())) {
+      var pool = context.getBean(Pool.class);
+      changeGreetingTwice(context);
+      assertThat(pool.ranges).hasToString("[102..9]");
+
+      pool.ranges.getFirst().setMax(3);
+      changeGreetingTwice(context);
+      assertThat(pool.ranges).hasToString("[102..9]");
+    }
+  }
+
+  @Test
+  void clearedContainersAreBoundAgainDespiteASetterThatRejectsItsUnchangedValue() {
+    set("application.yml", "pool: {capacity: 1, tags.a: b, roles: [c], limits.min: 2}");
+    try (var context = start("spring.main.sources=" + Pool.class.getName())) {
+      var pool = context.getBean(Pool.class);
+      pool.getLimits().setMin(3);
+      pool.getTags().put("cleared", "by stop");
+
+      changeGreetingTwice(context);
+
+      assertThat(pool.getTags()).isEqualTo(Map.of("a", "b"));
+      assertThat(pool.getRoles()).containsExactly("c", "derived");
+      assertThat(pool.getLimits()).hasToString("3..9");
+      assertThat(pool.starts).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void beanThatCannotInitializeTwiceHoldsBackOnlyItsOwnChanges(CapturedOutput log) {
+    set("worker/min", "2");
+    try (var context = start("spring.main.sources=" + Worker.class.getName())) {
+      changeGreetingTwice(context);
+      assertThat(log).contains("failed to initialize again");
+
+      set("worker/min", "3");
+      awaitLog(log, "cannot create the bean");
+      awaitProperty(context, "worker.min", "2");
     }
   }
 
@@ -496,6 +580,13 @@ class ConfigRefreshTest {
 
     assertThatThrownBy(() -> start("quorate.config.layout=consul"))
         .hasMessageContaining("Use default or config-server");
+  }
+
+  private void changeGreetingTwice(ConfigurableApplicationContext context) {
+    for (String greeting : List.of("hello", "again")) {
+      set("greeting", greeting);
+      awaitProperty(context, "greeting", greeting);
+    }
   }
 
   private void set(String name, String value) {
