@@ -21,7 +21,10 @@ export function isHandshakeFailure(error) {
 
 /** Whether `fetch` is certain to have failed before sending the request. Browsers do not expose this. */
 export function isNeverSent(error) {
-  const { code, syscall } = error?.cause ?? {};
+  const { code, syscall, message } = error?.cause ?? {};
+  if (code === 'ECONNRESET') {
+    return /before secure TLS connection was established/.test(message);
+  }
   return (NEVER_SENT.has(code) && syscall !== 'read' && syscall !== 'write') || isHandshakeFailure(error);
 }
 
