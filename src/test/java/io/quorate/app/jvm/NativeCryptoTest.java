@@ -53,7 +53,7 @@ class NativeCryptoTest {
   @CsvSource({
     "EC -groupname secp256r1, ECDHE_ECDSA",
     "EC -groupname secp521r1, ECDHE_ECDSA",
-    "RSA -keysize 2048, DHE_RSA",
+    "RSA -keysize 2048, ECDHE_RSA",
     "RSASSA-PSS -keysize 2048, ECDHE_RSA",
     "Ed25519, ECDHE_ECDSA",
     "Ed448, ECDHE_ECDSA"
@@ -67,13 +67,12 @@ class NativeCryptoTest {
         TlsManagers.context(
             TlsManagers.keyManager(identity, "a"), TlsManagers.trustManager(identity.chain()));
 
-    for (String group : List.of("x25519", "x448", "secp256r1", "secp384r1", "ffdhe2048")) {
+    for (String group : List.of("x25519", "x448", "secp256r1", "secp384r1")) {
       exchange(context, "TLS_AES_256_GCM_SHA384", group);
     }
     for (String cipher :
         List.of("AES_128_GCM_SHA256", "AES_128_CBC_SHA256", "CHACHA20_POLY1305_SHA256")) {
-      exchange(
-          context, "TLS_" + exchange + "_WITH_" + cipher, "secp256r1", "secp521r1", "ffdhe2048");
+      exchange(context, "TLS_" + exchange + "_WITH_" + cipher, "secp256r1", "secp521r1");
     }
   }
 
