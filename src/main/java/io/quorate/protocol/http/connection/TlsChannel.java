@@ -7,8 +7,10 @@ import java.nio.channels.SelectionKey;
 import javax.net.ssl.SSLEngineResult;
 import org.apache.tomcat.util.collections.SynchronizedStack;
 import org.apache.tomcat.util.net.NioEndpoint;
+import org.apache.tomcat.util.net.SSLSupport;
 import org.apache.tomcat.util.net.SecureNioChannel;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.StringUtils;
 
 /**
  * Tomcat's TLS channel, without its 4 buffers of 16 KB per connection. Each operation borrows
@@ -18,11 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe: a WebSocket reads and writes concurrently. Nothing blocks under the monitor.
  */
 final class TlsChannel extends SecureNioChannel {
-  /** Tomcat keeps the name of each offered suite for as long as the connection is open. */
-  private static final int MAX_CIPHER_SUITES = 400;
+  /** Tomcat keeps the names of a ClientHello's cipher suites and versions with the connection. */
+  private static final int MAX_OFFERS = 400;
 
-  private static final int RECORD_LENGTH_OFFSET = 3;
-  private static final int SESSION_ID_OFFSET = 43;
   private static final int POOL_SIZE = 64;
   private static final SynchronizedStack<ByteBuffer> POOL =
       new SynchronizedStack<>(POOL_SIZE, POOL_SIZE);
@@ -85,14 +85,13 @@ final class TlsChannel extends SecureNioChannel {
     int interest = super.processSNI();
     capacity = Math.max(netInBuffer.capacity(), netOutBuffer.capacity());
     buffers.shrink();
-    return interest == 0 && cipherSuiteCount(netInBuffer) > MAX_CIPHER_SUITES ? -1 : interest;
+    return interest == 0 && hasTooManyOffers() ? -1 : interest;
   }
 
-  /** Reads a ClientHello's first record (RFC 8446 §4.1.2). Returns 0 if that ends too early. */
-  private static int cipherSuiteCount(ByteBuffer hello) {
-    int offset = SESSION_ID_OFFSET + 1 + Byte.toUnsignedInt(hello.get(SESSION_ID_OFFSET));
-    int end = Math.min(hello.position(), hello.getChar(RECORD_LENGTH_OFFSET));
-    return offset + Character.BYTES > end ? 0 : hello.getChar(offset) / Character.BYTES;
+  private boolean hasTooManyOffers() throws IOException {
+    SSLSupport hello = getSSLSupport();
+    String offers = hello.getRequestedCiphers() + "," + hello.getRequestedProtocols();
+    return StringUtils.countOccurrencesOf(offers, ",") >= MAX_OFFERS;
   }
 
   @Override

@@ -33,6 +33,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
 import org.springframework.boot.web.server.WebServer;
 
@@ -129,11 +131,12 @@ class TlsChannelTest {
     assertEchoes(secure(connect()), List.of(new byte[100_000]));
   }
 
-  @Test
-  void clientHelloWithHundredsOfCipherSuitesIsRejected() throws IOException {
+  @ParameterizedTest
+  @ValueSource(shorts = {10, 845}) // the length of the first record
+  void clientHelloWithHundredsOfCipherSuitesIsRejected(short recordBytes) throws IOException {
     int suiteBytes = 2 * 401;
     var hello = ByteBuffer.allocate(48 + suiteBytes).put(new byte[] {22, 3, 3});
-    hello.putShort((short) (43 + suiteBytes)).putInt((1 << 24) + 39 + suiteBytes);
+    hello.putShort(recordBytes).putInt((1 << 24) + 39 + suiteBytes);
     hello.putShort((short) 0x303).position(44).putShort((short) suiteBytes);
     hello.putShort((short) 0xc02b).putShort((short) 0xc02f).put(46 + suiteBytes, (byte) 1);
     Socket socket = connect();
