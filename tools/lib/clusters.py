@@ -71,7 +71,8 @@ class Cluster:
         self.members = [Member(self, n, cleanup) for n in self.ids]
         wait_for(lambda: all(member.is_ready() for member in self.members), f"{system} to start")
         if system == "quorate" and not options.plaintext:
-            grant = ["--server", self.scheme + address("http", 1), "policy", "/", "x509:CN=app:create,read,write,delete"]
+            server = self.scheme + address("http", 1)
+            grant = ["--server", server, "policy", "/", "x509:CN=app:create,read,write,delete"]
             subprocess.check_output(["bash", "-c", '. "$0"; "$@"', self.folder / "admin/env", *self.launcher, *grant])
 
     def tls_context(self, client: str) -> ssl.SSLContext:
@@ -118,7 +119,8 @@ class Cluster:
             *(f"server.{k}={address('peer', k)}:{PORTS['election'] + k}" for k in self.ids),
         ]
         if not self.options.plaintext:
-            (folder / "member.pem").write_text((folder / "member.key").read_text() + (folder / "member.crt").read_text())
+            pem = (folder / "member.key").read_text() + (folder / "member.crt").read_text()
+            (folder / "member.pem").write_text(pem)
             settings += ["sslQuorum=true", "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory"]
             for prefix in ("ssl", "ssl.quorum"):
                 settings += [

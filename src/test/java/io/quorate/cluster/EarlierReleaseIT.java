@@ -253,7 +253,7 @@ class EarlierReleaseIT {
     return EtcdGateway.at(etcdPorts.get(id));
   }
 
-  /** Retries, because the etcd port opens shortly after the member is ready. */
+  /** Retries, because an earlier release opens its etcd port after it is ready. */
   private EtcdGateway login(int id, String user, String password) {
     return await().ignoreExceptions().until(() -> etcd(id).login(user, password), Objects::nonNull);
   }

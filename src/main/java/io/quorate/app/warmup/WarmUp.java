@@ -88,7 +88,8 @@ public final class WarmUp {
     if (isRunning() && (sampleLoad() || startedWhileLoading)) {
       endMs = clock.monotonicMs() + durationMs;
       LOG.info(
-          "Warming up before reporting ready, as the cluster is under load: maxMs={}", durationMs);
+          "Warming up before reporting ready, while the cluster is under load: maxMs={}",
+          durationMs);
       Thread.ofPlatform().name("quorate-warm-up").daemon().start(this::run);
     } else {
       stop();
