@@ -13,8 +13,15 @@ import (
 )
 
 func (c *client) etcd() {
-	dial := func(_ context.Context, host string) (net.Conn, error) { return c.dialHost(host) }
-	retry := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: time.Second / 2, Multiplier: 1, Jitter: 1, MaxDelay: time.Second}, MinConnectTimeout: timeout / 3}
+	// Retries here, because 15,000 connections that fail through gRPC would use up this process's CPU time.
+	dial := func(ctx context.Context, host string) (net.Conn, error) {
+		for ; ; jitter() {
+			if conn, err := c.dialHost(host); err == nil || ctx.Err() != nil {
+				return conn, err
+			}
+		}
+	}
+	retry := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: time.Second / 2, Multiplier: 1, Jitter: 1, MaxDelay: time.Second}, MinConnectTimeout: 20 * time.Second}
 	client, _ := etcd.New(etcd.Config{Endpoints: hosts, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{
 		grpc.WithContextDialer(dial), grpc.WithConnectParams(retry), grpc.WithReadBufferSize(0), grpc.WithWriteBufferSize(0)}})
 	defer client.Close()
