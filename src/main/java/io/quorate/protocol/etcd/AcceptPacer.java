@@ -35,8 +35,9 @@ final class AcceptPacer {
     long nowMs = monotonicMs.getAsLong();
     if (acceptedSinceEmpty++ == 0) {
       firstAcceptedMs = nowMs;
-    } else if (acceptedSinceEmpty > 2 * MAX_SETUPS
-        && nowMs - firstAcceptedMs >= OverloadState.OVERLOAD_DELAY_MS) {
+    } else if (acceptedSinceEmpty >= BoundPort.BACKLOG // a dropped SYN is retransmitted after 1 s
+        || (acceptedSinceEmpty > 2 * MAX_SETUPS
+            && nowMs - firstAcceptedMs >= OverloadState.OVERLOAD_DELAY_MS)) {
       overloadListener.run();
     }
   }

@@ -32,8 +32,15 @@ class AcceptPacerTest {
   }
 
   @Test
+  void burstThatMayHaveFilledTheBacklogIsOverload() {
+    accept(BoundPort.BACKLOG);
+
+    assertThat(overloads).isOne();
+  }
+
+  @Test
   void shortBurstOrFewSlowConnectionsAreNoOverload() {
-    accept(1_000);
+    accept(BoundPort.BACKLOG - 1);
     pacer.onBacklogEmpty();
     accept(5);
     nowMs += 5_000;
