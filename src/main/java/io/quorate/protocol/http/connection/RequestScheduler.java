@@ -107,8 +107,8 @@ final class RequestScheduler {
   }
 
   /**
-   * Handshakes get what the requests leave of a batch. The newest goes first. Otherwise clients
-   * would time out after their handshake, and need another.
+   * Handshakes get what the requests leave of a batch. In a long queue, the newest goes first.
+   * Otherwise clients would time out after their handshake, and need another.
    */
   CompletableFuture<Start> enqueueHandshake(long arrivalNanos) {
     return add(arrivalNanos, () -> handshakes);
@@ -161,7 +161,7 @@ final class RequestScheduler {
       int handshakeCount =
           Math.max(1, Math.max(free, batchSize / MIN_HANDSHAKE_DIVISOR) / HANDSHAKE_COST);
       for (int i = handshakeCount; i > 0 && !handshakes.isEmpty(); i--) {
-        batch.add(handshakes.removeLast());
+        batch.add(isLongQueue ? handshakes.removeLast() : handshakes.removeFirst());
       }
       size -= batch.size();
       draining = !batch.isEmpty();

@@ -53,7 +53,7 @@ class RequestSchedulerTest {
   }
 
   @Test
-  void handshakesFollowEachBatchOfRequestsNewestFirst() {
+  void handshakesFollowEachBatchOfRequests() {
     for (String name : List.of("old", "new")) {
       scheduler.enqueueHandshake(nanos()).thenRun(() -> started.add(name));
     }
@@ -63,7 +63,19 @@ class RequestSchedulerTest {
 
     tasks.remove().run();
 
-    assertThat(started).containsExactly("a", "b", "c", "d", "new", "e", "old");
+    assertThat(started).containsExactly("a", "b", "c", "d", "old", "e", "new");
+  }
+
+  @Test
+  void longQueueOfHandshakesStartsNewestFirst() {
+    for (int i = 0; i < 33; i++) {
+      String name = Integer.toString(i);
+      scheduler.enqueueHandshake(nanos()).thenRun(() -> started.add(name));
+    }
+
+    tasks.remove().run();
+
+    assertThat(started).startsWith("32", "31", "0").hasSize(33);
   }
 
   @Test
