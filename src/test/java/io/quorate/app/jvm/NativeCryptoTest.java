@@ -2,9 +2,13 @@ package io.quorate.app.jvm;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.security.tls.CertificateChainAndKey;
 import io.quorate.security.tls.TlsManagers;
+import io.quorate.storage.encryption.DecryptionException;
+import io.quorate.storage.encryption.EncryptionKey;
+import io.quorate.storage.encryption.KeyFile;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.TestCertificateAuthority;
 import java.net.InetAddress;
@@ -14,7 +18,9 @@ import java.security.PrivateKey;
 import java.security.Security;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import javax.crypto.Cipher;
 import javax.net.ssl.SSLContext;
@@ -74,6 +80,36 @@ class NativeCryptoTest {
         List.of("AES_128_GCM_SHA256", "AES_128_CBC_SHA256", "CHACHA20_POLY1305_SHA256")) {
       exchange(context, "TLS_" + exchange + "_WITH_" + cipher, "secp256r1", "secp521r1");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 0", "true, 70000", "false, 0", "false, 70000"})
+  void storedDataOpensWithTheOtherProvider(boolean isWrittenNatively, int size) throws Exception {
+    Prerequisite.LINUX.assume();
+    EncryptionKey key = KeyFile.generate().primary();
+    byte[] data = "x".repeat(size).getBytes(US_ASCII);
+    byte[] context = {1};
+
+    byte[] stored = call(isWrittenNatively, () -> key.encrypt(data, context));
+
+    assertThat(call(!isWrittenNatively, () -> key.decrypt(stored, context))).isEqualTo(data);
+    byte[] torn = Arrays.copyOf(stored, stored.length - 1);
+    stored[stored.length / 2] ^= 1;
+    for (byte[] damaged : List.of(torn, stored)) {
+      assertThatThrownBy(() -> call(!isWrittenNatively, () -> key.decrypt(damaged, context)))
+          .hasCauseInstanceOf(DecryptionException.class);
+    }
+  }
+
+  /** Uses a new thread, because Tink keeps a cipher per thread. */
+  private byte[] call(boolean isNative, Callable<byte[]> operation) throws Exception {
+    uninstall();
+    if (isNative) {
+      NativeCrypto.install();
+    }
+    var task = new FutureTask<>(operation);
+    Thread.ofPlatform().start(task);
+    return task.get();
   }
 
   private CertificateChainAndKey selfSigned(String algorithm) throws Exception {
