@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"strings"
+	"sync"
 	"time"
 
 	etcd "go.etcd.io/etcd/client/v3"
@@ -12,18 +13,30 @@ import (
 	"google.golang.org/grpc/backoff"
 )
 
-func (c *client) etcd() {
-	// Retries here, because 15,000 connections that fail through gRPC would use up this process's CPU time.
-	dial := func(ctx context.Context, host string) (net.Conn, error) {
-		for ; ; jitter() {
-			if conn, err := c.dialHost(host); err == nil || ctx.Err() != nil {
-				return conn, err
-			}
+// maxDialsPerMember exceeds the backlog of Quorate's port.
+const maxDialsPerMember = 250
+
+// dialSlots has a semaphore per member.
+var dialSlots sync.Map
+
+// dialInTurn retries outside gRPC, and for a limited number of clients at once. Otherwise 15,000 failing connections
+// would stall this process for longer than a lease lasts.
+func (c *client) dialInTurn(ctx context.Context, host string) (net.Conn, error) {
+	entry, _ := dialSlots.LoadOrStore(host, make(chan struct{}, maxDialsPerMember))
+	slots := entry.(chan struct{})
+	slots <- struct{}{}
+	defer func() { <-slots }()
+	for ; ; jitter() {
+		if conn, err := c.connect(host); err == nil || ctx.Err() != nil {
+			return conn, err
 		}
 	}
-	retry := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: time.Second / 2, Multiplier: 1, Jitter: 1, MaxDelay: time.Second}, MinConnectTimeout: 20 * time.Second}
+}
+
+func (c *client) etcd() {
+	retry := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: time.Second / 2, Multiplier: 1, Jitter: 1, MaxDelay: time.Second}, MinConnectTimeout: 5 * time.Minute}
 	client, _ := etcd.New(etcd.Config{Endpoints: hosts, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{
-		grpc.WithContextDialer(dial), grpc.WithConnectParams(retry), grpc.WithReadBufferSize(0), grpc.WithWriteBufferSize(0)}})
+		grpc.WithContextDialer(c.dialInTurn), grpc.WithConnectParams(retry), grpc.WithReadBufferSize(0), grpc.WithWriteBufferSize(0)}})
 	defer client.Close()
 	all := context.Background()
 	go func() {

@@ -2,7 +2,7 @@
 // Usage: fleet zookeeper|http|websocket|etcd|grpc HOST:PORT,... CLIENTS TIMEOUT_SECONDS [FOLDER]
 // FOLDER is a client's folder from "quorate init". With it, every connection has a full mTLS handshake.
 // Prints "served expired rejected" 10 times a second. A line on standard input silences every second client, as a lost zone would.
-// Clients retry as stock ones do: another member, after up to 1 s. Each has its own loopback source address.
+// Clients retry at another member after up to 1 s, unless this process lacks CPU time. Each has its own loopback source address.
 package main
 
 import (
@@ -52,6 +52,9 @@ func (c *client) dialHost(host string) (net.Conn, error) {
 	if isCPUSaturated() {
 		return nil, errors.New("the clients' process lacks CPU time")
 	}
+	return c.connect(host)
+}
+func (c *client) connect(host string) (net.Conn, error) {
 	source := &net.TCPAddr{IP: net.IPv4(127, 1, byte(c.n/200), byte(1+c.n%200))}
 	dialer := &net.Dialer{LocalAddr: source, Timeout: timeout / 3}
 	if secure != nil {
