@@ -391,7 +391,7 @@ final class Bench {
             + (options.plaintext()
                 ? "all systems in plaintext"
                 : "mTLS for the clients and members of all systems; only Quorate checks grants and"
-                      + " writes an audit log"));
+                    + " writes an audit log"));
   }
 
   private static void printProgress(String line) {
