@@ -43,10 +43,7 @@ final class ListeningPorts {
   private static final int LOW_WATER_BYTES = 128 << 10;
   private static final int HIGH_WATER_BYTES = 512 << 10;
 
-  /**
-   * TLS session lifetime, which limits how long a client can resume after its CA is no longer
-   * trusted.
-   */
+  /** The advertised lifetime of session tickets. The JDK accepts them for up to 1 h longer. */
   private static final int TLS_SESSION_SECONDS = 300;
 
   private final EventLoopGroup acceptor = newEventLoopGroup(1, "quorate-zk-accept");

@@ -33,7 +33,7 @@ public record Https(
     Optional<ReloadingCredentials> credentials, ClientAuthMode clientAuth, int plainPort)
     implements WebServerFactoryCustomizer<TomcatServletWebServerFactory> {
 
-  /** Limits how long a client can resume its TLS session after its CA is no longer trusted. */
+  /** The advertised lifetime of session tickets. The JDK accepts them for up to 1 h longer. */
   private static final int TLS_SESSION_TIMEOUT_SECONDS = 300;
 
   @Override
