@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Checks that the server jar bundles only libraries that it uses. */
 class JarIT {
   @Test
-  void jarContainsNoTestLibrariesOrNativeCode() throws IOException {
+  void jarContainsNoTestLibrariesAndOnlyTheOptionalNativeCode() throws IOException {
     var libraries = new ArrayList<String>();
     var nativeCode = new ArrayList<String>();
 
@@ -36,7 +36,7 @@ class JarIT {
         .doesNotContainAnyElementsOf(
             List.of("junit-jupiter-api", "junit-platform-commons", "opentest4j"))
         .doesNotContain("netty-transport-native-epoll");
-    assertThat(nativeCode).isEmpty();
+    assertThat(nativeCode).singleElement().asString().contains("/AmazonCorrettoCryptoProvider-");
   }
 
   private static boolean isLibrary(JarEntry entry) {
