@@ -23,7 +23,7 @@ final class ConnectionBudget {
   /** Measured: the socket's buffers, and the state of a stream or WebSocket. */
   private static final long CONNECTION_BYTES = 24 << 10;
 
-  /** Measured: also the TLS engine, with its keys and the client's certificate. */
+  /** Estimated: also the TLS engine, with its keys and the client's certificate. */
   private static final long TLS_CONNECTION_BYTES = 28 << 10;
 
   /** TLS records that are partly received, read or sent may fill 1/16 of the heap. */

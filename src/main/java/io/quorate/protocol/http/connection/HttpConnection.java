@@ -116,7 +116,7 @@ final class HttpConnection {
 
   private boolean readsEndOfInput() {
     if (socket.isClosed()) {
-      return true; // its buffers may serve another connection
+      return true;
     }
     try {
       socket.isReadyForRead();
