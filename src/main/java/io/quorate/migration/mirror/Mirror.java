@@ -30,6 +30,8 @@ import tools.jackson.databind.JsonNode;
  * @param initialSyncDone whether at least one full snapshot of the znodes has been replicated
  * @param zxid the source zxid up to which everything is replicated; 0 until it is known
  * @param purgeZxid the source zxid of the last purge that was repeated here, or 0
+ * @param access the source's token for what the mirror could read up to {@code position}; empty if
+ *     it is unknown
  */
 record Mirror(
     URI from,
@@ -42,7 +44,8 @@ record Mirror(
     boolean initialSyncDone,
     KeyPhase keys,
     long zxid,
-    long purgeZxid) {
+    long purgeZxid,
+    String access) {
 
   /**
    * The replication phase of keys, leases, users and roles. Their position is not stored, because
@@ -57,7 +60,7 @@ record Mirror(
 
   static Mirror initial(URI from, ZPath path, ZPath into, String user) {
     return new Mirror(
-        from, path, into, user, Origin.UNKNOWN, "", "", false, KeyPhase.NOT_MIRRORED, 0, 0);
+        from, path, into, user, Origin.UNKNOWN, "", "", false, KeyPhase.NOT_MIRRORED, 0, 0, "");
   }
 
   static Optional<Mirror> of(State state) {
@@ -99,7 +102,8 @@ record Mirror(
         initialSyncDone,
         hasKeys ? keys : KeyPhase.NOT_MIRRORED,
         fields.path("zxid").asLong(zxid),
-        fields.path("purgeZxid").asLong(0));
+        fields.path("purgeZxid").asLong(0),
+        JsonFields.text(fields, "access", ""));
   }
 
   /** Returns the data of the mirror znode at a format level. */
@@ -117,6 +121,7 @@ record Mirror(
     fields.put("keysWhole", keys == KeyPhase.FOLLOWING);
     fields.put("zxid", zxid);
     fields.put("purgeZxid", purgeZxid);
+    fields.put("access", access);
     return Bytes.utf8(
         into
             + "\n"
@@ -146,21 +151,32 @@ record Mirror(
   /** Returns this mirror advanced past one event of a snapshot. */
   Mirror withSnapshotProgress(String pos, String path) {
     return new Mirror(
-        from, this.path, into, user, origin, pos, path, initialSyncDone, keys, zxid, purgeZxid);
+        from,
+        this.path,
+        into,
+        user,
+        origin,
+        pos,
+        path,
+        initialSyncDone,
+        keys,
+        zxid,
+        purgeZxid,
+        access);
   }
 
   /** Returns this mirror with everything up to {@code pos} replicated. */
   Mirror withPosition(String pos) {
-    return new Mirror(from, path, into, user, origin, pos, "", true, keys, zxid, purgeZxid);
+    return new Mirror(from, path, into, user, origin, pos, "", true, keys, zxid, purgeZxid, access);
   }
 
   /**
    * Returns this mirror reset for a full resync of the tree, which is needed when the source's
-   * history has been compacted past {@code position}.
+   * history has been compacted past {@code position}, or the mirror's permissions have changed.
    */
   Mirror resetForResync() {
     return new Mirror(
-        from, path, into, user, origin, "", "", initialSyncDone, keys, zxid, purgeZxid);
+        from, path, into, user, origin, "", "", initialSyncDone, keys, zxid, purgeZxid, access);
   }
 
   Mirror withOrigin(Origin known) {
@@ -175,7 +191,8 @@ record Mirror(
         initialSyncDone,
         keys,
         zxid,
-        purgeZxid);
+        purgeZxid,
+        access);
   }
 
   Mirror withKeyPhase(KeyPhase phase) {
@@ -190,7 +207,8 @@ record Mirror(
         initialSyncDone,
         phase,
         zxid,
-        purgeZxid);
+        purgeZxid,
+        access);
   }
 
   Mirror withZxid(long sourceZxid) {
@@ -205,7 +223,8 @@ record Mirror(
         initialSyncDone,
         keys,
         sourceZxid,
-        purgeZxid);
+        purgeZxid,
+        access);
   }
 
   Mirror withPurgeZxid(long sourceZxid) {
@@ -220,7 +239,24 @@ record Mirror(
         initialSyncDone,
         keys,
         zxid,
-        sourceZxid);
+        sourceZxid,
+        access);
+  }
+
+  Mirror withAccess(String token) {
+    return new Mirror(
+        from,
+        path,
+        into,
+        user,
+        origin,
+        position,
+        lastSnapshotPath,
+        initialSyncDone,
+        keys,
+        zxid,
+        purgeZxid,
+        token);
   }
 
   /** Returns the zxid of the position, or 0 if there is none. */

@@ -87,6 +87,10 @@ final class MirrorBatch {
     mirror = mirror.withPurgeZxid(sourceZxid);
   }
 
+  void setAccess(String token) {
+    mirror = mirror.withAccess(token);
+  }
+
   /** Returns a batch that replaces this one, and only requests a new snapshot of the znodes. */
   MirrorBatch resetForResync() {
     return new MirrorBatch(state, initialMirror.resetForResync());

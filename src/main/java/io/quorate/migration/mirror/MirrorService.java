@@ -34,6 +34,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -41,6 +43,8 @@ import tools.jackson.databind.JsonNode;
  * methods block, and throw a {@link Problem} for the operator. Thread-safe.
  */
 final class MirrorService {
+  private static final Logger LOG = LoggerFactory.getLogger(MirrorService.class);
+
   private static final long PROMOTION_WAIT_MS = 5_000;
   private static final long PROMOTION_POLL_MS = 50;
 
@@ -130,8 +134,7 @@ final class MirrorService {
     try {
       reason = reason.isPresent() ? reason : sources.source(mirror).keysUnavailableReason();
     } catch (IOException e) {
-      throw new Problem(
-          502, "CONNECTIONLOSS", mirror.from() + " did not respond to the key feed request");
+      throw sourceFailure(mirror, "did not respond to the key feed request", e);
     }
     if (reason.isEmpty() && !state.keys().isEmpty()) {
       throw conflict(KeyMirroringReasons.NOT_EMPTY);
@@ -157,7 +160,7 @@ final class MirrorService {
         }
       }
     } catch (IOException e) {
-      throw new Problem(502, "CONNECTIONLOSS", mirror.from() + " did not provide usable rules");
+      throw sourceFailure(mirror, "did not provide usable rules", e);
     }
   }
 
@@ -167,15 +170,19 @@ final class MirrorService {
     try {
       clusterId = sources.source(mirror).head().clusterId();
     } catch (IOException e) {
-      throw new Problem(
-          502,
-          "CONNECTIONLOSS",
-          mirror.from() + " did not respond as a Quorate cluster that has a majority");
+      throw sourceFailure(mirror, "did not respond as a Quorate cluster that has a majority", e);
     }
     if (clusterId.equals(coordinator.clusterId())) {
       throw Problem.badArguments("\"from\" must be a Quorate cluster other than this one");
     }
     return Origin.of(clusterId);
+  }
+
+  /** Only the log has the cause, because it can quote whatever runs at the address. */
+  private static Problem sourceFailure(Mirror mirror, String what, IOException cause) {
+    LOG.warn("The mirror's source {}: from={}, cause={}", what, mirror.from(), cause.toString());
+    return new Problem(
+        502, "CONNECTIONLOSS", mirror.from() + " " + what + "; this member's log has the cause");
   }
 
   private static void requireEmpty(State state, ZPath into) {

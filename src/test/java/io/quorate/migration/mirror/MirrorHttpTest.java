@@ -28,6 +28,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests a standby cluster that mirrors a source cluster over HTTP. */
@@ -211,6 +213,38 @@ class MirrorHttpTest {
     await().pollInterval(Waits.SLOW_POLL).until(() -> problem().contains("the source is closed"));
     operator(source).put("/policies?path=/", publicRead);
     awaitText("/znodes/app", "2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  @Tag("campaign")
+  void writesDuringGapInGrantAreReplicatedAfterwards(boolean isConnectedAtGrant) {
+    operator(source).put("/znodes/app/changed?parents=true", "1");
+    operator(source).put("/znodes/app/deleted", "1");
+    json(standby).post("/mirror", "{\"from\":\"http://127.0.0.1:%d\"}".formatted(source.port));
+    awaitFollowing();
+    operator(source)
+        .put(
+            "/policies?path=/app", "{\"grants\":[{\"who\":\"x509:CN=app\",\"perms\":[\"read\"]}]}");
+    operator(source).put("/znodes/app/changed", "2");
+    operator(source).delete("/znodes/app/deleted");
+    operator(source).put("/znodes/marker", "1");
+    awaitText("/znodes/marker", "1");
+    awaitFollowing();
+
+    if (!isConnectedAtGrant) {
+      standby.replicator().setLeading(false);
+      await()
+          .pollInterval(Waits.SLOW_POLL)
+          .until(() -> !standby.http().get("/mirror").json().has("lagMs"));
+    }
+    operator(source).delete("/policies?path=/app");
+    operator(source).put("/znodes/marker", "2");
+    standby.replicator().setLeading(true);
+
+    awaitText("/znodes/marker", "2");
+    assertThat(standby.http().get("/znodes/app/changed").text()).isEqualTo("2");
+    assertThat(standby.http().get("/znodes/app/deleted").status()).isEqualTo(404);
   }
 
   @Test
