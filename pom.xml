@@ -636,6 +636,26 @@
           </environmentVariables>
         </configuration>
       </plugin>
+      <!-- Ace's WebJar has 4 builds. The jar gets the one that the console loads, instead of the WebJar. -->
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>ace</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>unpack-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeArtifactIds>ace-builds</includeArtifactIds>
+              <!-- Spring reads the version for a WebJar's URLs from pom.properties. -->
+              <includes>**/src-min-noconflict/*.js,**/css/ace.css,**/css/main-*,**/LICENSE,**/pom.properties</includes>
+              <outputDirectory>${project.build.outputDirectory}</outputDirectory>
+              <overWriteReleases>true</overWriteReleases>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
@@ -746,6 +766,17 @@
             <goals>
               <goal>build-info</goal>
             </goals>
+          </execution>
+          <execution>
+            <id>repackage</id>
+            <configuration>
+              <excludes>
+                <exclude>
+                  <groupId>org.webjars.npm</groupId>
+                  <artifactId>ace-builds</artifactId>
+                </exclude>
+              </excludes>
+            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -1,5 +1,6 @@
 package io.quorate.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -37,6 +38,21 @@ class JarIT {
             List.of("junit-jupiter-api", "junit-platform-commons", "opentest4j"))
         .doesNotContain("netty-transport-native-epoll");
     assertThat(nativeCode).singleElement().asString().contains("/AmazonCorrettoCryptoProvider-");
+  }
+
+  @Test
+  void jarContainsOneBuildOfAceWithItsLicence() throws IOException {
+    try (var jar = new JarFile("target/quorate.jar")) {
+      assertThat(jar.stream().map(JarEntry::getName).filter(name -> name.contains("ace-builds")))
+          .noneMatch(name -> name.endsWith(".jar"))
+          .anyMatch(name -> name.endsWith("/LICENSE"))
+          .filteredOn(name -> name.endsWith(".js"))
+          .isNotEmpty()
+          .allMatch(name -> name.contains("/src-min-noconflict/"));
+      assertThat(jar.getInputStream(jar.getEntry("META-INF/THIRD-PARTY.txt")))
+          .asString(UTF_8)
+          .contains("ace-builds");
+    }
   }
 
   private static boolean isLibrary(JarEntry entry) {
