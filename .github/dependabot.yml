@@ -7,8 +7,13 @@ updates:
     groups:
       libraries:
         update-types: [minor, patch]
-        # Gets its own pull request: the workarounds in docs/internals/consensus.md need a review for each version.
-        exclude-patterns: ["io.microraft:*"]
+        # These get their own pull requests, because Quorate depends on their internals.
+        exclude-patterns:
+          - "io.microraft:*" # review the workarounds in docs/internals/consensus.md
+          - "org.springframework.boot:*" # its BOM sets Tomcat's version
+          - "org.apache.tomcat*"
+          - "io.vertx:*"
+          - "io.netty:*" # Vert.x's pipeline; netty.version in pom.xml overrides the BOM
   - package-ecosystem: gomod
     directory: /tools/compat/etcd
     schedule:

@@ -18,6 +18,7 @@ import org.apache.catalina.Engine;
 import org.apache.catalina.connector.Connector;
 import org.apache.catalina.core.StandardContext;
 import org.apache.catalina.core.StandardHost;
+import org.apache.tomcat.websocket.server.Constants;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
 import org.springframework.boot.web.server.WebServerFactoryCustomizer;
@@ -95,9 +96,9 @@ class WebConfiguration implements WebMvcConfigurer {
       tomcat.addContextCustomizers(
           context -> {
             context.addParameter(
-                "org.apache.tomcat.websocket.textBufferSize", MESSAGE_BUFFER_CHARS);
+                Constants.TEXT_BUFFER_SIZE_SERVLET_CONTEXT_INIT_PARAM, MESSAGE_BUFFER_CHARS);
             context.addParameter(
-                "org.apache.tomcat.websocket.binaryBufferSize", MESSAGE_BUFFER_CHARS);
+                Constants.BINARY_BUFFER_SIZE_SERVLET_CONTEXT_INIT_PARAM, MESSAGE_BUFFER_CHARS);
             if (context instanceof StandardContext standard) {
               standard.setUnloadDelay(UNLOAD_DELAY_MS);
             }

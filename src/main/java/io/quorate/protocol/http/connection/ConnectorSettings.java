@@ -25,8 +25,5 @@ public final class ConnectorSettings {
       http.setDisableUploadTimeout(false);
       http.setConnectionUploadTimeout(UPLOAD_TIMEOUT_MS);
     }
-    // Requests have had their grace period, and the member still has to transfer leadership and
-    // flush.
-    connector.setProperty("executorTerminationTimeoutMillis", "200");
   }
 }

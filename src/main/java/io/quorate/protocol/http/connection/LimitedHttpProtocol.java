@@ -35,6 +35,12 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
   /** Time to send the request line and headers, unless the keep-alive timeout is shorter. */
   private static final int MAX_HEADERS_TIMEOUT_SECONDS = 60;
 
+  /**
+   * Requests have had their grace period, and the member still has to transfer leadership and
+   * flush.
+   */
+  private static final long EXECUTOR_TERMINATION_TIMEOUT_MS = 200;
+
   private final Endpoint endpoint;
 
   /** Number of ports that share the file descriptors. */
@@ -47,6 +53,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
   private LimitedHttpProtocol(Endpoint endpoint) {
     super(endpoint);
     this.endpoint = endpoint;
+    endpoint.setExecutorTerminationTimeoutMillis(EXECUTOR_TERMINATION_TIMEOUT_MS);
     endpoint.setHandler(
         new AdmissionHandler(endpoint.getHandler(), endpoint.open, () -> endpoint.overload));
   }

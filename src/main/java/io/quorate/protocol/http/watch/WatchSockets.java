@@ -25,6 +25,7 @@ import java.util.Enumeration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.apache.tomcat.websocket.Constants;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -221,8 +222,8 @@ class WatchSockets {
       if (session instanceof NativeWebSocketSession nativeSession
           && nativeSession.getNativeSession() instanceof jakarta.websocket.Session tomcat) {
         Map<String, Object> properties = tomcat.getUserProperties();
-        properties.put("org.apache.tomcat.websocket.BLOCKING_SEND_TIMEOUT", SEND_TIMEOUT_MS);
-        properties.put("org.apache.tomcat.websocket.SESSION_CLOSE_TIMEOUT", CLOSE_TIMEOUT_MS);
+        properties.put(Constants.BLOCKING_SEND_TIMEOUT_PROPERTY, SEND_TIMEOUT_MS);
+        properties.put(Constants.SESSION_CLOSE_TIMEOUT_PROPERTY, CLOSE_TIMEOUT_MS);
       }
       if (session.getAttributes().get(CALLER_ATTRIBUTE) instanceof HttpCaller caller) {
         var socket =
