@@ -31,7 +31,7 @@ final class EarlyMemberStarter
     implements ApplicationListener<SpringApplicationEvent>, ApplicationRunner {
   private final Map<String, String> environment;
   private final CompletableFuture<RunningMember> opened = new CompletableFuture<>();
-  private @Nullable FutureTask<RunningMember> startup;
+  private volatile @Nullable FutureTask<RunningMember> startup;
 
   /**
    * @param environment the variables to check for etcd's settings
@@ -98,6 +98,8 @@ final class EarlyMemberStarter
 
   /** Returns the member, which may still be loading, or rethrows its startup failure. */
   RunningMember await() {
+    // Uninterruptible: Spring's shutdown hook then lets the JVM exit, without failing every bean.
+    opened.handle((member, failure) -> true).join();
     return await(startup().isDone() ? startup() : opened);
   }
 
@@ -109,6 +111,11 @@ final class EarlyMemberStarter
     } catch (CancellationException shutDown) {
       throw new SpringApplication.AbandonedRunException();
     }
+  }
+
+  /** Makes {@link #run} abandon the startup, unless the member has started. */
+  void cancel() {
+    startup().cancel(false);
   }
 
   private Future<RunningMember> startup() {

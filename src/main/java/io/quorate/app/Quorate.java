@@ -54,10 +54,13 @@ public class Quorate {
     SpringApplication application = application(args);
     // Spring would look for a method named main on the stack, which a training run lacks.
     application.setMainApplicationClass(Quorate.class);
+    var starter = new EarlyMemberStarter(environment);
+    var barrier = new ShutdownBarrier(starter::cancel);
     application.addListeners(
+        barrier,
         new LiteralPropertyValues(),
         new UnknownKeyValidator(),
-        new EarlyMemberStarter(environment),
+        starter,
         new AotInitialization());
     try {
       application.run(args);
@@ -67,6 +70,8 @@ public class Quorate {
       // Spring would report a different failure and exit with status 1.
       Watchdog.haltIfOutOfMemory(failure);
       throw failure;
+    } finally {
+      barrier.onStartupEnded();
     }
   }
 

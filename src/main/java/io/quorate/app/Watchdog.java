@@ -85,9 +85,7 @@ final class Watchdog {
    * memory, halting would never work: the process would stay alive or exit with a different status.
    */
   private static void preloadShutdownClass() {
-    var hook = new Thread(() -> {});
-    Runtime.getRuntime().addShutdownHook(hook);
-    Runtime.getRuntime().removeShutdownHook(hook);
+    ShutdownBarrier.blockIfShuttingDown();
   }
 
   /**
