@@ -6,6 +6,7 @@ import static org.mockito.Mockito.mock;
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.ConnectionSettings;
+import io.quorate.cli.init.CertificateAuthority;
 import io.quorate.config.TlsFiles;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.security.tls.Pem;
@@ -63,6 +64,10 @@ class CertificateCommandsTest {
         .containsExactly("node1.example", "10.0.0.1", "0:0:0:0:0:0:0:1");
     X509Certificate client = read("web.crt");
     client.verify(ca.getPublicKey());
+    assertThat(client.getIssuerX500Principal()).isEqualTo(ca.getSubjectX500Principal());
+    X509Certificate otherCa =
+        CertificateAuthority.create(directory).credentials().chain().getFirst();
+    assertThat(otherCa.getSubjectX500Principal()).isNotEqualTo(ca.getSubjectX500Principal());
     assertThat(client.getSubjectX500Principal().getName()).isEqualTo("CN=web");
     assertThat(client.getExtendedKeyUsage()).containsExactly("1.3.6.1.5.5.7.3.2");
     for (String key : List.of("authority.key", "node1.example.key", "web.key")) {

@@ -43,9 +43,10 @@ public record CertificateAuthority(CertificateChainAndKey credentials, Path temp
 
   public static CertificateAuthority create(Path tempDirectory) throws IOException {
     List<String> extensions = List.of("bc:c=ca:true", "ku:c=keyCertSign,cRLSign");
+    // A TLS client presents its certificate to any server that trusts a CA of the issuer's name.
+    String name = "Quorate authority " + UUID.randomUUID().toString().substring(0, 8);
     return new CertificateAuthority(
-        generate(tempDirectory, Map.of(), "Quorate authority", MAX_VALIDITY_DAYS, extensions),
-        tempDirectory);
+        generate(tempDirectory, Map.of(), name, MAX_VALIDITY_DAYS, extensions), tempDirectory);
   }
 
   /** Reads {@code authority.crt} and {@code authority.key}. */
