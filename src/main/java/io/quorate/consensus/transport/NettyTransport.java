@@ -15,9 +15,11 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
+import io.quorate.config.ClientAuthMode;
 import io.quorate.consensus.CriticalThreads;
 import io.quorate.consensus.ReplicatorStartupException;
 import io.quorate.security.logging.RejectionLog;
+import io.quorate.security.tls.NettyContexts;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -132,8 +134,13 @@ public final class NettyTransport implements Transport {
     this.id = id;
     this.address = address;
     this.authentication = authentication;
-    serverSslContext = authentication.tls().map(PeerCertificates::serverContext).orElse(null);
-    clientSslContext = authentication.tls().map(PeerCertificates::clientContext).orElse(null);
+    serverSslContext =
+        authentication
+            .tls()
+            .map(tls -> NettyContexts.server(tls.newContext(), ClientAuthMode.NEED))
+            .orElse(null);
+    clientSslContext =
+        authentication.tls().map(tls -> NettyContexts.client(tls.newContext())).orElse(null);
     try {
       InetSocketAddress localAddress = bindAddress.orElseGet(() -> resolver.apply(address));
       if (localAddress.isUnresolved()) {

@@ -37,7 +37,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
-import io.vertx.core.http.ClientAuth;
 import io.vertx.core.http.Http2Settings;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
@@ -46,7 +45,6 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.impl.HttpServerConnection;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.net.KeyCertOptions;
-import io.vertx.core.net.TrustOptions;
 import io.vertx.grpc.common.GrpcStatus;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -373,14 +371,9 @@ public final class EtcdServer implements AutoCloseable {
             tls ->
                 http.setSsl(true)
                     .setUseAlpn(true)
+                    // Unused, but Vert.x does not start without it.
                     .setKeyCertOptions(KeyCertOptions.wrap(tls.credentials().keyManager()))
-                    .setTrustOptions(TrustOptions.wrap(tls.credentials().trustManager()))
-                    .setClientAuth(
-                        switch (tls.clientAuth()) {
-                          case NONE -> ClientAuth.NONE;
-                          case WANT -> ClientAuth.REQUEST;
-                          case NEED -> ClientAuth.REQUIRED;
-                        }));
+                    .setSslEngineOptions(new TlsEngineOptions(tls)));
     return http;
   }
 

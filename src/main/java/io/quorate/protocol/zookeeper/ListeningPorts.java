@@ -12,14 +12,12 @@ import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.handler.ssl.SslProvider;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.quorate.consensus.CriticalThreads;
 import io.quorate.security.tls.HeapCumulator;
+import io.quorate.security.tls.NettyContexts;
 import io.quorate.server.Localhost;
 import io.quorate.server.monitoring.EventLoopMonitor;
 import java.io.IOException;
@@ -32,7 +30,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** The plaintext and TLS listening sockets, and the event loops that serve their connections. */
@@ -42,9 +39,6 @@ final class ListeningPorts {
   // Water marks of a connection's outbound buffer.
   private static final int LOW_WATER_BYTES = 128 << 10;
   private static final int HIGH_WATER_BYTES = 512 << 10;
-
-  /** The advertised lifetime of session tickets. The JDK accepts them for up to 1 h longer. */
-  private static final int TLS_SESSION_SECONDS = 300;
 
   private final EventLoopGroup acceptor = newEventLoopGroup(1, "quorate-zk-accept");
   private final EventLoopGroup loops =
@@ -88,10 +82,12 @@ final class ListeningPorts {
       plain = bind(options.port(), channel -> {});
     }
     if (options.secure().isPresent()) {
-      SslContext context = newSslContext(options.secure().get());
+      ZooKeeperPort.Secure settings = options.secure().get();
+      SslContext context =
+          NettyContexts.server(settings.credentials().newContext(), settings.clientAuth());
       secure =
           bind(
-              options.secure().get().port(),
+              settings.port(),
               channel -> {
                 SslHandler tls =
                     context.newHandler(channel.alloc(), handshakes.executorFor(channel));
@@ -150,25 +146,6 @@ final class ListeningPorts {
             })
         .bind(address)
         .awaitUninterruptibly();
-  }
-
-  private static SslContext newSslContext(ZooKeeperPort.Secure secure) {
-    try {
-      return SslContextBuilder.forServer(secure.credentials().keyManager())
-          .trustManager(secure.credentials().trustManager())
-          .clientAuth(
-              switch (secure.clientAuth()) {
-                case NONE -> ClientAuth.NONE;
-                case WANT -> ClientAuth.OPTIONAL;
-                case NEED -> ClientAuth.REQUIRE;
-              })
-          .protocols("TLSv1.3", "TLSv1.2")
-          .sslProvider(SslProvider.JDK)
-          .sessionTimeout(TLS_SESSION_SECONDS)
-          .build();
-    } catch (SSLException e) {
-      throw new UncheckedIOException("cannot initialize TLS: " + e.getMessage(), e);
-    }
   }
 
   /**

@@ -12,12 +12,17 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
@@ -49,6 +54,9 @@ public final class ReloadingCredentials implements AutoCloseable {
 
   private static final Duration WARNING_INTERVAL = Duration.ofDays(1);
 
+  /** The advertised lifetime of session tickets. The JDK accepts them for up to 1 h longer. */
+  private static final int SESSION_TIMEOUT_SECONDS = 300;
+
   static {
     // With TLS 1.2, a client could force one costly renegotiation after another. No client needs
     // renegotiation.
@@ -59,7 +67,7 @@ public final class ReloadingCredentials implements AutoCloseable {
   private final Optional<String> host;
   private final ScheduledExecutorService poller;
   private final X509ExtendedKeyManager keyManager = new DelegatingKeyManager();
-  private final X509ExtendedTrustManager trustManager = new DelegatingTrustManager();
+  private final X509ExtendedTrustManager trustManager = new DelegatingTrustManager(chain -> {});
   private volatile LoadedCredentials current;
 
   /** Retained because a handshake that started before a reload still requests their key. */
@@ -120,6 +128,23 @@ public final class ReloadingCredentials implements AutoCloseable {
   /** Accepts certificates signed by a trusted CA. */
   public X509ExtendedTrustManager trustManager() {
     return trustManager;
+  }
+
+  /**
+   * Creates a TLS context that resumes a session only while the peer's certificate is valid.
+   *
+   * <p>The JDK validates certificates only in a full handshake, and cannot decline a single ticket.
+   * This context therefore discards all its sessions when the files are reloaded or a certificate
+   * that it has accepted expires. Peers then fall back to a full handshake on the same connection.
+   */
+  public SSLContext newContext() {
+    return newContext(InstantSource.system());
+  }
+
+  SSLContext newContext(InstantSource clock) {
+    var latest = new AtomicReference<>(new Generation(clock.millis()));
+    return new SwitchingSslContext(
+        () -> latest.updateAndGet(generation -> generation.validAt(clock.millis())).context);
   }
 
   /**
@@ -289,6 +314,36 @@ public final class ReloadingCredentials implements AutoCloseable {
     poller.shutdownNow();
   }
 
+  /** A JDK context, and the conditions under which all its sessions may be resumed. */
+  private final class Generation {
+    private final List<byte[]> contents = current.contents();
+    private final AtomicLong earliestExpiryMs = new AtomicLong(Long.MAX_VALUE);
+    private final long createdMs;
+    private final SSLContext context;
+
+    Generation(long nowMs) {
+      createdMs = nowMs;
+      context = TlsManagers.context(keyManager, new DelegatingTrustManager(this::onTrusted));
+      context.getServerSessionContext().setSessionTimeout(SESSION_TIMEOUT_SECONDS);
+    }
+
+    private void onTrusted(X509Certificate[] chain) {
+      for (X509Certificate certificate : chain) {
+        long expiryMs = certificate.getNotAfter().getTime();
+        if (expiryMs >= createdMs) { // a peer may send expired certificates that it does not need
+          earliestExpiryMs.accumulateAndGet(expiryMs, Math::min);
+        }
+      }
+    }
+
+    /** Returns this generation, or its successor. */
+    Generation validAt(long nowMs) {
+      return nowMs <= earliestExpiryMs.get() && contentsEqual(contents, current.contents())
+          ? this
+          : new Generation(nowMs);
+    }
+  }
+
   /** Uses the current key for new handshakes, and the previous key for those in progress. */
   private final class DelegatingKeyManager extends X509ExtendedKeyManager {
     private X509ExtendedKeyManager keyManagerFor(String alias) {
@@ -342,40 +397,52 @@ public final class ReloadingCredentials implements AutoCloseable {
   }
 
   private final class DelegatingTrustManager extends X509ExtendedTrustManager {
+    private final Consumer<X509Certificate[]> onTrusted;
+
+    DelegatingTrustManager(Consumer<X509Certificate[]> onTrusted) {
+      this.onTrusted = onTrusted;
+    }
+
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
         throws CertificateException {
       current.trust().checkClientTrusted(chain, authType, engine);
+      onTrusted.accept(chain);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
         throws CertificateException {
       current.trust().checkServerTrusted(chain, authType, engine);
+      onTrusted.accept(chain);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
         throws CertificateException {
       current.trust().checkClientTrusted(chain, authType, socket);
+      onTrusted.accept(chain);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
         throws CertificateException {
       current.trust().checkServerTrusted(chain, authType, socket);
+      onTrusted.accept(chain);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType)
         throws CertificateException {
       current.trust().checkClientTrusted(chain, authType);
+      onTrusted.accept(chain);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType)
         throws CertificateException {
       current.trust().checkServerTrusted(chain, authType);
+      onTrusted.accept(chain);
     }
 
     @Override

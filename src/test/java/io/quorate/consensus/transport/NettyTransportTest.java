@@ -17,6 +17,7 @@ import io.quorate.security.tls.ReloadingCredentials;
 import io.quorate.testing.MemberProcess;
 import io.quorate.testing.TestCertificateAuthority;
 import io.quorate.testing.TlsFuzzer;
+import io.quorate.testing.TlsSessions;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
@@ -311,6 +312,17 @@ class NettyTransportTest {
       out.flush();
 
       assertThat(socket.getInputStream().read()).isEqualTo(-1);
+    }
+  }
+
+  @Test
+  void tlsSessionIsResumedUntilCaIsRemoved() throws Exception {
+    var ca = new TestCertificateAuthority("authority");
+    TlsFiles files = ca.files(directory, ca.issue("CN=member1", Duration.ofDays(30)));
+    try (ReloadingCredentials credentials = ReloadingCredentials.open(files)) {
+      NettyTransport one =
+          listen(1, 0, new PeerAuthentication(Optional.of(credentials), Optional.empty(), true));
+      TlsSessions.assertResumedUntilCaIsRemoved(one.port(), files, credentials);
     }
   }
 

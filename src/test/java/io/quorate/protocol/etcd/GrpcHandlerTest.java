@@ -20,6 +20,7 @@ import io.quorate.security.tls.ReloadingCredentials;
 import io.quorate.state.mvcc.Txn;
 import io.quorate.state.tree.Bytes;
 import io.quorate.testing.TestCertificateAuthority;
+import io.quorate.testing.TlsSessions;
 import io.quorate.testing.Waits;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -233,6 +234,17 @@ class GrpcHandlerTest {
               () ->
                   log.lines().stream()
                       .anyMatch(line -> line.endsWith("the client sent plaintext")));
+    }
+  }
+
+  @Test
+  void tlsSessionIsResumedUntilCaIsRemoved(@TempDir Path directory) throws Exception {
+    var ca = new TestCertificateAuthority("authority");
+    TlsFiles files = ca.files(directory, ca.issue("CN=member1", Duration.ofDays(30)));
+    try (ReloadingCredentials credentials = ReloadingCredentials.open(files);
+        var tlsServer =
+            new EtcdTestServer(Optional.of(new EtcdServer.Tls(credentials, ClientAuthMode.WANT)))) {
+      TlsSessions.assertResumedUntilCaIsRemoved(tlsServer.port(), files, credentials);
     }
   }
 

@@ -16,6 +16,7 @@ import io.quorate.testing.MemberProcess;
 import io.quorate.testing.TestCertificateAuthority;
 import io.quorate.testing.TestCertificateAuthority.Issued;
 import io.quorate.testing.TlsFuzzer;
+import io.quorate.testing.TlsSessions;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -157,6 +158,7 @@ class HttpsTest {
           .isInstanceOf(IOException.class);
       assertThatThrownBy(() -> send(untrusted, get(server, "/znodes")))
           .isInstanceOf(IOException.class);
+      TlsSessions.assertResumedUntilCaIsRemoved(server.port, files, credentials);
     }
   }
 

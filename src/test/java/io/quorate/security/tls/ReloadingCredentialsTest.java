@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.netty.buffer.ByteBufAllocator;
 import io.quorate.config.TlsFiles;
 import io.quorate.testing.TestCertificateAuthority;
 import io.quorate.testing.TestCertificateAuthority.Issued;
+import io.quorate.testing.TlsSessions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -23,11 +25,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import javax.security.auth.x500.X500Principal;
 import org.junit.jupiter.api.Test;
@@ -90,6 +95,41 @@ class ReloadingCredentialsTest {
       assertThatThrownBy(
               () -> credentials.upgradeClientSocket(new Socket(loopback, port), "elsewhere"))
           .isInstanceOf(SSLHandshakeException.class);
+    }
+  }
+
+  @Test
+  void nettyClientVerifiesServerHostname() {
+    SSLEngine engine =
+        NettyContexts.client(ca.clientContext())
+            .newHandler(ByteBufAllocator.DEFAULT, "localhost", 1, Runnable::run)
+            .engine();
+
+    assertThat(engine.getSSLParameters().getEndpointIdentificationAlgorithm()).isEqualTo("HTTPS");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  void ticketOfExpiredCertificateFallsBackToFullHandshake(String protocol) throws Exception {
+    Issued old = ca.issue("CN=old", Duration.ofDays(20));
+    TlsFiles clientFiles = ca.files(Files.createDirectory(directory.resolve("client")), old);
+    var now = new AtomicReference<>(Instant.now());
+    try (var member = ReloadingCredentials.open(ca.files(directory, ca.issue("CN=member", MONTH)));
+        var client = ReloadingCredentials.open(clientFiles)) {
+      SSLContext server = member.newContext(now::get);
+      SSLSocketFactory sockets = context(client).getSocketFactory();
+      TlsSessions.handshake(sockets, server, protocol);
+      ca.write(clientFiles, ca.issue("CN=renewed", MONTH));
+      client.refresh();
+      Instant expiry = old.certificate().getNotAfter().toInstant();
+
+      now.set(expiry);
+      assertThat(TlsSessions.handshake(sockets, server, protocol).getPeerPrincipal())
+          .hasToString("CN=old");
+
+      now.set(expiry.plusMillis(1));
+      assertThat(TlsSessions.handshake(sockets, server, protocol).getPeerPrincipal())
+          .hasToString("CN=renewed");
     }
   }
 

@@ -2,7 +2,6 @@ package io.quorate.protocol.http.connection;
 
 import io.quorate.config.ClientAuthMode;
 import io.quorate.security.tls.ReloadingCredentials;
-import io.quorate.security.tls.TlsManagers;
 import java.security.KeyManagementException;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
@@ -33,9 +32,6 @@ public record Https(
     Optional<ReloadingCredentials> credentials, ClientAuthMode clientAuth, int plainPort)
     implements WebServerFactoryCustomizer<TomcatServletWebServerFactory> {
 
-  /** The advertised lifetime of session tickets. The JDK accepts them for up to 1 h longer. */
-  private static final int TLS_SESSION_TIMEOUT_SECONDS = 300;
-
   @Override
   public void customize(TomcatServletWebServerFactory tomcat) {
     if (credentials.isEmpty()) {
@@ -44,7 +40,7 @@ public record Https(
     if (plainPort >= 0) {
       tomcat.addAdditionalConnectors(plaintextConnector(tomcat));
     }
-    SSLContext context = new JdkContextAdapter(createContext(credentials.get()));
+    SSLContext context = new JdkContextAdapter(credentials.get().newContext());
     tomcat.addConnectorCustomizers(
         connector -> {
           connector.setScheme("https");
@@ -84,12 +80,6 @@ public record Https(
       http.setExecutor(new VirtualThreadExecutor("http-plain-"));
     }
     return connector;
-  }
-
-  private static javax.net.ssl.SSLContext createContext(ReloadingCredentials credentials) {
-    var context = TlsManagers.context(credentials.keyManager(), credentials.trustManager());
-    context.getServerSessionContext().setSessionTimeout(TLS_SESSION_TIMEOUT_SECONDS);
-    return context;
   }
 
   /** Adapts the JDK's SSL context to Tomcat's interface. */

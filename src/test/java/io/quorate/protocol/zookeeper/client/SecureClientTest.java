@@ -21,6 +21,7 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.testing.TestCertificateAuthority;
 import io.quorate.testing.TestCertificateAuthority.Issued;
 import io.quorate.testing.TlsFuzzer;
+import io.quorate.testing.TlsSessions;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -137,6 +138,15 @@ class SecureClientTest {
       for (ZooKeeper client : List.of(web, other, late)) {
         client.close(1_000);
       }
+    }
+  }
+
+  @Test
+  void tlsSessionIsResumedUntilCaIsRemoved() throws Exception {
+    TlsFiles files = ca.files(directory, ca.issue("CN=member1", MONTH));
+    try (ReloadingCredentials credentials = ReloadingCredentials.open(files);
+        ZooKeeperPortRig rig = startTlsRig(credentials, ClientAuthMode.WANT)) {
+      TlsSessions.assertResumedUntilCaIsRemoved(rig.zooKeeperPort.securePort(), files, credentials);
     }
   }
 
