@@ -1,18 +1,11 @@
 package io.quorate.cli.client;
 
 import io.quorate.cli.client.TokenSource.Token;
-import io.quorate.security.tls.CertificateChainAndKey;
-import io.quorate.security.tls.Pem;
-import io.quorate.security.tls.TlsManagers;
-import java.io.IOException;
+import io.quorate.security.tls.SwitchingSslContext;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -23,7 +16,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -179,7 +171,7 @@ public record ConnectionSettings(
   }
 
   /** Expands a leading {@code ~/}, because no shell does so for a path from the settings file. */
-  private static Path expandHome(String name) {
+  static Path expandHome(String name) {
     return name.startsWith("~/")
         ? ProcessArguments.home().resolve(name.substring(2))
         : ProcessArguments.path(name);
@@ -257,45 +249,6 @@ public record ConnectionSettings(
     if (trusted == null && certificate == null) {
       return Optional.empty();
     }
-    try {
-      return Optional.of(
-          TlsManagers.context(
-              certificate == null || key == null ? null : keyManager(certificate, key),
-              trusted == null
-                  ? null
-                  : TlsManagers.trustManager(readPem(trusted, Pem::certificates))));
-    } catch (IOException | GeneralSecurityException e) {
-      throw CliException.failed(
-          "cannot load the files in QUORATE_TRUSTED, QUORATE_CERTIFICATE and QUORATE_KEY: "
-              + e.getMessage());
-    }
-  }
-
-  private static KeyManager keyManager(String certificate, String key)
-      throws IOException, GeneralSecurityException {
-    List<X509Certificate> certificates = readPem(certificate, Pem::certificates);
-    CertificateChainAndKey chainAndKey =
-        readPem(key, pem -> CertificateChainAndKey.find(certificates, pem))
-            .orElseThrow(
-                () -> CliException.failed(key + " is not the private key of " + certificate));
-    return TlsManagers.keyManager(chainAndKey, "client");
-  }
-
-  private interface PemParser<T> {
-    /**
-     * @throws IOException with a message that says what the file lacks
-     */
-    T parse(byte[] pem) throws IOException, GeneralSecurityException;
-  }
-
-  private static <T> T readPem(String name, PemParser<T> parser) throws GeneralSecurityException {
-    Path file = expandHome(name);
-    try {
-      return parser.parse(Files.readAllBytes(file));
-    } catch (FileSystemException e) {
-      throw CliException.failed(file + " cannot be read: " + CliException.reason(e));
-    } catch (IOException e) {
-      throw CliException.failed(file + " " + e.getMessage());
-    }
+    return Optional.of(new SwitchingSslContext(new ClientTlsFiles(trusted, certificate, key)));
   }
 }
