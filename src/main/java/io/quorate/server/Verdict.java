@@ -151,9 +151,7 @@ record Verdict(long rulesVersion, Map<Integer, InvalidValue> invalid) {
   }
 
   private @Nullable InvalidValue causeOf(Rejected rejection) {
-    return rejection.code() == ErrorCode.INVALIDVALUE
-        ? invalid.get(WrittenValue.indexOf(rejection))
-        : null;
+    return invalid.get(rejection.valueIndex());
   }
 
   static @Nullable Rejected rejectionOf(Outcome outcome) {

@@ -115,7 +115,10 @@ public record Migration(
   public static final Outcome READ_ONLY =
       Outcome.Rejected.of(ErrorCode.NOTREADONLY, null, READ_ONLY_DETAIL);
 
-  /** The error message for etcd clients while {@link #locksOutEtcdClients} is true. */
+  /**
+   * The error message for etcd clients while {@link #locksOutEtcdClients} is true. Never reword it:
+   * members of every release distinguish this cluster from etcd by it.
+   */
   public static final String KEYS_READ_ONLY_DETAIL =
       "this cluster has not taken over from etcd: use etcd, or see GET /migration; nothing was"
           + " applied";

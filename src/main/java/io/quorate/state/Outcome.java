@@ -18,9 +18,21 @@ public sealed interface Outcome {
    * @param detail a human-readable message. It is cached in the replicated state, so rewording one
    *     that apply produces needs a new {@link FormatLevel}.
    * @param precondition whether a client-supplied precondition failed
+   * @param valueIndex the index in {@link WrittenValue#of} of the value that the proposer found
+   *     invalid, or -1. It is not serialized, because such a rejection is never cached.
    */
-  record Rejected(ErrorCode code, @Nullable ZPath path, String detail, boolean precondition)
+  record Rejected(
+      ErrorCode code, @Nullable ZPath path, String detail, boolean precondition, int valueIndex)
       implements Outcome {
+    public Rejected(ErrorCode code, @Nullable ZPath path, String detail, boolean precondition) {
+      this(code, path, detail, precondition, -1);
+    }
+
+    public static Rejected invalidValue(@Nullable ZPath path, int valueIndex) {
+      return new Rejected(
+          ErrorCode.INVALIDVALUE, path, "the value violates a rule", false, valueIndex);
+    }
+
     public static Rejected of(ErrorCode code, @Nullable ZPath path, String detail) {
       return new Rejected(code, path, detail, false);
     }

@@ -28,21 +28,6 @@ public record WrittenValue(
     Command.@Nullable Op op,
     List<ScopedRule> rules) {
 
-  private static final String REJECTION_PREFIX = "the value violates a rule (value ";
-
-  /** The detail of the rejection of the value with this index in {@link #of}. */
-  public static String rejectionDetail(int index) {
-    return REJECTION_PREFIX + index + ")";
-  }
-
-  /** The inverse of {@link #rejectionDetail}; -1 for any other rejection. */
-  public static int indexOf(Outcome.Rejected rejected) {
-    String detail = rejected.detail();
-    return rejected.code() == ErrorCode.INVALIDVALUE && detail.startsWith(REJECTION_PREFIX)
-        ? Integer.parseInt(detail.substring(REJECTION_PREFIX.length(), detail.indexOf(')')))
-        : -1;
-  }
-
   /** Returns the values of {@code command} that must be validated, from all of its branches. */
   public static List<WrittenValue> of(Command command, Rules rules) {
     if (!rules.hasValidation()) {

@@ -61,7 +61,7 @@ export async function compareAndSet(client, key, expected, value) {
 export function errorCard(failure, remedy) {
   const isDenied = failure.status === 401 || failure.status === 403;
   // Replace the server's message for a missing token, which describes HTTP headers.
-  const message = failure.status === 401 && /Bearer|v3\/auth/.test(failure.message) ? 'These keys require an etcd user with a valid, unexpired token' : failure.message;
+  const message = failure.status === 401 ? 'These keys require valid credentials: those of an etcd user, if etcd authentication is enabled' : failure.message;
   const reason = `${message[0].toUpperCase()}${message.slice(1).replace(/[^.]$/, '$&.')}`;
   const readable = (failure.problem?.readable ?? []).map((range) => {
     const [prefix, key] = [bytesIn(range, 'prefix'), bytesIn(range, 'key')];

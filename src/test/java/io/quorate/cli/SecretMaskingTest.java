@@ -368,10 +368,7 @@ class SecretMaskingTest {
 
   @Test
   void exportWorksWithAMemberOfAnEarlierRelease() throws IOException {
-    var unknown =
-        MockResponse.of(
-            400,
-            "{\"code\":\"BADARGUMENTS\",\"detail\":\"unknown query parameter \\\"reveal\\\"\"}");
+    var unknown = MockResponse.of(400, "{\"code\":\"BADARGUMENTS\",\"detail\":\"any wording\"}");
     var tree = MockResponse.of(200, "{\"data\":\"blue\",\"stat\":{}}");
     try (var member = new MockMember(request -> request.contains("reveal=") ? unknown : tree)) {
       Path file = dir.resolve("export");

@@ -113,6 +113,16 @@ class SubtreeDryRunTest extends CliTestBase {
         .isEqualTo("application/json");
   }
 
+  @Test
+  void invalidLineThatQuotesDryRunFailsTheDryRun() throws IOException {
+    String line = "{\"path\":\"a\",\"ttl\":\"dryRun\"}";
+
+    Result result = run("import", write(List.of(line)), "/quoted", "--dry-run");
+
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.err()).contains("line 1 of ", "\"dryRun\"");
+  }
+
   private static List<String> lines(int count) {
     var lines = new ArrayList<String>();
     for (int i = 0; i < count; i++) {

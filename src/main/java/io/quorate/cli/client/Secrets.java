@@ -26,7 +26,8 @@ public enum Secrets {
 
   /**
    * Sends a request with the {@code reveal} parameter. Repeats it without the parameter for a
-   * member of an earlier release, whose cluster has no rules.
+   * member of an earlier release, whose cluster has no rules. A request that is malformed in
+   * another way fails again.
    *
    * @param target the URL-encoded path and query
    * @param sender sends the request for a target, and throws if the response is an error
@@ -36,7 +37,7 @@ public enum Secrets {
       return sender.apply(
           target + (target.contains("?") ? "&" : "?") + "reveal=" + (this == REVEALED));
     } catch (CliException e) {
-      if (!String.valueOf(e.getMessage()).contains("unknown query parameter \"reveal\"")) {
+      if (e.httpStatus() != 400) {
         throw e;
       }
       return sender.apply(target);

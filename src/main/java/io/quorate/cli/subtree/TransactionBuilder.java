@@ -233,15 +233,35 @@ public final class TransactionBuilder {
       requireSuccess(response, complete);
       return Optional.empty();
     } catch (CliException e) {
-      String message = String.valueOf(e.getMessage());
-      if (response.status() == 400 && message.contains("\"dryRun\"")
-          || isSplit && message.contains("parents are missing")) {
-        return Optional.of(new Rejection(Rejection.Kind.NOT_PREDICTABLE, e));
-      }
-      boolean isDenied = message.endsWith("(NOAUTH)");
-      return Optional.of(
-          new Rejection(isDenied ? Rejection.Kind.DENIED : Rejection.Kind.INVALID, e));
+      return Optional.of(new Rejection(kindOf(response, complete), e));
     }
+  }
+
+  private Rejection.Kind kindOf(Response response, List<Map<String, Object>> sent) {
+    return switch (response.raw().error().map(error -> error.code()).orElse("")) {
+      case "NOAUTH" -> Rejection.Kind.DENIED;
+      case "BADARGUMENTS", "MARSHALLINGERROR" ->
+          lacksDryRuns(response) || isSplit && rejectsParent(response.json(), sent)
+              ? Rejection.Kind.NOT_PREDICTABLE
+              : Rejection.Kind.INVALID;
+      default -> Rejection.Kind.INVALID;
+    };
+  }
+
+  /** Matches only earlier releases, which name an unknown field nowhere but in the detail. */
+  private static boolean lacksDryRuns(Response response) {
+    return response.status() == 400
+        && !response.json().has("failed")
+        && response.json().path("detail").asString("").contains("\"dryRun\"");
+  }
+
+  /** A parent is an invalid argument only if too many of its ancestors are missing. */
+  private static boolean rejectsParent(JsonNode problem, List<Map<String, Object>> sent) {
+    int failed = problem.path("failed").asInt(-1);
+    return failed >= 0
+        && failed < sent.size()
+        && problem.hasNonNull("path")
+        && pathOf(sent.get(failed)).startsWith(problem.path("path").asString("") + "/");
   }
 
   /** The failure of a dry run. */

@@ -61,7 +61,11 @@ final class CachedResults {
     return switch (outcome) {
       case Rejected rejected ->
           new Rejected(
-              rejected.code(), rejected.path(), detail.apply(rejected), rejected.precondition());
+              rejected.code(),
+              rejected.path(),
+              detail.apply(rejected),
+              rejected.precondition(),
+              rejected.valueIndex());
       case Outcome.MultiRejected multi ->
           new Outcome.MultiRejected(
               multi.succeeded(),

@@ -1,7 +1,6 @@
 package io.quorate.state.apply;
 
 import io.quorate.state.Command;
-import io.quorate.state.ErrorCode;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.Submission;
 import io.quorate.state.WrittenValue;
@@ -72,9 +71,7 @@ final class InvalidValues {
         (value.data() == null || value.data().size() == 0)
             && (before == null || before.dataLength() == 0)
             && value.rules().stream().allMatch(scoped -> scoped.rule().match() == null);
-    return isFolder
-        ? null
-        : Rejected.of(ErrorCode.INVALIDVALUE, op.path(), WrittenValue.rejectionDetail(index));
+    return isFolder ? null : Rejected.invalidValue(op.path(), index);
   }
 
   /** Returns a rejection if a revision after {@code revision} put an invalid value, else null. */
@@ -89,7 +86,7 @@ final class InvalidValues {
             event instanceof KeyEvent.Put ? byKeyAndValue.get(event.key()) : null;
         Integer index = byValue == null ? null : byValue.get(event.keyValue().value());
         if (index != null) {
-          return Rejected.of(ErrorCode.INVALIDVALUE, null, WrittenValue.rejectionDetail(index));
+          return Rejected.invalidValue(null, index);
         }
       }
     }

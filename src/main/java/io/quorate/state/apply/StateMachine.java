@@ -292,6 +292,7 @@ public final class StateMachine {
     if (bounded
         && IdempotencyCache.maxResultBytes(submission.command())
             > IdempotencyCache.MAX_RESULT_BYTES) {
+      // Client libraries recognize this rejection by the header's name: see clients/RULES.md.
       return Rejected.of(
           ErrorCode.TOOLARGE,
           null,

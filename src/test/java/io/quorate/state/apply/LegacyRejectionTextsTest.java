@@ -16,6 +16,7 @@ import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
+import io.quorate.state.rules.Quota;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
@@ -375,6 +376,15 @@ class LegacyRejectionTextsTest {
         .isEqualTo(256L + "scope".length() + "key".length() + "f".length() + (legacy + A).length());
     asOperator(machine, new Command.RaiseLevel(FormatLevel.REJECTION_TEXTS));
     assertThat(detail(machine.apply(leave))).isEqualTo(legacy);
+  }
+
+  @Test
+  void textsThatOtherReleasesStoreOrMatchAreUnchanged() {
+    assertThat(Quota.RULE_REJECTION_PREFIX).isEqualTo("quota exceeded: ");
+    assertThat(Migration.KEYS_READ_ONLY_DETAIL)
+        .isEqualTo(
+            "this cluster has not taken over from etcd: use etcd, or see GET /migration; nothing"
+                + " was applied");
   }
 
   private static void assertDetails(
