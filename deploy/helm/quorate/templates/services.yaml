@@ -34,8 +34,25 @@ spec:
   ports:
     - {name: {{ lower (include "quorate.scheme" .) }}, port: 8080, targetPort: http}
     {{- range include "quorate.ports" . | fromJsonArray }}
+    {{- if ne .name "dns" }}
     - {name: {{ .name }}, port: {{ .port }}, targetPort: {{ .name }}}
-    {{- if eq .name "dns" }}
-    - {name: dns-udp, port: {{ .port }}, targetPort: dns-udp, protocol: UDP}
     {{- end }}
     {{- end }}
+{{- range include "quorate.ports" . | fromJsonArray }}
+{{- if eq .name "dns" }}
+---
+# DNS has no authentication, so it stays inside Kubernetes whatever service.type is.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-dns
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+spec:
+  selector:
+    {{- include "quorate.selector" $ | nindent 4 }}
+  ports:
+    - {name: dns, port: {{ .port }}}
+    - {name: dns-udp, port: {{ .port }}, protocol: UDP}
+{{- end }}
+{{- end }}

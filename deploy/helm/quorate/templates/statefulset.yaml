@@ -160,9 +160,6 @@ spec:
             - {name: http, containerPort: 8080}
             {{- range include "quorate.ports" . | fromJsonArray }}
             - {name: {{ .name }}, containerPort: {{ .port }}}
-            {{- if eq .name "dns" }}
-            - {name: dns-udp, containerPort: {{ .port }}, protocol: UDP}
-            {{- end }}
             {{- end }}
             - {name: replication, containerPort: 9641}
           lifecycle:

@@ -190,14 +190,16 @@ class HelmChartTest {
   }
 
   @Test
-  void dnsPortIsPublishedForTcpAndUdp() throws Exception {
-    String rendered = render("settings.quorate\\.dns\\.port=8600");
+  void dnsPortIsPublishedOnlyInsideKubernetes() throws Exception {
+    String rendered = render("settings.quorate\\.dns\\.port=8600,service.type=LoadBalancer");
 
     DeploymentTest.validate(rendered);
-    assertThat(rendered)
-        .contains("{name: dns, port: 8600,", "{name: dns, containerPort: 8600}")
-        .contains("{name: dns-udp, port: 8600, targetPort: dns-udp, protocol: UDP}")
-        .contains("{name: dns-udp, containerPort: 8600, protocol: UDP}");
+    assertThat(rendered.split("\n---\n", -1))
+        .filteredOn(document -> document.contains(", port: 8600"))
+        .singleElement()
+        .asString()
+        .contains("{name: dns, port: 8600}", "{name: dns-udp, port: 8600, protocol: UDP}")
+        .doesNotContain("LoadBalancer");
   }
 
   @ParameterizedTest
