@@ -165,7 +165,10 @@ public final class ClientMemory {
 
   /** Returns the cause under which a request that was rejected by a limit is counted. */
   public OverloadCause rejectionCause(Kind kind) {
-    long fullBytes = kind.isBuffer() ? payloadLimitBytes() / 16 : limitBytes() / 1_024;
-    return freeBytes(kind) < fullBytes ? OverloadCause.MEMORY : OverloadCause.CLIENT_LIMIT;
+    boolean isFull =
+        kind.isBuffer()
+            ? freeBytes(kind) < payloadLimitBytes() / 16
+            : FairShares.isExhausted(freeBytes(kind), lastingBytes());
+    return isFull ? OverloadCause.MEMORY : OverloadCause.CLIENT_LIMIT;
   }
 }

@@ -36,6 +36,14 @@ public final class FairShares {
     this.memory = memory;
   }
 
+  /**
+   * Returns whether a rejection means overload. Clients at their fair shares always leave something
+   * free; it takes 8 of them to leave this little.
+   */
+  public static boolean isExhausted(long free, long used) {
+    return free <= used / 16;
+  }
+
   public ClientMemory memory() {
     return memory;
   }

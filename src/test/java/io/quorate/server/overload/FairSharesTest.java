@@ -6,6 +6,8 @@ import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.testing.ClientMemories;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class FairSharesTest {
   private final ClientMemory memory = ClientMemories.withPayloadLimit(100);
@@ -43,6 +45,18 @@ class FairSharesTest {
     greedy.forEach(FairShares.Share::close);
     assertThat(memory.usedBytes(Kind.RESPONSES)).isEqualTo(25);
     assertThat(second.tryAcquire(40)).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"7, CLIENT_LIMIT", "9, MEMORY"})
+  void manyClientsAtTheirSharesOfConnectionsAreOverload(int clients, OverloadCause expected) {
+    var port = new FairShares(new ClientMemory(256 << 20));
+    int i = 0;
+    while (port.newShare("c" + i % clients, Kind.CONNECTIONS).tryAcquire(20_000)) {
+      i++;
+    }
+
+    assertThat(port.memory().rejectionCause(Kind.CONNECTIONS)).isEqualTo(expected);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.connection;
 
 import io.quorate.server.overload.ClientMemory;
 import io.quorate.server.overload.ClientMemory.Kind;
+import io.quorate.server.overload.FairShares;
 import io.quorate.server.overload.RequestClass;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -65,7 +66,7 @@ final class ConnectionBudget {
     ADMITTED,
     /** The client has used its fair share. */
     CLIENT_LIMIT,
-    /** No client would be admitted. */
+    /** Nothing is free, or so little that the shares of many clients are used up. */
     FULL
   }
 
@@ -119,7 +120,7 @@ final class ConnectionBudget {
   synchronized boolean hasMemoryToWait(String client) {
     Usage usage = usageByClient.get(client);
     long free = memory.freeBufferBytes(RequestClass.WAITING, false) / requestBytes;
-    return admission(usage == null ? 0 : usage.requests, free) == Admission.ADMITTED;
+    return admission(usage == null ? 0 : usage.requests, free, requests) == Admission.ADMITTED;
   }
 
   /** Returns whether {@code client} may open a connection. */
@@ -128,7 +129,7 @@ final class ConnectionBudget {
     int held = usage == null ? 0 : usage.connections;
     return held < CONNECTIONS_PER_PROBER && probers.contains(client)
         ? Admission.ADMITTED
-        : admission(held, freeConnections());
+        : admission(held, freeConnections(), connections);
   }
 
   /**
@@ -176,7 +177,7 @@ final class ConnectionBudget {
     Usage usage = usageByClient.get(client);
     int held = usage == null ? 0 : usage.requests;
     Admission admission =
-        admission(held, memory.freeBufferBytes(requestClass, held == 0) / requestBytes);
+        admission(held, memory.freeBufferBytes(requestClass, held == 0) / requestBytes, requests);
     if (admission == Admission.ADMITTED) {
       requests++;
       update(client, 0, 1);
@@ -206,11 +207,11 @@ final class ConnectionBudget {
         maxConnections - connections, memory.freeBytes(Kind.CONNECTIONS) / connectionBytes);
   }
 
-  private static Admission admission(int held, long free) {
-    if (free <= 0) {
-      return Admission.FULL;
+  private static Admission admission(int held, long free, int used) {
+    if (free > 0 && (held == 0 || held < 2 * (free - 1))) {
+      return Admission.ADMITTED;
     }
-    return held > 0 && held >= 2 * (free - 1) ? Admission.CLIENT_LIMIT : Admission.ADMITTED;
+    return FairShares.isExhausted(free, used) ? Admission.FULL : Admission.CLIENT_LIMIT;
   }
 
   private void update(String client, int addedConnections, int addedRequests) {

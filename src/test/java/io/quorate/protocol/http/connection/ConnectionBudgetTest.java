@@ -22,6 +22,18 @@ class ConnectionBudgetTest {
     assertThat(budget(heapMb, true).maxConnections()).isEqualTo(tls);
   }
 
+  @ParameterizedTest
+  @CsvSource({"1, CLIENT_LIMIT", "7, CLIENT_LIMIT", "9, FULL", "250, FULL"})
+  void portIsFullWhenManyClientsHaveUsedTheirShares(int clients, Admission expected) {
+    int i = 0;
+    while (budget.admitConnection("c" + i % clients) == Admission.ADMITTED) {
+      budget.addConnection("c" + i++ % clients);
+    }
+
+    assertThat(budget.admitConnection("c" + i % clients)).isEqualTo(expected);
+    assertThat(budget.admitConnection("new")).isEqualTo(Admission.ADMITTED);
+  }
+
   @Test
   void fullPortServesRequestsAndThenStillUrgentOnes() {
     for (int i = 0; budget.admitConnection("c" + i) == Admission.ADMITTED; i++) {
