@@ -6,6 +6,8 @@ import io.quorate.state.Command;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.State;
+import io.quorate.state.kept.KeptVersions;
+import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.rules.Quota;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
@@ -19,6 +21,7 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -38,15 +41,14 @@ final class MirroredRules {
       wanted.replaceAll((scope, rules) -> rules.stream().map(Rule::withoutQuota).toList());
     }
     if (state.level() < FormatLevel.KEPT_BYTES_LIMIT) {
-      wanted.replaceAll(
-          (scope, rules) ->
-              rules.stream().map(rule -> rule.withMaxKeptBytes(Quota.UNLIMITED)).toList());
+      wanted.replaceAll((scope, rules) -> withKeptLimit(rules, Quota.UNLIMITED));
     }
     var commands = new ArrayList<Command>();
     wanted.forEach(
         (scope, rules) -> {
           RuleSet current = local.at(scope);
           if (current == null || !current.rules().equals(rules)) {
+            commands.addAll(intermediateLimits(scope, rules, state.kept()));
             commands.add(new Command.SetRules(scope, rules));
           }
         });
@@ -56,6 +58,29 @@ final class MirroredRules {
       }
     }
     return commands;
+  }
+
+  /** Approaches a {@code maxKeptBytes} that would drop too many versions for one command. */
+  private static List<Command> intermediateLimits(
+      RuleScope scope, List<Rule> rules, KeptVersions kept) {
+    long target = rules.stream().mapToLong(Rule::maxKeptBytes).min().orElse(Quota.UNLIMITED);
+    long keptBytes =
+        switch (scope) {
+          case RuleScope.Subtree(ZPath root) ->
+              kept.znodes().keptBytes(KeptVersions.rangesOf(root));
+          case RuleScope.KeyPrefix(Bytes prefix) ->
+              kept.keys().keptBytes(List.of(KeyRange.ofPrefix(prefix)));
+        };
+    long step = KeptVersions.SAFE_DROPPED_BYTES;
+    return LongStream.iterate(keptBytes - step, limit -> limit > target, limit -> limit - step)
+        .<Command>mapToObj(limit -> new Command.SetRules(scope, withKeptLimit(rules, limit)))
+        .toList();
+  }
+
+  private static List<Rule> withKeptLimit(List<Rule> rules, long limit) {
+    return rules.stream()
+        .map(rule -> rule.limitsKeptBytes() ? rule.withMaxKeptBytes(limit) : rule)
+        .toList();
   }
 
   private static Map<RuleScope, List<Rule>> read(Mirror mirror, JsonNode source)

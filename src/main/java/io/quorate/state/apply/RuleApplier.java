@@ -8,6 +8,7 @@ import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.RulePermissions;
 import io.quorate.state.State;
+import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.rules.Quota;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
@@ -22,9 +23,6 @@ import org.jspecify.annotations.Nullable;
 final class RuleApplier {
   /** The {@link WorkBudget} rate for rebuilding the index of all rules. */
   private static final int RULES_PER_UNIT = 4;
-
-  /** The versions that a new {@code maxKeptBytes} may drop, which takes about 1 s. */
-  private static final int MAX_DROPPED_VERSIONS = 131_072;
 
   private final CommandContext context;
   private final StateDraft draft;
@@ -185,7 +183,7 @@ final class RuleApplier {
     if (draft.budget.isSharedPoolExhausted() && !draft.budget.exceedsEntryLimit()) {
       return WorkBudget.EXHAUSTED;
     }
-    keeper.enforceLimit(set, MAX_DROPPED_VERSIONS);
+    keeper.enforceLimit(set, KeptVersions.MAX_DROPPED_VERSIONS);
     long reached = keeper.keptBytes(set.scope());
     return reached <= set.maxKeptBytes()
         ? null
@@ -193,7 +191,7 @@ final class RuleApplier {
             ErrorCode.TOOLARGE,
             set.scope() instanceof RuleScope.Subtree(ZPath root) ? root : null,
             "this limit would drop more than "
-                + MAX_DROPPED_VERSIONS
+                + KeptVersions.MAX_DROPPED_VERSIONS
                 + " kept versions in one step: set maxKeptBytes to "
                 + reached
                 + " first, then lower it again");

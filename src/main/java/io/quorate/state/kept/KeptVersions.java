@@ -30,6 +30,12 @@ public record KeptVersions(
   /** The number of purges that a standby can miss and still repeat. */
   public static final int MAX_PURGES = 1_000;
 
+  /** The versions that a new {@code maxKeptBytes} may drop, which takes about 1 s. */
+  public static final int MAX_DROPPED_VERSIONS = 131_072;
+
+  /** A new {@code maxKeptBytes} may always drop this much. */
+  public static final long SAFE_DROPPED_BYTES = MAX_DROPPED_VERSIONS * VersionStore.OVERHEAD_BYTES;
+
   public static final KeptVersions NONE =
       new KeptVersions(new VersionStore<>(ValueType.ZNODE), new VersionStore<>(ValueType.KEY), 0);
 

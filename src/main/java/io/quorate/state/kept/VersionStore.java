@@ -26,7 +26,7 @@ public final class VersionStore<V> {
    * High estimate of the heap overhead of a timeline, and of a version. It decides which versions
    * are dropped, so a change needs a format level.
    */
-  private static final long OVERHEAD_BYTES = 300;
+  static final long OVERHEAD_BYTES = 300;
 
   private final ValueType<V> type;
   private final ZooVector<Bytes, Timeline<V>> timelines;
