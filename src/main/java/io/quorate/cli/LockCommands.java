@@ -42,6 +42,8 @@ final class LockCommands {
   /** Short, so that an interactive user soon sees the position in the wait queue. */
   private static final Duration FIRST_POLL_TIMEOUT = Duration.ofSeconds(1);
 
+  private static final Duration ERROR_PAUSE = Duration.ofSeconds(1);
+
   private static final int HTTP_GONE = 410;
 
   private LockCommands() {}
@@ -83,6 +85,14 @@ final class LockCommands {
         throw QuorateException.of(HTTP_GONE, response.get().body());
       }
       return response;
+    }
+  }
+
+  private static void pauseAfterError() {
+    try {
+      Thread.sleep(ERROR_PAUSE);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // fails the next request
     }
   }
 
@@ -328,7 +338,11 @@ final class LockCommands {
             Request.of("GET", group + "?view=leader")
                 .header("If-None-Match", etag)
                 .longPoll(POLL_TIMEOUT);
-        etag = client().poll(leaderChange).map(response -> response.header("ETag")).orElse(null);
+        Optional<Response> change = client().poll(leaderChange);
+        etag = change.map(response -> response.header("ETag")).orElse(null);
+        if (change.isPresent() && change.get().status() >= 400) {
+          pauseAfterError();
+        }
       }
     }
   }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.quorate.cli.MockMember.MockResponse;
 import io.quorate.cli.client.CliException;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.testing.Prerequisite;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
@@ -84,6 +86,31 @@ class LockCommandsTest extends CliTestBase {
     http.delete("/znodes/jobs/group/" + lockNode);
 
     assertThat(scheduler.get().err()).contains("the lock node was deleted; sleep was terminated");
+  }
+
+  @Test
+  void candidatePausesAfterARejectedPoll() throws IOException {
+    var joinNanos = new CopyOnWriteArrayList<Long>();
+    try (var member =
+        new MockMember(
+            request -> {
+              if (request.startsWith("POST /sessions")) {
+                return MockResponse.of(201, server.http().post("/sessions", "{}").text());
+              }
+              if (request.startsWith("POST /groups")) {
+                joinNanos.add(System.nanoTime());
+                return joinNanos.size() == 1
+                    ? MockResponse.of(201, "{}")
+                    : MockResponse.of(403, "{\"code\":\"NOAUTH\"}");
+              }
+              return request.startsWith("GET /groups")
+                  ? MockResponse.of(429, "{\"code\":\"THROTTLEDOP\"}")
+                  : MockResponse.of(204, "");
+            })) {
+      assertThat(runAt(member.url(), "lead", "/jobs/group", "true").err()).contains("NOAUTH");
+    }
+
+    assertThat(joinNanos.get(1) - joinNanos.get(0)).isGreaterThanOrEqualTo(1_000_000_000L);
   }
 
   /** The client cannot watch the lock node, so it detects the deletion on a heartbeat. */
