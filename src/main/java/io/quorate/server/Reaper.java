@@ -110,7 +110,12 @@ final class Reaper {
       return node != null
           && State.isDueForReaping(node, nowMs)
           && (mirrorRoot == null || !MirroredTree.isMirrored(mirrorRoot, path))
-          && (!container || node.pzxid() <= gracePeriodZxid);
+          && (!container || (node.pzxid() <= gracePeriodZxid && !isGrantedRoot(path)));
+    }
+
+    /** A policy grants nothing at its parent, so its clients could not create this znode again. */
+    private boolean isGrantedRoot(ZPath path) {
+      return state.policies().isClosed() && state.policies().at(path) != null;
     }
   }
 }

@@ -155,6 +155,43 @@ class ClosedAccessTest {
     }
   }
 
+  @Test
+  void emptyContainerStaysWhileItHasAPolicyOnAClosedCluster() {
+    ZPath nested = OTHER.child("nested");
+    State open =
+        apply(
+            State.initial(ClusterSettings.DEFAULT),
+            new Command.RaiseLevel(FormatLevel.NEWEST),
+            increment(GRANTED.child("a")),
+            increment(nested.child("a")),
+            new Command.Delete(GRANTED.child("a"), Precondition.NONE),
+            new Command.Delete(nested.child("a"), Precondition.NONE),
+            new Command.SetPolicy(GRANTED, Acl.OPEN),
+            new Command.SetPolicy(OTHER, Acl.OPEN));
+    State closed = apply(open, configure(Access.CLOSED));
+
+    assertReaped(open, GRANTED, nested);
+    assertReaped(closed, nested);
+    assertReaped(open.closedLocally(), nested);
+    assertReaped(apply(closed, new Command.RemovePolicy(GRANTED)), GRANTED, nested);
+  }
+
+  private static void assertReaped(State state, ZPath... paths) {
+    assertThat(new Reaper(Clock.SYSTEM, Duration.ZERO).findExpired(state))
+        .map(Command::path)
+        .containsExactlyInAnyOrder(paths);
+  }
+
+  private static State apply(State before, Command... commands) {
+    State state = before;
+    for (Command command : commands) {
+      state =
+          StateMachine.apply(state, Submission.of(Author.CLUSTER, command), new LeaderStamp(1))
+              .state();
+    }
+    return state;
+  }
+
   private static void assertDenied(WriteResult result) {
     assertThat(Verdict.rejectionOf(result.outcome()))
         .as("%s", result.outcome())
@@ -174,12 +211,7 @@ class ClosedAccessTest {
   /** Creates a member with manual finalization, from a checkpoint with {@code earlier} applied. */
   private static QuorateServer create(Access configured, Command... earlier)
       throws CorruptCheckpointException {
-    State state = State.initial(ClusterSettings.DEFAULT);
-    for (Command command : earlier) {
-      state =
-          StateMachine.apply(state, Submission.of(Author.CLUSTER, command), new LeaderStamp(1))
-              .state();
-    }
+    State state = apply(State.initial(ClusterSettings.DEFAULT), earlier);
     var store = new InMemoryCheckpointStore();
     RestoredState.bootstrap(store, state);
     var options =
