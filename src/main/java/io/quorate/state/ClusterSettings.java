@@ -117,14 +117,18 @@ public record ClusterSettings(
   }
 
   public ClusterSettings withAccess(Access newAccess) {
-    return with(newAccess, revision);
+    return with(quotaEnforced, newAccess, revision);
   }
 
   public ClusterSettings withRevision(int newRevision) {
-    return with(access, newRevision);
+    return with(quotaEnforced, access, newRevision);
   }
 
-  private ClusterSettings with(Access newAccess, int newRevision) {
+  ClusterSettings withoutQuotas() {
+    return with(false, access, revision);
+  }
+
+  private ClusterSettings with(boolean newQuotaEnforced, Access newAccess, int newRevision) {
     return new ClusterSettings(
         maxDataBytes,
         historyMaxEvents,
@@ -135,7 +139,7 @@ public record ClusterSettings(
         keyMinAgeMs,
         maxKeys,
         maxKeyBytes,
-        quotaEnforced,
+        newQuotaEnforced,
         newAccess,
         newRevision);
   }

@@ -315,6 +315,15 @@ public record State(
     return with(next -> next.policies = policies.withClosed(true));
   }
 
+  /** Returns a state in which no quota rejects a write. Only for a dry run. */
+  public State withoutQuotas() {
+    return with(
+        next -> {
+          next.settings = settings.withoutQuotas();
+          next.quotaUsage = QuotaUsage.NONE;
+        });
+  }
+
   public State withMigration(Migration other) {
     return with(next -> next.migration = other);
   }

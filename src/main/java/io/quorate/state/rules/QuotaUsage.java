@@ -11,7 +11,7 @@ import java.util.Objects;
  * data: {@code apply} updates it incrementally, and loading a state measures it.
  */
 public final class QuotaUsage {
-  private static final QuotaUsage NONE =
+  public static final QuotaUsage NONE =
       new QuotaUsage(ZooVector.empty(Comparator.<Long>naturalOrder()));
 
   /** The key is {@link RuleSet#version}, which is unique. */

@@ -155,7 +155,8 @@ final class Registrations {
       State state) {
     ZPath path = registration.path;
     Command.Put put = put(registration, registration.instance, options);
-    commands.authorize(options, state, put);
+    // Ignoring a quota's rejection instead would skip the checks that follow it.
+    commands.authorize(options, state.withoutQuotas(), put);
     Optional<String> obstacle = DiscoveryTree.whyUnavailable(state);
     if (obstacle.isPresent()) {
       // Not 503, which clients would retry before they deregister the instance.

@@ -308,6 +308,30 @@ class InstanceLifecycleHttpTest extends WebServerTestBase {
   }
 
   @Test
+  void failureReportIgnoresQuotasButNotPermissions() {
+    RawHttpClient operator = operator(server).with("Content-Type", "application/json");
+    RawHttpClient process = new Registrant("/services/capped/a", "p").client();
+    String quota = "/znodes/zookeeper/quota/services/limited";
+    operator.put("/rules?path=/services/capped", json("{'maxBytes':1}"));
+    operator.put(quota + "/zookeeper_limits?parents=true", "countHardLimit=0");
+    operator.put(quota + "/zookeeper_stats", "");
+    send(200, operator, "PATCH /cluster/settings", "{'enforceQuota':true}");
+    try {
+      for (String service : List.of("/services/capped", "/services/limited")) {
+        send(507, process, "PUT " + service + "/a", INSTANCE);
+        send(204, process, "PUT " + service + "/a/failure", FAILURE);
+
+        operator.put(
+            "/policies?path=" + service,
+            json("{'grants':[{'who':'world:anyone','perms':['read']}]}"));
+        send(401, process, "PUT " + service + "/b/failure", FAILURE);
+      }
+    } finally {
+      send(200, operator, "PATCH /cluster/settings", "{'enforceQuota':false}");
+    }
+  }
+
+  @Test
   void onlySuperSeesTheSubtreeInListings() {
     new Registrant("/services/listed/a", "p").reportFailure();
     String listing = "/znodes/zookeeper?view=children";
