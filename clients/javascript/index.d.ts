@@ -267,11 +267,14 @@ export interface ServiceInstance {
 
 /** A registered instance. It lives with the client's session, and is registered again after an expiry or a successor's exit. */
 export interface Registration extends AsyncDisposable {
-  /** The instance with its resolved address, and whether it was last seen enabled. */
+  /** The instance with its resolved address, and its last seen or requested status. */
   readonly instance: ServiceInstance;
   /** Hides the instance from discovery while it stays registered. */
   drain(options?: CallOptions): Promise<void>;
-  /** Drains the instance, or ends a drain. Fails if the instance was replaced or deregistered. */
+  /**
+   * Drains the instance, or ends a drain. Fails if the instance was replaced or deregistered.
+   * Even if the request fails, a later re-registration sends this value.
+   */
   setEnabled(enabled: boolean, options?: CallOptions): Promise<void>;
   /** Deregisters the instance, unless another registration has replaced it. After a failure, call it again or close the client. */
   close(options?: CallOptions): Promise<void>;

@@ -234,7 +234,7 @@ class Registration:
 
     @property
     def instance(self) -> ServiceInstance:
-        """The instance with its resolved address, and whether it was last seen enabled."""
+        """The instance with its resolved address, and its last seen or requested status."""
         return self._async.instance
 
     def drain(self, *, timeout: Optional[float] = None) -> None:
@@ -242,7 +242,10 @@ class Registration:
         run(self._async.drain(timeout=timeout))
 
     def set_enabled(self, enabled: bool, *, timeout: Optional[float] = None) -> None:
-        """Drains the instance, or ends a drain. Fails if the instance was replaced or deregistered."""
+        """Drains the instance, or ends a drain. Fails if the instance was replaced or deregistered.
+
+        Even if the request fails, a later re-registration sends this value.
+        """
         run(self._async.set_enabled(enabled, timeout=timeout))
 
     def close(self, *, timeout: Optional[float] = None) -> None:

@@ -304,7 +304,7 @@ public final class Registration implements AutoCloseable {
     }
   }
 
-  /** Returns the instance with its resolved address, and whether it was last seen enabled. */
+  /** Returns the instance with its resolved address, and its last seen or requested status. */
   public ServiceInstance instance() {
     return instance.withEnabled(isEnabled);
   }
@@ -325,7 +325,8 @@ public final class Registration implements AutoCloseable {
   }
 
   /**
-   * Drains the instance, or ends a drain.
+   * Drains the instance, or ends a drain. Even if the request fails, a later re-registration sends
+   * this value.
    *
    * @throws QuorateException {@code CONFLICT} if another registration has replaced this one, or
    *     {@code NONODE} if it was deregistered
