@@ -114,7 +114,8 @@ async def workers(pid: int, options: argparse.Namespace) -> Report:
     async def work(n: int) -> None:
         http, status, item = await call_until_served(n, "POST /queues/jobs?take=1&lease=1h", WAIT, b"")
         while status == 204:
-            status, item = await http.call("POST /queues/jobs?take=1&lease=1h", WAIT)
+            http.writer.close()  # as the member does after a shortened wait
+            http, status, item = await call_until_served(n, "POST /queues/jobs?take=1&lease=1h", WAIT, b"")
         assert status == 200, item
         items.append(item)
         http.writer.close()
@@ -139,7 +140,8 @@ async def lock(pid: int, options: argparse.Namespace) -> Report:
         assert status in (201, 202), content
         session = f"Quorate-Session: {json.loads(content)['session']['token']}\r\n"
         while status == 202:
-            status, content = await http.call("POST /locks/one", WAIT + session)
+            http.writer.close()
+            http, status, content = await call_until_served(n, "POST /locks/one", WAIT + session, b"")
         assert status == 201, content
         fencing_tokens.append(int(json.loads(content)["fence"], 16))
         await all_waiting.wait()

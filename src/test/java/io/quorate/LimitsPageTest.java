@@ -41,6 +41,8 @@ class LimitsPageTest {
       buffers and watches per client | server/overload/ClientMemoryBudget CLIENT_HEAP_DIVISOR
       HTTP requests in flight | protocol/http/connection/ConnectionBudget REQUEST_BYTES
       parked requests | protocol/http/connection/ConnectionBudget PARKED_PER_FREE_CONNECTION
+      parked requests | protocol/http/connection/RequestParking SHORT_WAIT_SECONDS
+      shortened waits | protocol/http/connection/ConnectionBudget SHORT_WAIT_RESERVE_DIVISOR
       reserve for probes | protocol/http/connection/ConnectionBudget MAX_PROBERS CONNECTIONS_PER_PROBER
       waiting requests | protocol/http/connection/RequestParking MAX_WAITING_THREADS
       URI in `Location` | protocol/http/exchange/Response MAX_URI_CHARS

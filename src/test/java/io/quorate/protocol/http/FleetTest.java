@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -208,7 +207,7 @@ class FleetTest {
     try {
       assertThat(reader.call(read, "Quorate-Min-Zxid: 0x1\r\n", "").status()).isEqualTo(200);
       assertThat(reader.call(read, "Quorate-Min-Zxid: 0x7fffffffffffffff\r\n", "").status())
-          .isEqualTo(429);
+          .isEqualTo(503);
     } finally {
       memory.addRequestOverhead(-othersBytes);
     }
@@ -233,22 +232,19 @@ class FleetTest {
   }
 
   @Test
-  void waitersAreRejectedBeforeTheyLockOutTheProducerAtTheirAddress() throws IOException {
+  void waitsAreShortenedAndLeaveAConnectionForTheProducerAtTheirAddress() throws IOException {
     grant("/crowded", "read", "write", "create", "delete");
-    RecipeService recipes = server.bean(RecipeService.class);
-    Connection last;
-    int count = 0;
-    do {
-      int expected = ++count;
-      Connection worker = new Connection("127.0.0.1");
-      worker.send("POST /queues/crowded?take=1", WAIT_HEADERS, "");
-      await()
-          .pollInterval(Duration.ofMillis(1))
-          .until(() -> recipes.waitingCount() == expected || worker.hasResponse());
-      last = worker;
-    } while (recipes.waitingCount() == count);
+    String take = "POST /queues/crowded?take=1";
+    String poll = "GET /znodes/crowded/absent";
+    String pollHeaders = WAIT_HEADERS + "If-None-Match: \"0x0\"\r\n";
+    int addressShare = 2 * CLIENTS * 2 / 3;
+    int workers = openWaits(take, "", addressShare - 40).size();
+    openIdleConnectionsUpTo(addressShare - 12);
 
-    assertThat(last.receive().status()).isEqualTo(429);
+    var worker = new Connection("127.0.0.1");
+    worker.send(take, WAIT_HEADERS, "");
+    var poller = new Connection("127.0.0.1");
+    poller.send(poll, pollHeaders, "");
     var producer = new Connection("127.0.0.1");
     grant("/uncrowded", "read", "write", "create", "delete");
     operator().post("/queues/uncrowded/jobs", "ready");
@@ -259,13 +255,34 @@ class FleetTest {
     var waiter = new Connection("127.0.0.1");
     RawResponse queued =
         waiter.call("POST /locks/uncrowded/lock", WAIT_HEADERS, "{\"ttl\":\"30s\"}");
-    assertThat(queued.status()).isEqualTo(202);
+    assertShortened(queued, 202);
+    assertShortened(worker.receive(), 204);
+    assertShortened(poller.receive(), 304);
     closeSession(producer, held, 201);
     closeSession(producer, queued, 202);
-    for (int i = 1; i < count; i++) {
-      assertThat(producer.call("POST /queues/crowded", "", "job").status()).isEqualTo(201);
+    await().until(() -> port().getConnectionCount() - 1 == addressShare - 11);
+
+    openIdleConnectionsUpTo(addressShare - 2);
+    assertThat(new Connection("127.0.0.1").call(take, WAIT_HEADERS, "").status()).isEqualTo(503);
+    assertThat(new Connection("127.0.0.1").call(poll, pollHeaders, "").status()).isEqualTo(503);
+    await().until(() -> port().getConnectionCount() - 1 == addressShare - 2);
+    var lateProducer = new Connection("127.0.0.1");
+    for (int i = 0; i < workers; i++) {
+      assertThat(lateProducer.call("POST /queues/crowded", "", "job").status()).isEqualTo(201);
     }
-    await().until(() -> recipes.waitingCount() == 0);
+    await().until(() -> server.bean(RecipeService.class).waitingCount() == 0);
+  }
+
+  private void openIdleConnectionsUpTo(int total) throws IOException {
+    for (long open = port().getConnectionCount() - 1; open < total; open++) {
+      new Connection("127.0.0.1").call("GET /identity", "", "");
+    }
+  }
+
+  private static void assertShortened(RawResponse response, int status) {
+    assertThat(response.status()).isEqualTo(status);
+    assertThat(response.header("Preference-Applied")).isEqualTo("wait=2");
+    assertThat(response.header("Connection")).isEqualTo("close");
   }
 
   @Test
@@ -563,20 +580,6 @@ class FleetTest {
     RawResponse call(String line, String headers, String body) throws IOException {
       send(line, headers, body);
       return receive();
-    }
-
-    boolean hasResponse() throws IOException {
-      socket.setSoTimeout(1);
-      try {
-        in.mark(1);
-        boolean hasInput = in.read() >= 0;
-        in.reset();
-        return hasInput;
-      } catch (SocketTimeoutException e) {
-        return false;
-      } finally {
-        socket.setSoTimeout(90_000);
-      }
     }
 
     RawResponse receive() throws IOException {

@@ -44,6 +44,9 @@ final class ConnectionBudget {
    */
   private static final int PARKED_PER_FREE_CONNECTION = 8;
 
+  /** Short waits may use all but 1/16 of those connections. */
+  private static final int SHORT_WAIT_RESERVE_DIVISOR = 16;
+
   /** Limit on the addresses whose liveness probes are admitted to a full port. */
   static final int MAX_PROBERS = 8;
 
@@ -102,18 +105,26 @@ final class ConnectionBudget {
   }
 
   /**
-   * Returns whether another request may wait.
+   * Returns whether another request may wait for as long as it asks.
    *
    * @param canPark false if the request would keep its buffers
    */
   synchronized boolean hasCapacityToWait(String client, boolean canPark) {
+    return hasReserve(client, 1) && (canPark || hasMemoryToWait(client));
+  }
+
+  synchronized boolean hasCapacityForShortWait(String client) {
+    return hasReserve(client, SHORT_WAIT_RESERVE_DIVISOR);
+  }
+
+  /** Returns whether 1/{@code divisor} of the connections that parked requests leave are free. */
+  private boolean hasReserve(String client, int divisor) {
     long free = Math.max(0, freeConnections());
     Usage usage = usageByClient.get(client);
     // The address of a load balancer is also that of the producers, and reaches its share first.
     long freeForClient = Math.max(0, 2 * (free - 1) - (usage == null ? 0 : usage.connections)) / 3;
-    return parked / PARKED_PER_FREE_CONNECTION <= free
-        && (usage == null || usage.parked / PARKED_PER_FREE_CONNECTION <= freeForClient)
-        && (canPark || hasMemoryToWait(client));
+    return parked / PARKED_PER_FREE_CONNECTION <= free * divisor
+        && (usage == null || usage.parked / PARKED_PER_FREE_CONNECTION <= freeForClient * divisor);
   }
 
   /** Returns whether an admitted request of {@code client} may wait with its buffers. */

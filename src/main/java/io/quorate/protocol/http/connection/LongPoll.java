@@ -177,7 +177,7 @@ public final class LongPoll implements SmartLifecycle {
    *
    * @param depth the condition depends on the znodes up to this many levels below {@code path}, on
    *     their ACLs unless it is 0, and on policies and rules
-   * @return the matching state, or the latest state after {@code seconds}
+   * @return the matching state, or the latest state after at most {@code seconds}
    * @throws ParkedRequest.ParkedException if the handler will be called again for this request
    */
   public State awaitState(
@@ -198,7 +198,8 @@ public final class LongPoll implements SmartLifecycle {
     long deadlineNanos =
         ParkedRequest.progressOf(request) instanceof AtomicLong parkedDeadlineNanos
             ? parkedDeadlineNanos.get()
-            : System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+            : System.nanoTime()
+                + TimeUnit.SECONDS.toNanos(RequestParking.limitWait(request, seconds));
     var waiter = new Waiter((long) path.depth() + depth, this::enqueueWakeup);
     WatchTable.Subscription subscription = watch(path, depth, waiter);
     List<WatchTable.Subscription> otherSubscriptions =

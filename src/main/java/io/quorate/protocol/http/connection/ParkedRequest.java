@@ -44,6 +44,9 @@ public final class ParkedRequest {
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private final CompletableFuture<Boolean> abandoned = new CompletableFuture<>();
 
+  /** See {@link RequestParking#shortWaitSeconds}. */
+  volatile int shortWaitSeconds;
+
   /** Input that Tomcat has read beyond this request. Guarded by the socket's lock. */
   private byte[] pipelinedInput = {};
 

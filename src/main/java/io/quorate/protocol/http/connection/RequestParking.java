@@ -21,6 +21,9 @@ public final class RequestParking implements SmartLifecycle {
   /** Further long polls, and further waits of the recipes, are parked. */
   private static final int MAX_WAITING_THREADS = 64;
 
+  private static final int SHORT_WAIT_SECONDS = 2;
+  private static final String SHORT_WAIT_ATTRIBUTE = "quorate.shortWait";
+
   private static final long DISCONNECT_CHECK_SECONDS = 1;
   private static final long STOP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long STOP_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -37,27 +40,57 @@ public final class RequestParking implements SmartLifecycle {
         CompletableFuture.delayedExecutor(DISCONNECT_CHECK_SECONDS, TimeUnit.SECONDS, executor);
   }
 
-  /** Rejects a request that would have to wait. Nothing has been applied. */
+  /** Rejects a request that would have to wait, as a full port does. Nothing has been applied. */
   public static final class NoCapacityException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     public NoCapacityException() {
       super(
-          "this member has no capacity for another waiting request of this client; retry later, or on another member",
+          "this member has no capacity for another waiting request of this client; retry later, or"
+              + " on another member",
           null,
           false,
           false);
     }
   }
 
-  /** Returns false if one more wait could lock out the requests that end waits. */
+  /**
+   * Returns how many of {@code seconds} a new request may wait. The wait is short if it could lock
+   * out the requests that end waits.
+   */
+  public static int limitWait(HttpServletRequest request, int seconds) {
+    HttpProcessor processor = HttpProcessor.of(request);
+    HttpConnection connection = processor == null ? null : processor.connection();
+    if (processor == null
+        || connection == null
+        || processor.budget().hasCapacityToWait(connection.client, processor.canPark())) {
+      return seconds;
+    }
+    int shortSeconds = Math.min(seconds, SHORT_WAIT_SECONDS);
+    request.setAttribute(SHORT_WAIT_ATTRIBUTE, shortSeconds);
+    return shortSeconds;
+  }
+
+  /** Returns the result of {@link #limitWait} if that has found no capacity, else 0. */
+  public static int shortWaitSeconds(HttpServletRequest request) {
+    if (request.getAttribute(ParkedRequest.ATTRIBUTE) instanceof ParkedRequest resumed) {
+      return resumed.shortWaitSeconds;
+    }
+    return request.getAttribute(SHORT_WAIT_ATTRIBUTE) instanceof Integer seconds ? seconds : 0;
+  }
+
+  /**
+   * Returns false if even a short wait would take one of the last connections. Clients repeat a
+   * short wait at once, so together they would keep the port full.
+   */
   public static boolean hasCapacityFor(HttpServletRequest request) {
     HttpProcessor processor = HttpProcessor.of(request);
     HttpConnection connection = processor == null ? null : processor.connection();
     return processor == null
         || connection == null
         || ParkedRequest.isResumed(request)
-        || processor.budget().hasCapacityToWait(connection.client, processor.canPark());
+        || shortWaitSeconds(request) == 0
+        || processor.budget().hasCapacityForShortWait(connection.client);
   }
 
   /**
@@ -96,6 +129,7 @@ public final class RequestParking implements SmartLifecycle {
             || processor.budget().isNearLimit();
     ParkedRequest result = shouldPark ? processor.park(progress) : null;
     if (result != null) {
+      result.shortWaitSeconds = shortWaitSeconds(request);
       parked.put(result, new Origin(connection, processor.budget()));
       result.whenEnded(() -> parked.remove(result));
       scheduleCheck();

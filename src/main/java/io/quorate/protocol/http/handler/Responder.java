@@ -8,6 +8,10 @@ import io.quorate.protocol.http.connection.RequestParking;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.server.Coordinator;
+import io.quorate.server.overload.ClientMemory.Kind;
+import io.quorate.server.overload.ClientMemoryBudget;
+import io.quorate.server.overload.ClientProtocol;
 import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.stereotype.Component;
 
@@ -22,12 +26,18 @@ public final class Responder {
   private final StateReader stateReader;
   private final AdmissionControl admissionControl;
   private final ClearanceGuard clearanceGuard;
+  private final Coordinator coordinator;
+  private final ClientMemoryBudget memoryBudget;
 
   Responder(
       HttpAuthenticator httpAuthenticator,
       StateReader stateReader,
       AdmissionControl admissionControl,
-      ClearanceGuard clearanceGuard) {
+      ClearanceGuard clearanceGuard,
+      Coordinator coordinator,
+      ClientMemoryBudget memoryBudget) {
+    this.coordinator = coordinator;
+    this.memoryBudget = memoryBudget;
     this.clearanceGuard = clearanceGuard;
     this.httpAuthenticator = httpAuthenticator;
     this.stateReader = stateReader;
@@ -53,16 +63,35 @@ public final class Responder {
     } catch (ParkedRequest.ParkedException parked) {
       return Response.of(ParkedRequest.STATUS);
     } catch (RequestParking.NoCapacityException full) {
+      coordinator
+          .overload()
+          .onRejected(ClientProtocol.HTTP, memoryBudget.memory().rejectionCause(Kind.REQUESTS));
       response =
           errorResponse(
               request,
-              Problems.throttled(String.valueOf(full.getMessage())).header("Connection", "close"));
+              new Problem(503, "THROTTLEDOP", String.valueOf(full.getMessage()))
+                  .header("Retry-After", "1")
+                  .header("Connection", "close"));
     } catch (Throwable failure) {
       response = errorResponse(request, failure);
     } finally {
       RequestBody.release(request);
     }
+    addShortWaitHeaders(request, response);
     return stateReader.withStaleness(request, response);
+  }
+
+  private static void addShortWaitHeaders(HttpServletRequest request, Response response) {
+    int seconds = RequestParking.shortWaitSeconds(request);
+    if (seconds == 0) {
+      return;
+    }
+    if (response.headers().containsKey("Preference-Applied")) {
+      response.header("Preference-Applied", "wait=" + seconds);
+    }
+    if (response.status() != 200 && response.status() != 201) {
+      response.header("Connection", "close"); // frees it for a request that ends waits
+    }
   }
 
   private void admit(HttpServletRequest request, String route) {

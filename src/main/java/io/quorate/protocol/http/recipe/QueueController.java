@@ -151,8 +151,8 @@ class QueueController implements QueueApi {
     CommandSubmitter.WriteOptions writeContext = submitter.writeOptions(request, target, body);
     var take = new Command.TakeItems(path, count, leaseMs);
     RecipeService.Wait requested = RecipeWaits.requestedWait(request);
-    // A take that finds nothing has no effect, so it can be rejected instead of waiting briefly.
-    boolean mayWait = !RecipeWaits.isShortened(request);
+    // A take that finds nothing has no effect, so an almost full port can reject it.
+    boolean mayWait = RequestParking.hasCapacityFor(request);
     RecipeService.Wait wait = mayWait ? requested : RecipeService.Wait.NONE;
     HttpCaller caller = writeContext.caller();
     return waits.respond(

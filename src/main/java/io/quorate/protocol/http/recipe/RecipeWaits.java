@@ -21,9 +21,6 @@ import org.springframework.stereotype.Component;
 /** Lets an HTTP request wait for a lock, an item or a barrier at the cost of a parked long poll. */
 @Component
 final class RecipeWaits {
-  private static final int SHORT_WAIT_SECONDS = 2;
-  private static final String SHORTENED_ATTRIBUTE = RecipeWaits.class.getName();
-
   private final RequestParking parking;
   private final RecipeService recipes;
 
@@ -42,19 +39,11 @@ final class RecipeWaits {
     if (seconds == 0) {
       return Wait.NONE;
     }
-    if (!RequestParking.hasCapacityFor(request)) {
-      request.setAttribute(SHORTENED_ATTRIBUTE, true);
-      seconds = Math.min(seconds, SHORT_WAIT_SECONDS);
-    }
     return new Wait(
             ClientName.network(request.getRemoteAddr()),
-            System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds))
+            System.nanoTime()
+                + TimeUnit.SECONDS.toNanos(RequestParking.limitWait(request, seconds)))
         .withDisconnectCheck(LimitedHttpProtocol.disconnectCheck(request));
-  }
-
-  /** Returns whether {@link #requestedWait} has found no capacity. */
-  static boolean isShortened(HttpServletRequest request) {
-    return request.getAttribute(SHORTENED_ATTRIBUTE) != null;
   }
 
   /**
@@ -69,17 +58,10 @@ final class RecipeWaits {
       Wait wait,
       CompletableFuture<T> result,
       Function<CompletableFuture<T>, Response> respond) {
-    boolean isShortened = isShortened(request);
-    int seconds =
-        Math.min(
-            LongPoll.requestedWaitSeconds(request).orElse(-1),
-            isShortened ? SHORT_WAIT_SECONDS : Integer.MAX_VALUE);
+    int seconds = LongPoll.requestedWaitSeconds(request).orElse(-1);
     Function<HttpServletRequest, Response> rest =
         ignored -> {
           Response response = respond.apply(result);
-          if (isShortened && response.status() == 202) {
-            response.header("Connection", "close"); // frees it for a release
-          }
           return seconds < 0 ? response : response.header("Preference-Applied", "wait=" + seconds);
         };
     if (!wait.cancellation().isDone()) {
