@@ -11,6 +11,7 @@ import io.quorate.state.MirroredTree;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.apply.StateMachine;
+import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MirrorBatchTest {
@@ -44,6 +46,45 @@ class MirrorBatchTest {
             Lifetime.PERSISTENT,
             Command.Parents.REQUIRED));
     replicate("created", 500);
+  }
+
+  @Test
+  @Tag("campaign")
+  void ruleIsCopiedAlthoughItsLimitDropsTooManyVersionsForOneCommand() throws IOException {
+    copyRule("{\"keepVersions\":500}");
+    for (int round = 0; round < KeptVersions.MAX_DROPPED_VERSIONS / 500 + 3; round++) {
+      MirrorBatch batch = newBatch();
+      for (int i = 0; i < 500; i++) {
+        var event =
+            Map.of(
+                "event",
+                round == 0 ? "created" : "changed",
+                "path",
+                "/app/" + i,
+                "pos",
+                "0x2.0",
+                "data",
+                "v" + round,
+                "acl",
+                Json.acl(Acl.OPEN));
+        assertThat(batch.add(new SourceEvent(Json.parse(Json.bytes(event))))).isTrue();
+      }
+      apply(batch.toCommand());
+    }
+    assertThat(keptBytes()).isGreaterThan(KeptVersions.SAFE_DROPPED_BYTES);
+
+    copyRule("{\"keepVersions\":500,\"maxKeptBytes\":1}");
+
+    assertThat(keptBytes()).isZero();
+  }
+
+  private void copyRule(String rule) throws IOException {
+    var rules = Json.MAPPER.readTree("{\"rules\":[{\"path\":\"/app\",\"rules\":[" + rule + "]}]}");
+    MirroredRules.changes(Mirror.of(state).orElseThrow(), rules, state).forEach(this::apply);
+  }
+
+  private long keptBytes() {
+    return state.kept().znodes().keptBytes(KeptVersions.rangesOf(ZPath.ROOT));
   }
 
   @Test

@@ -221,7 +221,10 @@ class MirrorHttpTest {
   void writesDuringGapInGrantAreReplicatedAfterwards(boolean isConnectedAtGrant) {
     operator(source).put("/znodes/app/changed?parents=true", "1");
     operator(source).put("/znodes/app/deleted", "1");
-    json(standby).post("/mirror", "{\"from\":\"http://127.0.0.1:%d\"}".formatted(source.port));
+    json(standby)
+        .post(
+            "/mirror",
+            "{\"from\":\"http://127.0.0.1:%d\",\"into\":\"/copy\"}".formatted(source.port));
     awaitFollowing();
     operator(source)
         .put(
@@ -229,7 +232,7 @@ class MirrorHttpTest {
     operator(source).put("/znodes/app/changed", "2");
     operator(source).delete("/znodes/app/deleted");
     operator(source).put("/znodes/marker", "1");
-    awaitText("/znodes/marker", "1");
+    awaitText("/znodes/copy/marker", "1");
     awaitFollowing();
 
     if (!isConnectedAtGrant) {
@@ -242,9 +245,9 @@ class MirrorHttpTest {
     operator(source).put("/znodes/marker", "2");
     standby.replicator().setLeading(true);
 
-    awaitText("/znodes/marker", "2");
-    assertThat(standby.http().get("/znodes/app/changed").text()).isEqualTo("2");
-    assertThat(standby.http().get("/znodes/app/deleted").status()).isEqualTo(404);
+    awaitText("/znodes/copy/marker", "2");
+    assertThat(standby.http().get("/znodes/copy/app/changed").text()).isEqualTo("2");
+    assertThat(standby.http().get("/znodes/copy/app/deleted").status()).isEqualTo(404);
   }
 
   @Test
