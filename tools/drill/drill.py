@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from applications import Applications, grant_access
 from cluster import QUORATE, TRUSTED, Cluster, Member
 from loops import Loop, checking, failures, log, stop
-from machine import ADDRESSES, SOURCE_PREFIX, HOME, LOAD_BALANCER, create_hosts, drop_packets, run, start, wait_until
+from machine import ADDRESSES, HOME, LOAD_BALANCER, SOURCE_PREFIX, create_hosts, drop_packets, run, start, wait_until
 from monitoring import Prometheus, warnings
 from players import SESSION_SECONDS
 
@@ -60,11 +60,11 @@ class Drill:
         deadline = time.monotonic() + self.seconds
         self.upgrade()
         self.close()
-        repeatable = [self.kill_leader, self.partition]
-        for fault in self.random.sample([*repeatable, self.renew, self.replace_member, self.fill_port], 5):
+        faults = [self.kill_leader, self.partition, self.renew, self.replace_member, self.fill_port]
+        for fault in self.random.sample(faults, len(faults)):
             fault()
-        while time.monotonic() < deadline - 180:
-            self.random.choice(repeatable)()
+        while time.monotonic() < deadline - 210:
+            self.kill_leader()
         self.prometheus.await_alert(QUOTA_ALERT)
         self.applications.empty_tenant()
         self.await_only_alerts(set())
@@ -168,11 +168,12 @@ class Drill:
         return member, f"the {'leader' if member is leader else 'follower'} {member.host}"
 
     def partition(self) -> None:
-        member, name = self.choose_member()
-        with self.phase(f"partitioning {name} from its peers", "QuorateNotReady"):
-            drop_packets(member.host, [ADDRESSES[peer.host] for peer in self.source.members if peer is not member])
-            self.prometheus.await_alert("QuorateNotReady", member.host)
-            drop_packets(member.host, [])
+        """Takes the members in turn, which affects the leader and every client."""
+        for member in self.random.sample(self.source.members, len(self.source.members)):
+            with self.phase(f"partitioning {member.host} from its peers", "QuorateNotReady"):
+                drop_packets(member.host, [ADDRESSES[peer.host] for peer in self.source.members if peer is not member])
+                self.prometheus.await_alert("QuorateNotReady", member.host)
+                drop_packets(member.host, [])
 
     def replace_member(self) -> None:
         lost, name = self.choose_member()
