@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.backup.ArchiveFileName.Kind;
+import io.quorate.state.ClusterSettings;
+import io.quorate.state.State;
 import io.quorate.state.codec.CorruptSnapshotException;
 import io.quorate.testing.TestKeys;
 import java.io.ByteArrayOutputStream;
@@ -12,6 +14,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -116,6 +119,30 @@ class S3ArchiveStoreTest {
     assertThatThrownBy(() -> store.delete(FILE)).hasMessage("outage");
 
     assertThat(read()).isEqualTo(Arrays.copyOf(appended.toByteArray(), 200));
+  }
+
+  @Test
+  void expiredFileWhoseDeleteLostItsResponseIsNotReportedMissing() throws IOException {
+    var maintenance =
+        new ArchiveMaintenance(
+            store,
+            "a-cluster",
+            Duration.ZERO,
+            new ArchiveStatus(new ArchivedMember.TestClock()),
+            new ArchiveThrottle());
+    var expired = new ArchiveFileName(1, 1, FILE.time(), Kind.BACKUP);
+    var newest = new ArchiveFileName(1, 2, FILE.time(), Kind.BACKUP);
+    maintenance.writeBackup(expired, State.initial(ClusterSettings.DEFAULT));
+    maintenance.writeBackup(newest, State.initial(ClusterSettings.DEFAULT));
+    bucket.afterChange =
+        () -> {
+          throw new IOException("lost response");
+        };
+
+    assertThatThrownBy(maintenance::check).hasMessage("lost response");
+
+    assertThat(store.list()).containsOnlyKeys(newest);
+    assertThat(maintenance.check()).isEmpty();
   }
 
   @Test

@@ -31,12 +31,6 @@ class ArchiveSimulationTest {
 
   @Test
   @Tag("campaign")
-  void expiredFileWhoseDeleteLostItsResponseIsNotReportedMissing() {
-    new ArchiveSimulationRunner(errorAppender, dir).run(1798704104435L, SimulationRunner.STEPS);
-  }
-
-  @Test
-  @Tag("campaign")
   void seedGivesTheSameTraceWithOtherKeys() {
     var first = new ArchiveSimulationRunner(errorAppender, dir);
     var second = new ArchiveSimulationRunner(errorAppender, dir);

@@ -51,7 +51,7 @@ final class FaultInjector {
     LEADER_IN_MINORITY(0),
     ADDRESS_CHANGE(0);
 
-    /** The frequency in a run without servers. Regression seeds depend on it, and on the order. */
+    /** The frequency in a run without servers. */
     private final int weight;
 
     Fault(int weight) {
@@ -111,11 +111,8 @@ final class FaultInjector {
           simulation.randomMember().disk.setExtraLatency(random.nextInt(3) * random.nextInt(60));
       case CRASH_DURING_TRANSFER -> crashDuringTransfer(simulation.randomMember());
       case MEMBERSHIP_CHANGE -> addOrRemoveUnlistedMember();
-      case PARTITION -> {
-        if (simulation.injectsPartitions) {
+      case PARTITION ->
           separate(simulation.members.stream().filter(member -> random.nextBoolean()).toList());
-        }
-      }
       case ADDRESS_CHANGE ->
           ifUp(
               simulation.randomMember(),

@@ -3,14 +3,13 @@ package io.quorate.consensus.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.microraft.RaftRole;
+import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.VoteResponse;
 import io.quorate.consensus.Replicator.Member;
 import io.quorate.consensus.Replicator.Role;
 import io.quorate.consensus.microraft.Simulation.SimMember;
 import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.frame.PeerFrameCodec;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +33,52 @@ class LeadershipSafetyTest extends SimulatedClusterTestBase {
 
     assertThat(nodeOf(removed).state().term()).isLessThan((int) leadership.term());
     assertThat(voter.running().replicator.leadership()).isEqualTo(leadership);
+  }
+
+  /** Half of the 4 voters and a majority of the remaining 3 have no member in common. */
+  @Test
+  void committedEntriesSurviveShrinkingFromFourToThreeVoters() {
+    start(4);
+    SimMember first = leader();
+    SimMember stale = others(first).getFirst();
+    List<SimMember> half = others(first).subList(1, 3);
+    // This member votes, but gets no entries, and so cannot be elected.
+    Consumer<ByteBuffer> unfiltered = stale.running().frameListener;
+    filterFrames(
+        stale,
+        received ->
+            !(received.frame() instanceof PeerFrame.Raft raft
+                && raft.message() instanceof AppendEntriesRequest));
+    proposeAt(first, 1);
+    simulation.runFor(100);
+
+    connectOnly(List.of(others(first)));
+    first.running().replicator.removeMember(half.getLast().id);
+    simulation.expectRemovalOf(half.getLast());
+    simulation.await(
+        "a second leader replaces the first",
+        20_000,
+        () -> !first.isLeader() && half.stream().anyMatch(SimMember::isLeader));
+    SimMember second = leader();
+    long index = nodeOf(second).state().log().lastLogOrSnapshotIndex() + 1;
+    second.running().replicator.propose(simulation.entry("half"));
+    simulation.runFor(100);
+    assertThat(half).allMatch(member -> simulation.isDurable(member, index));
+    assertThat(nodeOf(second).state().votingMemberCount()).isEqualTo(4);
+    assertThat(nodeOf(first).state().votingMemberCount()).isEqualTo(3);
+
+    connectOnly(List.of(List.of(first, stale), half));
+    stale.running().frameListener = unfiltered;
+    simulation.await(
+        "the first leader commits another entry at that index",
+        20_000,
+        () -> {
+          proposeAt(first, first.isLeader() ? 1 : 0);
+          return first.running().logConsumer.lastIndex >= index;
+        });
+
+    simulation.healAndVerify();
+    assertThat(second.running().logConsumer.state()).doesNotContain("half");
   }
 
   @Test
@@ -211,13 +256,9 @@ class LeadershipSafetyTest extends SimulatedClusterTestBase {
   }
 
   private static boolean isVoteOf(SimMember voter, ByteBuffer frame) {
-    try {
-      PeerFrameCodec.Decoded decoded = PeerFrameCodec.decode(frame, "");
-      return decoded.header().from() == voter.id
-          && decoded.frame() instanceof PeerFrame.Raft raft
-          && raft.message() instanceof VoteResponse;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    PeerFrameCodec.Decoded decoded = decode(frame);
+    return decoded.header().from() == voter.id
+        && decoded.frame() instanceof PeerFrame.Raft raft
+        && raft.message() instanceof VoteResponse;
   }
 }

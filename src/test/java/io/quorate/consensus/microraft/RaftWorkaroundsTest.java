@@ -11,10 +11,8 @@ import io.quorate.consensus.Replicator.ProposalResult;
 import io.quorate.consensus.microraft.Simulation.SimMember;
 import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
-import io.quorate.consensus.microraft.frame.PeerFrameCodec;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -322,17 +320,5 @@ class RaftWorkaroundsTest extends SimulatedClusterTestBase {
         .findFirst()
         .orElseThrow()
         .matchIndex();
-  }
-
-  private void deliver(SimMember to, PeerEndpoint from, PeerFrame frame) {
-    MicroRaftReplicator target = to.running().replicator;
-    UUID clusterId = UUID.fromString(target.member().identity().clusterId());
-    PeerFrameCodec.Header header =
-        new PeerFrameCodec.Header(
-            clusterId.getMostSignificantBits() ^ clusterId.getLeastSignificantBits(),
-            from.id(),
-            from.incarnation(),
-            target.member().identity().self().incarnation());
-    to.running().frameListener.accept(PeerFrameCodec.encode(header, frame));
   }
 }

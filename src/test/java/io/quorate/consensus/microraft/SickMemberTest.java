@@ -93,6 +93,25 @@ class SickMemberTest extends SimulatedClusterTestBase implements ServerSetup, Se
     write("/more", 100_000);
   }
 
+  @Test
+  void restartedLeaderWithASlowClockKeepsTheLogTime() {
+    SimMember sick = leader();
+    SimMember stale = follower();
+    stale.kill();
+    simulation.runFor(20_000);
+    write("/before", 1);
+    long logTimeMs = serverOf(sick).coordinator().state().timeMs();
+    simulation.members.forEach(SimMember::kill);
+    sick.clockOffsetMs -= 20_000;
+
+    sick.start();
+    assertThat(serverOf(sick).clock().wallMs()).isLessThan(logTimeMs - 15_000);
+    stale.start();
+    simulation.await("the member with the newest log leads", 10_000, sick::isLeader);
+
+    assertThat(serverOf(sick).clock().wallMs()).isGreaterThanOrEqualTo(logTimeMs);
+  }
+
   private void write(String path, int bytes) {
     var put =
         new Command.Put(

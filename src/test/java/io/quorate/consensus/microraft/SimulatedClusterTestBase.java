@@ -2,8 +2,17 @@ package io.quorate.consensus.microraft;
 
 import io.microraft.impl.RaftNodeImpl;
 import io.quorate.consensus.microraft.Simulation.SimMember;
+import io.quorate.consensus.microraft.frame.PeerEndpoint;
+import io.quorate.consensus.microraft.frame.PeerFrame;
+import io.quorate.consensus.microraft.frame.PeerFrameCodec;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 
 /** Base class for tests that inject specific faults into a simulated cluster. */
@@ -62,6 +71,37 @@ abstract class SimulatedClusterTestBase {
   void proposeAt(SimMember member, int count) {
     for (int i = 0; i < count; i++) {
       simulation.propose(member);
+    }
+  }
+
+  static void deliver(SimMember to, PeerEndpoint from, PeerFrame frame) {
+    MicroRaftReplicator target = to.running().replicator;
+    UUID clusterId = UUID.fromString(target.member().identity().clusterId());
+    PeerFrameCodec.Header header =
+        new PeerFrameCodec.Header(
+            clusterId.getMostSignificantBits() ^ clusterId.getLeastSignificantBits(),
+            from.id(),
+            from.incarnation(),
+            target.member().identity().self().incarnation());
+    to.running().frameListener.accept(PeerFrameCodec.encode(header, frame));
+  }
+
+  /** Passes only the frames that {@code filter} accepts to a member's current process. */
+  static void filterFrames(SimMember to, Predicate<PeerFrameCodec.Decoded> filter) {
+    Consumer<ByteBuffer> listener = to.running().frameListener;
+    to.running().frameListener =
+        frame -> {
+          if (filter.test(decode(frame))) {
+            listener.accept(frame);
+          }
+        };
+  }
+
+  static PeerFrameCodec.Decoded decode(ByteBuffer frame) {
+    try {
+      return PeerFrameCodec.decode(frame.duplicate(), "");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

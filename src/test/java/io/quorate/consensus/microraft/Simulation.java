@@ -143,22 +143,6 @@ public final class Simulation {
   @Nullable ServerSetup scenario;
   private @Nullable Consumer<Throwable> failureHandler;
 
-  /**
-   * Whether a random run may partition the network in two. Off for seeds that predate this fault.
-   */
-  boolean injectsPartitions = true;
-
-  /** Whether a random run may add per-member latency. Off for seeds that predate this fault. */
-  boolean injectsLatency = true;
-
-  /** Whether a random run may inject CPU starvation. Off for seeds that predate this fault. */
-  boolean injectsCpuStarvation = true;
-
-  /**
-   * Whether a random run also writes keys, leases and permissions. Off for seeds that predate them.
-   */
-  boolean usesKeys = true;
-
   /** Bytes appended to each snapshot for a peer, to simulate a large data set. */
   int snapshotPaddingBytes;
 
@@ -345,7 +329,7 @@ public final class Simulation {
 
   void assignRandomLatencies() {
     var latencyRandom = new Random(seed);
-    if (injectsLatency && latencyRandom.nextInt(3) > 0) {
+    if (latencyRandom.nextInt(3) > 0) {
       members.forEach(member -> setLatency(member.id, latencyRandom.nextInt(40)));
     }
   }
@@ -967,7 +951,7 @@ public final class Simulation {
     var submissions = new ArrayList<Submission>();
     submissions.add(Submission.of(Submission.Author.ANYONE, named));
     submissions.add(commands.submission());
-    if (isRandomRun && usesKeys) {
+    if (isRandomRun) {
       submissions.addAll(keyWorkload.next());
     }
     return EntryCodec.encodeUnsequenced(
@@ -1261,7 +1245,7 @@ public final class Simulation {
     reorders = random.nextInt(3) == 0;
     maxJitterMs = 1 + random.nextInt(30);
     assignRandomLatencies();
-    if (injectsCpuStarvation && new Random(~seed).nextInt(4) == 0) {
+    if (new Random(~seed).nextInt(4) == 0) {
       starveCpu(500);
     }
     if (random.nextInt(3) == 0) {

@@ -9,8 +9,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs fixed seeds of the simulation; {@code tools/simulate} runs new ones. */
 class SimulationTest {
@@ -38,23 +36,6 @@ class SimulationTest {
     }
 
     assertThat(runner.acknowledged).isPositive();
-  }
-
-  /** A change of the simulation's random choices gives these seeds other traces. */
-  @ParameterizedTest(name = "{1}")
-  @CsvSource({
-    "22508005562, a crash tears the header of the first encrypted checkpoint",
-    "22508006437, a restarted member with a slow clock is elected",
-    "22508011882, the first checkpoint is loaded before it was synced",
-    "22508510040, an observer passes the snapshot that it is offered"
-  })
-  @Tag("campaign")
-  void seedsThatFoundBugsPass(long seed, String scenario) {
-    var runner = new SimulationRunner(errorAppender, dir);
-
-    runner.run(seed, SimulationRunner.STEPS);
-
-    assertThat(runner.acknowledged).as(scenario).isPositive();
   }
 
   @Test
@@ -104,37 +85,5 @@ class SimulationTest {
 
     assertThat(permitted).isGreaterThan(200);
     assertThat(denied).isGreaterThan(200);
-  }
-
-  /**
-   * Regression seed: of 4 voters, the one with the newest log had a lower term than 2 of the
-   * others.
-   */
-  @Test
-  void onlyElectableMemberLearnsHigherTermFromRejectedPreVote() {
-    replay(1795829282731L);
-  }
-
-  /**
-   * Regression seed: 2 of 4 voters committed an entry, while the other 2, whose log removed one of
-   * the first 2, elected a leader without that entry.
-   */
-  @Test
-  void committedEntriesSurviveShrinkingFromFourToThreeVoters() {
-    replay(1795837025140L);
-  }
-
-  /**
-   * Replays a seed that predates partitions, added latency, CPU starvation and the key workload.
-   */
-  private void replay(long seed) {
-    Simulation simulation = new Simulation(seed);
-    simulation.injectsPartitions = false;
-    simulation.injectsLatency = false;
-    simulation.injectsCpuStarvation = false;
-    simulation.usesKeys = false;
-    errorAppender.current = simulation;
-
-    assertThat(simulation.run(40).acknowledged()).isPositive();
   }
 }

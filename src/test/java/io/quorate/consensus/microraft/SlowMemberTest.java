@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.consensus.Replicator.ProposalResult;
 import io.quorate.consensus.microraft.Simulation.SimMember;
+import io.quorate.consensus.microraft.frame.PeerFrame;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -76,14 +78,68 @@ class SlowMemberTest extends SimulatedClusterTestBase {
     assertThat(slow.bytesReceived).isLessThan((SNAPSHOT_BYTES + 200L * ENTRY_BYTES) * 11 / 10);
   }
 
-  /** Some schedules pause the observer's log, or delay the Hello of its source the most. */
-  @ParameterizedTest
-  @ValueSource(longs = {1, 6, 9})
+  @Test
   @Tag("campaign")
-  void observerOnSlowLinkReceivesEachEntryOnce(long seed) {
-    simulation.random.setSeed(seed);
+  void observerReceivesEachEntryOnceDespiteAFullLog() {
+    startCluster(3, 1);
+    SimMember observer = simulation.member(4);
+    simulation.runFor(3_000);
+    fillDisk(observer);
+    observer.bytesReceived = 0;
+    write(10, 20);
+    assertThat(lag(observer)).isGreaterThanOrEqualTo(9);
 
-    memberOnSlowLinkCatchesUpWithOneSnapshot(4);
+    observer.disk.usableBytes = SimDisk.SIZE_BYTES;
+    simulation.await("the observer catches up", 10_000, () -> lag(observer) == 0);
+
+    assertThat(observer.bytesReceived).isLessThan(15L * ENTRY_BYTES);
+  }
+
+  /** On a slow link, a Hello waits behind the entries. */
+  @Test
+  @Tag("campaign")
+  void observerKeepsASourceThatSendsEntriesButNoHello() {
+    startCluster(3, 1);
+    simulation.runFor(30_000);
+    var sources = new HashSet<Integer>();
+    filterFrames(
+        simulation.member(4),
+        received -> {
+          if (received.frame() instanceof PeerFrame.Feed) {
+            sources.add(received.header().from());
+          }
+          return !(received.frame() instanceof PeerFrame.Hello
+              && sources.contains(received.header().from()));
+        });
+
+    write(8, 1_000); // a Hello is valid for 3 s
+
+    assertThat(sources).hasSize(1);
+    assertThat(lag(simulation.member(4))).isZero();
+  }
+
+  @Test
+  @Tag("campaign")
+  void feedResumesForAnObserverThatIsAheadOfIt() {
+    SimMember observer = memberInNeedOfSnapshot(4);
+    observer.start();
+    simulation.runFor(30_000);
+    assertThat(lag(observer)).isZero();
+    assertThat(simulation.snapshotInstalls).isOne();
+
+    // A late request sets the feed back to entries that only a snapshot has.
+    for (SimMember voter : others(observer)) {
+      assertThat(nodeOf(voter).state().log().containsLogEntry(2)).isFalse();
+      deliver(
+          voter,
+          observer.running().replicator.member().identity().self(),
+          new PeerFrame.FeedRequest(1, true));
+    }
+    simulation.runFor(2_000);
+    write(1, 2_000);
+
+    assertThat(lag(observer)).isZero();
+    assertThat(simulation.snapshotInstalls).isOne();
   }
 
   @Test

@@ -8,13 +8,21 @@ import io.quorate.consensus.wal.WriteAheadLog;
 import io.quorate.storage.checkpoint.CheckpointFailedException;
 import io.quorate.storage.checkpoint.CheckpointStore;
 import io.quorate.storage.checkpoint.mvstore.MvCheckpointStore;
+import io.quorate.storage.encryption.Encryption;
+import io.quorate.testing.TestKeys;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** A rename whose directory sync has failed must not be relied on until it is synced. */
+/** A rename or a write must not be relied on until it is synced. */
 class UnsyncedRenameTest {
+  private static final String FIRST_CHECKPOINT = "checkpoint-1.mv";
+
   private final SimDisk disk = new SimDisk(new Random(1), nanos -> {});
 
   @Test
@@ -46,6 +54,37 @@ class UnsyncedRenameTest {
   }
 
   @Test
+  void firstCheckpointOfAKilledProcessIsSyncedAtStartup() throws IOException {
+    var killed = new SimDisk(new Random(1), nanos -> {});
+    try (var files = new SimFileSystem(disk, "test");
+        var store = open(files);
+        var unsynced = killed.create(FIRST_CHECKPOINT)) {
+      save(store, 1);
+      unsynced.write(ByteBuffer.wrap(Files.readAllBytes(files.getPath(FIRST_CHECKPOINT))), 0);
+    }
+
+    assertThat(latestIndex(killed)).isEqualTo(1);
+
+    assertThat(latestIndex(killed.durableCopy())).isEqualTo(1);
+  }
+
+  @Test
+  void firstEncryptedCheckpointWithATornHeaderIsDiscarded(@TempDir Path keys) throws IOException {
+    Encryption encryption = TestKeys.create(keys).encryption();
+    try (var files = new SimFileSystem(disk, "test")) {
+      try (var store = open(files, encryption)) {
+        save(store, 1);
+      }
+      disk.delete("checkpoint.current");
+      disk.truncate(FIRST_CHECKPOINT, 8192 + 512); // longer than a header in plain text
+
+      try (var store = open(files, encryption)) {
+        assertThat(store.latest()).isEmpty();
+      }
+    }
+  }
+
+  @Test
   void segmentOfAKilledProcessIsSyncedAtStartup() throws IOException {
     disk.failsSyncAfterRename = true;
     assertThatThrownBy(() -> openLog(disk)).isInstanceOf(IOException.class);
@@ -73,7 +112,11 @@ class UnsyncedRenameTest {
   }
 
   private static CheckpointStore open(SimFileSystem files) {
-    return MvCheckpointStore.open(files.getPath(""), MvCheckpointStore.Limits.DEFAULT);
+    return open(files, Encryption.NONE);
+  }
+
+  private static CheckpointStore open(SimFileSystem files, Encryption encryption) {
+    return MvCheckpointStore.open(files.getPath(""), MvCheckpointStore.Limits.DEFAULT, encryption);
   }
 
   private static void save(CheckpointStore store, long index) {
