@@ -142,7 +142,8 @@ final class ArchiveWriter {
       }
       previousTail = null;
     }
-    if (span != NO_SPAN && durablePoint != null && batch.previousIndex() > durablePoint.index()) {
+    assert (span == NO_SPAN) == (durablePoint == null) : "exactly a span has a durable point";
+    if (durablePoint != null && batch.previousIndex() > durablePoint.index()) {
       status.recordGap();
       LOG.warn(
           "Archive fell behind and dropped changes: archive={}, lastArchived={}. A new backup"
@@ -240,8 +241,8 @@ final class ArchiveWriter {
   }
 
   private void write(Batch batch) throws IOException {
-    RecoveryPoint startPoint = durablePoint;
-    if (startPoint == null || batch.index() <= startPoint.index()) {
+    RecoveryPoint startPoint = Objects.requireNonNull(durablePoint);
+    if (batch.index() <= startPoint.index()) {
       return;
     }
     if (store.availableBytes(BackupService.walReserveBytes(batch.state())) <= 0) {
@@ -383,6 +384,6 @@ final class ArchiveWriter {
   boolean isCaughtUp() {
     Batch batch = pending.batch();
     return batch == null
-        || (hasBackup && durablePoint != null && durablePoint.index() >= batch.index());
+        || (hasBackup && Objects.requireNonNull(durablePoint).index() >= batch.index());
   }
 }

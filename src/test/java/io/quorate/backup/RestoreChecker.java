@@ -80,6 +80,20 @@ final class RestoreChecker {
     return result;
   }
 
+  /** A missing key must fail a restore, and never make it fall back to an older state. */
+  void restoreWithoutKeys(long promisedZxid) {
+    try {
+      State state =
+          ArchiveReader.recover(storage, RecoveryTarget.NEWEST, Encryption.NONE, warning -> {})
+              .state();
+      assertThat(state.zxid())
+          .as("zxid of a restore without keys")
+          .isGreaterThanOrEqualTo(promisedZxid);
+    } catch (IOException e) {
+      trace.add("a restore without keys fails"); // the message has a random key ID
+    }
+  }
+
   /** Requests a zxid or a time, which may be in a gap or after the end. */
   Result restoreAnyPoint() {
     State state = history.stateAt(random.nextLong(history.lastIndex() + 1));

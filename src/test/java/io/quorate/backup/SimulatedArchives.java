@@ -23,8 +23,9 @@ import java.util.function.BooleanSupplier;
 
 /**
  * The archives of a simulated cluster, in one directory or bucket, with their faults: outages,
- * failed requests, lost responses, damaged and missing files, and key changes. Restores run
- * throughout. The seed chooses the configuration and the kinds of fault. Not thread-safe.
+ * failed requests, lost responses, a full disk, damaged and missing files, and key changes.
+ * Restores run throughout. The seed chooses the configuration and the kinds of fault. Not
+ * thread-safe.
  */
 public final class SimulatedArchives {
   private final Random random;
@@ -48,6 +49,7 @@ public final class SimulatedArchives {
   private long outageEndMs;
   private boolean isEncrypted;
   private boolean isDamaged;
+  private boolean isFinishing;
   private boolean isInArchiver;
   private boolean archivesDuringRestore;
 
@@ -63,6 +65,8 @@ public final class SimulatedArchives {
     storage = random.nextBoolean() ? bucket : new SimulatedDirectory(random);
     storage.beforeRequest = this::onRequest;
     storage.afterChange = this::failRandomly;
+    bucket.afterUpload = this::truncateRandomly;
+    bucket.beforeDelete = this::requireReplaced;
     settings =
         new SimulatedArchiver.Settings(
             storage,
@@ -148,6 +152,14 @@ public final class SimulatedArchives {
     if (oneIn(150)) {
       changeKeys();
     }
+    if (storage instanceof SimulatedDirectory directory) {
+      if (injectsOutages && oneIn(directory.isFull ? 20 : 150)) {
+        directory.isFull = !directory.isFull;
+        trace.add("the archive's disk is full: " + directory.isFull);
+      }
+    } else if (!archivers.isEmpty() && oneIn(50)) {
+      changeBucket(archivers.get(random.nextInt(archivers.size())));
+    }
     boolean damages = injectsDamage && !storage.objects.isEmpty() && oneIn(40);
     if (damages) {
       damage();
@@ -198,6 +210,78 @@ public final class SimulatedArchives {
       keys.rotate();
     }
     isEncrypted = true;
+  }
+
+  /** Does what a lifecycle rule or an earlier release may do. Neither is damage. */
+  private void changeBucket(SimulatedArchiver archiver) {
+    if (oneIn(3)) {
+      trace.add("the owner object of member " + archiver.member + " expires");
+      storage.objects.remove(archiver.folder() + "owner");
+      return;
+    }
+    List<String> parts =
+        storage.objectsUnder(archiver.folder()).keySet().stream()
+            .filter(key -> key.contains(".changes/"))
+            .toList();
+    if (parts.isEmpty() || isDamaged) {
+      return;
+    }
+    String key = pick(parts);
+    String fileKey = fileKeyOf(key);
+    // An earlier release knows only low attempts, and re-encrypts only closed files.
+    if (key.matches(".*/\\d{1,6}-0-\\d+")
+        && storage.objectsUnder(fileKey).size() == 1
+        && !key.equals(parts.getLast())) {
+      trace.add("a whole object replaces " + key);
+      storage.objects.put(fileKey, Objects.requireNonNull(storage.objects.get(key)).clone());
+    }
+  }
+
+  /** Truncates a re-encrypted changes file while the attempt that it replaces still exists. */
+  private void truncateRandomly(String key) {
+    byte[] bytes = Objects.requireNonNull(storage.objects.get(key));
+    if (injectsDamage
+        && !isFinishing
+        && key.contains(".changes/")
+        && bytes.length > 0
+        && oneIn(4)) {
+      isDamaged = true;
+      int length = random.nextInt(bytes.length);
+      trace.add("the upload of " + key + " is truncated at " + length);
+      storage.objects.put(key, Arrays.copyOf(bytes, length));
+      ledger.onDamaged(fileKeyOf(key), length, bytes.length);
+    }
+  }
+
+  /** A part of a live file may be deleted only if another object has taken its place. */
+  private void requireReplaced(String key) {
+    String fileKey = fileKeyOf(key);
+    if (ledger.isLive(fileKey) && !storage.objects.containsKey(fileKey)) {
+      StoredPart deleted = partAt(key);
+      assertThat(storage.objectsUnder(fileKey).keySet())
+          .as("replacement of %s", key)
+          .anyMatch(other -> !other.equals(key) && partAt(other).replaces(deleted));
+    }
+  }
+
+  private record StoredPart(long attempt, long begin, long end, long sizeBytes) {
+    boolean replaces(StoredPart other) {
+      return attempt == other.attempt
+          ? begin <= other.begin && begin + sizeBytes >= other.end
+          : attempt > other.attempt && begin == 0 && sizeBytes == end;
+    }
+  }
+
+  private StoredPart partAt(String key) {
+    long[] numbers =
+        Arrays.stream(key.substring(key.lastIndexOf('/') + 1).split("-"))
+            .mapToLong(Long::parseLong)
+            .toArray();
+    return new StoredPart(
+        numbers[0],
+        numbers[1],
+        numbers[2],
+        Objects.requireNonNull(storage.objects.get(key)).length);
   }
 
   /** Flips a bit, truncates or deletes an object, or deletes a file. Prefers the newest files. */
@@ -280,6 +364,9 @@ public final class SimulatedArchives {
       assertThat(newest.zxid())
           .as("zxid of an undamaged archive")
           .isGreaterThanOrEqualTo(promisedZxid);
+      if (isEncrypted && oneIn(4)) {
+        checker.restoreWithoutKeys(promisedZxid);
+      }
       archivesDuringRestore = true;
       long duringArchiving = checker.restore(ArchiveReader.RecoveryTarget.NEWEST).zxid();
       archivesDuringRestore = false;
@@ -293,6 +380,10 @@ public final class SimulatedArchives {
   public void finish() {
     trace.add("the archive's faults stop");
     outageEndMs = 0;
+    isFinishing = true;
+    if (storage instanceof SimulatedDirectory directory) {
+      directory.isFull = false;
+    }
     requestFailureRate = 0;
     archivers.removeIf(
         archiver -> !archiver.isAlive.getAsBoolean() || !archiver.hasAppliedEntries());

@@ -8,6 +8,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** A bucket in memory, and the archive location in it. Not thread-safe. */
 final class SimulatedBucket extends SimulatedStorage implements Bucket {
@@ -17,6 +18,12 @@ final class SimulatedBucket extends SimulatedStorage implements Bucket {
   boolean hidesChildren;
 
   long uploadedBytes;
+
+  /** Receives the key of each completed {@link #upload}. */
+  Consumer<String> afterUpload = key -> {};
+
+  /** Receives the key of each object that is about to be deleted. */
+  Consumer<String> beforeDelete = key -> {};
 
   @Override
   public List<ObjectInfo> list(String prefix) throws IOException {
@@ -53,11 +60,13 @@ final class SimulatedBucket extends SimulatedStorage implements Bucket {
     var out = new ByteArrayOutputStream();
     contents.writeTo(out);
     put(key, ByteBuffer.wrap(out.toByteArray()));
+    afterUpload.accept(key);
   }
 
   @Override
   public void delete(String key) throws IOException {
     beforeRequest.run();
+    beforeDelete.accept(key);
     objects.remove(key);
     afterChange.run();
   }

@@ -16,6 +16,8 @@ import java.util.TreeMap;
 final class SimulatedDirectory extends SimulatedStorage {
   private final Random random;
 
+  boolean isFull;
+
   SimulatedDirectory(Random random) {
     this.random = random;
   }
@@ -94,7 +96,7 @@ final class SimulatedDirectory extends SimulatedStorage {
 
     @Override
     public long availableBytes(long reservedBytes) {
-      return Long.MAX_VALUE;
+      return isFull ? 0 : Long.MAX_VALUE;
     }
 
     @Override

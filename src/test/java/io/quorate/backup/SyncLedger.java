@@ -64,6 +64,11 @@ final class SyncLedger {
     }
   }
 
+  /** Returns whether a file was created, and its deletion has not begun. */
+  boolean isLive(String fileKey) {
+    return files.containsKey(fileKey);
+  }
+
   void onDeleted(String fileKey) {
     files.remove(fileKey);
   }

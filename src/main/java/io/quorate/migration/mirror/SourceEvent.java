@@ -27,7 +27,8 @@ record SourceEvent(JsonNode json) {
 
   /** Whether the source has just created the znode, which advanced its parent's counter. */
   boolean isCreation() {
-    return !isInitial() && kind().equals("created");
+    assert !isInitial() : "a snapshot reports existing znodes as created";
+    return kind().equals("created");
   }
 
   boolean isDataChange() {

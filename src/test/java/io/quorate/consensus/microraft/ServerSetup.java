@@ -35,6 +35,11 @@ interface ServerSetup {
 
   Observer observer();
 
+  /** Returns the smallest batch in which a checkpoint is written. */
+  default long minUnsavedBytes() {
+    return 4096;
+  }
+
   HeapSize heapOf(int id);
 
   boolean expectsFailure(SimMember member, Throwable failure);

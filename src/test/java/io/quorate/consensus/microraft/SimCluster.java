@@ -130,6 +130,17 @@ public final class SimCluster implements AutoCloseable {
     return fault.name();
   }
 
+  /** Pauses the leader's applier, and returns the leader, if there is one. */
+  public @Nullable Node delayLeaderApply(long millis) {
+    SimMember leader = simulation.leader();
+    if (leader == null) {
+      return null;
+    }
+    SimServer server = Objects.requireNonNull(leader.running().server);
+    server.environment.applierThread.pause(millis * MS);
+    return server;
+  }
+
   /** Ends all partitions, and starts the members that are down. */
   public void heal() {
     simulation.heal();
@@ -165,6 +176,12 @@ public final class SimCluster implements AutoCloseable {
     @Override
     public Observer observer() {
       return this;
+    }
+
+    /** Each batch copies the simulated file, which makes small ones slow after a bulk load. */
+    @Override
+    public long minUnsavedBytes() {
+      return 1 << 20;
     }
 
     @Override

@@ -62,7 +62,8 @@ final class SimServer implements Node, AppliedEntryListener, ServerMetrics {
     store =
         MvCheckpointStore.open(
             files.getPath(""),
-            new MvCheckpointStore.Limits(1, 4096 << simulation.random.nextInt(10)),
+            new MvCheckpointStore.Limits(
+                1, scenario.minUnsavedBytes() << simulation.random.nextInt(10)),
             member.encryption);
     store.disableThrottling();
     RestoredState restored;

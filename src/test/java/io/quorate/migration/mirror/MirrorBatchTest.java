@@ -98,6 +98,17 @@ class MirrorBatchTest {
   }
 
   @Test
+  void bookmarkWithinASnapshotDeletesNothing() {
+    MirrorBatch batch = newBatch().resetForResync();
+
+    batch.advanceTo("0x9.5");
+    apply(batch.toCommand());
+
+    assertThat(state.find(LEASE)).isNotNull();
+    assertThat(batch.mirror().followsZnodes()).isFalse();
+  }
+
+  @Test
   void writeOfTheSameDataRenewsTheTtl() throws IOException {
     nowMs = 2_000;
 
@@ -117,17 +128,37 @@ class MirrorBatchTest {
         .containsExactly(new Lifetime.Ttl(900), czxid);
   }
 
+  /** A watch omits the deletion of a child that its user may no longer read. */
+  @Test
+  void childIsRecreatedAfterOnlyItsParentWasReportedDeleted() throws IOException {
+    MirrorBatch batch = newBatch();
+    batch.add(event("created", "/app/lease/child", 500));
+    batch.add(event("deleted", "/app/lease", 500));
+    batch.add(event("created", "/app/lease", 500));
+    batch.add(event("created", "/app/lease/child", 500));
+
+    apply(batch.toCommand());
+
+    assertThat(state.find(LEASE.child("child"))).isNotNull();
+  }
+
   private MirrorBatch newBatch() {
     return new MirrorBatch(state, Mirror.of(state).orElseThrow());
   }
 
   private void replicate(String kind, long ttlMs) throws IOException {
+    MirrorBatch batch = newBatch();
+    batch.add(event(kind, "/app/lease", ttlMs));
+    apply(batch.toCommand());
+  }
+
+  private static SourceEvent event(String kind, String path, long ttlMs) {
     Map<String, Object> event =
         Map.of(
             "event",
             kind,
             "path",
-            "/app/lease",
+            path,
             "pos",
             "0x2.0",
             "data",
@@ -136,9 +167,7 @@ class MirrorBatchTest {
             ttlMs,
             "acl",
             Json.acl(Acl.OPEN));
-    MirrorBatch batch = newBatch();
-    batch.add(new SourceEvent(Json.parse(Json.bytes(event))));
-    apply(batch.toCommand());
+    return new SourceEvent(Json.parse(Json.bytes(event)));
   }
 
   private void apply(Command command) {

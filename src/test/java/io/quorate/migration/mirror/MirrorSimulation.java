@@ -47,6 +47,9 @@ final class MirrorSimulation {
     ZNODE_RESYNC,
     KEY_RESYNC,
     STOPPED,
+    KEYS_ADDED,
+    STATUS_BEFORE_RESYNC_IS_APPLIED,
+    PURGE_REPEATED,
     ROLLBACK_DETECTED,
     NO_LOSS,
     LOSS_COUNTED,
@@ -112,6 +115,7 @@ final class MirrorSimulation {
     source = new SimCluster(random, nowMs, sourceConfig, null, history);
     standby = new SimCluster(random, nowMs, standbyConfig, null, model);
     link = new SimLink(random, () -> nowMs, threads, () -> source.nodes());
+    link.hasKeyFeed = !oneIn(6);
     model.onNewSource(history);
     trace.add(paths + ", upgrading=" + isUpgrading + ", " + sourceConfig + ", " + standbyConfig);
   }
@@ -161,6 +165,9 @@ final class MirrorSimulation {
     await(
         "the mirror starts",
         () -> call("start", mirrors -> mirrors.start(requested), false) != null);
+    assertThat(mirror().hasKeys())
+        .as("keys are mirrored")
+        .isEqualTo(link.hasKeyFeed && requested.path().isRoot() && requested.into().isRoot());
   }
 
   private void raiseStandbyLevel(int level) {
@@ -183,11 +190,35 @@ final class MirrorSimulation {
       case 13 -> resync(true);
       case 14, 15, 16, 17 -> settle();
       case 18 -> raiseStandbyLevel(FormatLevel.NEWEST);
+      case 20, 21, 22 -> link.hasKeyFeed = true;
+      case 23 -> {
+        if (oneIn(2)) {
+          loadAndDeleteInBulk();
+        } else {
+          trace.add("a stream stalls, often for longer than the read timeout");
+          link.stallOneStream(60_000);
+          write(30);
+          runFor(32_000);
+        }
+      }
       default -> {}
     }
     if (!isBeyondGuarantees) {
       write(random.nextInt(30));
       runFor(random.nextInt(1_000));
+    }
+  }
+
+  /** The znodes sort last, so that a resync finds them stale only at the end of its snapshot. */
+  private void loadAndDeleteInBulk() {
+    trace.add("bulk load");
+    ZPath parent = requested.path().child("zzz");
+    for (List<Command> commands : List.of(workload.bulkLoad(parent), workload.bulkDelete(parent))) {
+      link.setUp(oneIn(2));
+      commands.forEach(
+          command -> submit(source, Submission.of(Submission.Author.CLUSTER, command)));
+      write(50);
+      settle();
     }
   }
 
@@ -266,6 +297,22 @@ final class MirrorSimulation {
     }
   }
 
+  /** A member that has yet to apply a resync must not report the problem that it has solved. */
+  private void resyncWithLaggingLeader() {
+    Node leader = standby.delayLeaderApply(pick(0, 800));
+    resync(false);
+    if (leader != null
+        && Mirror.id(leader.server().coordinator().state()) != Mirror.id(model.latest())) {
+      reached.add(Branch.STATUS_BEFORE_RESYNC_IS_APPLIED);
+      MirrorStatus status = call(leader, "status", MirrorService::status, false);
+      assertThat(status != null && requiresResync(status)).as("problem after a resync").isFalse();
+    }
+  }
+
+  private static boolean requiresResync(MirrorStatus status) {
+    return String.valueOf(status.problem()).contains("/mirror/resync");
+  }
+
   /**
    * Stops the faults, and waits until the standby has caught up. The operator resyncs if told to.
    */
@@ -278,12 +325,12 @@ final class MirrorSimulation {
         "the standby catches up",
         () -> {
           MirrorStatus status = call("status", MirrorService::status, false);
-          if (status != null && String.valueOf(status.problem()).contains("/mirror/resync")) {
+          if (status != null && requiresResync(status)) {
             reached.add(Branch.STOPPED);
             assertThat(isSourceReplaced || isUpgrading)
                 .as("cause of: " + status.problem())
                 .isTrue();
-            resync(false);
+            resyncWithLaggingLeader();
             return false;
           }
           return status != null
@@ -328,9 +375,11 @@ final class MirrorSimulation {
   private <T> @Nullable T call(
       String name, Function<MirrorService, T> request, boolean withFaults) {
     Node node = anyNode(standby);
-    if (node == null) {
-      return null;
-    }
+    return node == null ? null : call(node, name, request, withFaults);
+  }
+
+  private <T> @Nullable T call(
+      Node node, String name, Function<MirrorService, T> request, boolean withFaults) {
     var mirrors = new MirrorService(node.server(), link, threads);
     CompletableFuture<T> response = threads.start(node, () -> request.apply(mirrors));
     long deadlineMs = nowMs + LIVENESS_TIMEOUT_MS;

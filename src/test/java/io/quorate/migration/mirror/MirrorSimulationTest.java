@@ -12,18 +12,15 @@ class MirrorSimulationTest {
   void standbyEqualsItsSourceUnderRandomFaults() {
     var runner = new MirrorSimulationRunner();
 
-    // Fewer than 3 seeds may not reach both branches.
-    for (long seed = 1; seed <= Math.max(3, Seeds.scaled(8)); seed++) {
+    // Fewer than 2 seeds may not reach both branches.
+    for (long seed = 1; seed <= Math.max(2, Seeds.scaled(8)); seed++) {
       runner.run(seed, MirrorSimulationRunner.STEPS);
     }
 
     assertThat(runner.reached)
-        .contains(MirrorSimulation.Branch.ZNODE_RESYNC, MirrorSimulation.Branch.STOPPED);
-  }
-
-  @Test
-  void laggingMemberReportsNoProblemFromBeforeAResync() {
-    new MirrorSimulationRunner().run(1798701014298L, MirrorSimulationRunner.STEPS);
+        .contains(
+            MirrorSimulation.Branch.ZNODE_RESYNC,
+            MirrorSimulation.Branch.STATUS_BEFORE_RESYNC_IS_APPLIED);
   }
 
   @Test

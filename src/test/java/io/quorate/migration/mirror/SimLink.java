@@ -56,6 +56,9 @@ final class SimLink implements Source.Connector {
 
   private boolean isUp = true;
 
+  /** Whether the source offers its keys, which an older release does not. */
+  boolean hasKeyFeed = true;
+
   SimLink(Random random, LongSupplier nowMs, Waiter waiter, Supplier<List<Node>> members) {
     this.random = random;
     this.nowMs = nowMs;
@@ -176,7 +179,7 @@ final class SimLink implements Source.Connector {
     @Override
     public Optional<String> keysUnavailableReason() throws IOException {
       read(origin);
-      return Optional.empty();
+      return hasKeyFeed ? Optional.empty() : Optional.of("the source has no key feed");
     }
 
     @Override

@@ -9,13 +9,17 @@ import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.apply.KeyWorkload;
 import io.quorate.state.apply.RandomCommands;
+import io.quorate.state.mvcc.KeyCommand;
+import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.Txn;
 import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.RuleSet;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +47,14 @@ final class SourceWorkload {
           .map(ZPath::of)
           .toList();
 
-  private static final List<Map<String, Boolean>> SECRET = List.of(Map.of("secret", true));
+  /** Rule documents. The one at index {@code i} has {@code i + 1} rules. */
+  private static final List<List<?>> RULES =
+      List.of(
+          List.of(Map.of("secret", true)),
+          List.of(Map.of("match", "a", "secret", true), Map.of("match", "x", "secret", true)));
+
+  private static final Bytes NOT_UTF8 = Bytes.wrap(new byte[] {-1});
+  private static final Bytes JOINT_KEY = Bytes.utf8("joint");
 
   private final Random random;
   private final RandomCommands znodes;
@@ -59,17 +70,18 @@ final class SourceWorkload {
   /** Returns the response to {@code GET /rules}, for a state that this workload has produced. */
   static JsonNode rulesDocument(State state) {
     var sets = new ArrayList<Object>();
-    state
-        .rules()
-        .all()
-        .forEach(
-            set ->
-                sets.add(
-                    Map.of(
-                        "path",
-                        ((RuleScope.Subtree) set.scope()).path().toString(),
-                        "rules",
-                        SECRET)));
+    for (RuleSet set : state.rules().all()) {
+      Map.Entry<String, String> scope =
+          switch (set.scope()) {
+            case RuleScope.Subtree(ZPath path) -> Map.entry("path", path.toString());
+            case RuleScope.KeyPrefix(Bytes prefix) ->
+                prefix.equals(JOINT_KEY)
+                    ? Map.entry("prefix", "joint")
+                    : Map.entry(
+                        "prefixBase64", Base64.getEncoder().encodeToString(prefix.backingArray()));
+          };
+      sets.add(Map.ofEntries(scope, Map.entry("rules", RULES.get(set.rules().size() - 1))));
+    }
     return Json.parse(Json.bytes(Map.of("rules", sets)));
   }
 
@@ -96,19 +108,32 @@ final class SourceWorkload {
 
   private Command targetedCommand() {
     ZPath path = PATHS.get(random.nextInt(PATHS.size()));
-    var scope = new RuleScope.Subtree(path);
-    return switch (random.nextInt(30)) {
+    RuleScope scope =
+        random.nextInt(3) > 0
+            ? new RuleScope.Subtree(path)
+            : new RuleScope.KeyPrefix(random.nextBoolean() ? JOINT_KEY : NOT_UTF8);
+    return switch (random.nextInt(36)) {
       case 0 ->
-          new Command.SetRules(scope, RuleDocuments.read(scope, Json.parse(Json.bytes(SECRET))));
+          new Command.SetRules(
+              scope,
+              RuleDocuments.read(
+                  scope, Json.parse(Json.bytes(RULES.get(random.nextInt(RULES.size()))))));
       case 1 -> new Command.RemoveRules(scope);
       case 2 -> random.nextInt(4) == 0 ? new Command.PurgeZnodes(path) : create(path);
-      case 3 ->
-          new Command.Multi(
-              IntStream.range(0, random.nextInt(8) == 0 ? 300 : 15)
-                  .mapToObj(i -> create(path.child("n" + nextValue++)))
-                  .toList());
+      case 3 -> createChildren(path, random.nextInt(8) == 0 ? 300 : 15);
       case 4, 5, 6, 7, 8 -> new Command.DeleteTree(path, Precondition.NONE);
       case 9, 10, 11, 12, 13, 14, 15, 16 -> create(path);
+      case 17, 18, 19, 20 -> changeOnlyContentType();
+      case 21 ->
+          random.nextInt(4) == 0
+              ? new Command.PurgeKeys(random.nextBoolean() ? KeyRange.ALL : KeyRange.of(JOINT_KEY))
+              : create(path);
+      case 22 ->
+          new Command.Multi(
+              List.of(
+                  create(path.child("again")),
+                  new Command.DeleteTree(path, Precondition.NONE),
+                  create(path.child("again"))));
       default ->
           new Command.Joint(
               new Command.Transaction(
@@ -117,11 +142,58 @@ final class SourceWorkload {
                   List.of()),
               Txn.of(
                   new Txn.Put(
-                      Bytes.utf8("joint"),
-                      Optional.of(value()),
-                      OptionalLong.of(0),
-                      Txn.Previous.OMIT)));
+                      JOINT_KEY, Optional.of(value()), OptionalLong.of(0), Txn.Previous.OMIT)));
     };
+  }
+
+  private Command changeOnlyContentType() {
+    return new Command.Put(
+        ZPath.of("/a/typed"),
+        NOT_UTF8,
+        "application/x-" + random.nextInt(3),
+        Precondition.NONE,
+        Acl.OPEN,
+        Lifetime.PERSISTENT,
+        Command.Parents.CREATED);
+  }
+
+  /** Returns writes that exceed one batch of the mirror and one chunk of the key feed. */
+  List<Command> bulkLoad(ZPath parent) {
+    var commands = new ArrayList<Command>();
+    commands.add(createChildren(parent, 300));
+    Bytes value = Bytes.wrap(new byte[200]);
+    for (int from = 0; from < 1_200; from += 100) {
+      commands.add(
+          transact(
+              IntStream.range(from, from + 100)
+                  .mapToObj(i -> Txn.Put.of(Bytes.utf8("bulk/" + i), value))
+                  .toArray(Txn.Op[]::new)));
+    }
+    return commands;
+  }
+
+  /** Deletes most of a bulk load. One revision deletes 2 ranges, with keys left between them. */
+  List<Command> bulkDelete(ZPath parent) {
+    Txn.Op low = deleteRange("bulk/", "bulk/50");
+    Txn.Op high = deleteRange("bulk/51", "bulk0");
+    return List.of(
+        new Command.DeleteTree(parent, Precondition.NONE),
+        random.nextBoolean()
+            ? transact(low, high)
+            : transact(high, low, Txn.Put.of(JOINT_KEY, value())));
+  }
+
+  private static Txn.Op deleteRange(String from, String end) {
+    return new Txn.DeleteRange(KeyRange.of(Bytes.utf8(from), Bytes.utf8(end)), Txn.Previous.OMIT);
+  }
+
+  private static Command transact(Txn.Op... ops) {
+    return new Command.OfKeys(new KeyCommand.Transact(Txn.of(ops)));
+  }
+
+  private Command createChildren(ZPath parent, int count) {
+    return new Command.Multi(
+        IntStream.range(0, count).mapToObj(i -> create(parent.child("n" + nextValue++))).toList());
   }
 
   private Command.Op create(ZPath path) {

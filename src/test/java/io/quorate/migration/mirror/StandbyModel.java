@@ -11,8 +11,10 @@ import io.quorate.state.MirroredTree;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
+import io.quorate.state.kept.PurgeRecord;
 import io.quorate.state.mvcc.Lease;
 import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.RuleSet;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -35,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A standby that is following, or was promoted while following, equals its source at the zxid
  *       that it reports. That source changes only through a resync by the operator.
  *   <li>{@code missing} is the number of later zxids of that source, and if it is 0, the leases,
- *       users and rules are the source's too.
+ *       users and rules are the source's too, and its purges have been repeated.
  *   <li>No mirrored change is rejected.
  * </ul>
  */
@@ -115,7 +117,13 @@ final class StandbyModel implements SimCluster.Listener {
   }
 
   /** The first operation is rejected if another leader or the operator has changed the mirror. */
-  private static void requireAccepted(Command command, Outcome outcome) {
+  private void requireAccepted(Command command, Outcome outcome) {
+    // A resync of the keys repairs this rejection, and so would hide a faulty key feed.
+    if (command instanceof Command.KeySteps && outcome instanceof Outcome.Rejected diverged) {
+      assertThat(!hasFollowed && sources.size() > 1)
+          .as("keys of a replaced source explain %s", diverged)
+          .isTrue();
+    }
     if (outcome instanceof Outcome.MultiRejected rejected) {
       assertThat(rejected.rejection().path())
           .as("path of the rejection %s of %s", rejected, command)
@@ -142,6 +150,10 @@ final class StandbyModel implements SimCluster.Listener {
       reached.add(MirrorSimulation.Branch.ZNODE_RESYNC);
     } else if (hasFollowed && !current.isFollowing()) {
       reached.add(MirrorSimulation.Branch.KEY_RESYNC);
+    }
+    if (mirror != null && mirror.hasKeys() != current.hasKeys()) {
+      assertThat(current.hasKeys()).as("keys stay mirrored").isTrue();
+      reached.add(MirrorSimulation.Branch.KEYS_ADDED);
     }
     mirror = current;
     if (current.isFollowing()) {
@@ -208,7 +220,7 @@ final class StandbyModel implements SimCluster.Listener {
                         node.childCreations()));
               }
             });
-    if (path.isRoot() && into.isRoot()) {
+    if (hasKeys()) {
       contents.put(KEYS, state.keys().digest());
       contents.put(REVISION, state.keys().revision());
     }
@@ -268,23 +280,59 @@ final class StandbyModel implements SimCluster.Listener {
       assertThat(metadata(standby, into))
           .as("leases, users and rules")
           .isIn(metadata(before, path), metadata(source.latest(), path));
+      before.kept().purges().forEach(purge -> requireRepeated(purge, standby));
     }
+  }
+
+  private void requireRepeated(PurgeRecord purge, State standby) {
+    String target = mirroredTarget(purge, path);
+    if (target != null) {
+      reached.add(MirrorSimulation.Branch.PURGE_REPEATED);
+      assertThat(standby.kept().purges())
+          .as("repetition of %s", purge)
+          .anyMatch(local -> target.equals(mirroredTarget(local, into)));
+    }
+  }
+
+  /** Returns null if the purged data is not mirrored. */
+  private @Nullable String mirroredTarget(PurgeRecord purge, ZPath root) {
+    return switch (purge) {
+      case PurgeRecord.OfKeys keys ->
+          hasKeys() ? name(keys.range().from()) + keys.range().end().map(StandbyModel::name) : null;
+      case PurgeRecord.OfZnodes znodes -> mirroredName(znodes.root(), root);
+    };
+  }
+
+  private @Nullable String mirroredName(ZPath at, ZPath root) {
+    if (at.equals(root)) {
+      return "/";
+    }
+    return at.isWithin(root) && isMirrored(relative(at, root)) ? relative(at, root) : null;
+  }
+
+  private static String name(Bytes key) {
+    return Arrays.toString(key.backingArray());
+  }
+
+  private boolean hasKeys() {
+    return mirror != null && mirror.hasKeys();
   }
 
   private List<Object> metadata(State state, ZPath root) {
     var metadata = new ArrayList<Object>();
-    var secrets = new TreeSet<String>();
-    state
-        .rules()
-        .all()
-        .forEach(
-            set -> {
-              if (set.scope() instanceof RuleScope.Subtree(ZPath at) && at.isWithin(root)) {
-                secrets.add(at.equals(root) ? "/" : relative(at, root));
-              }
-            });
-    metadata.add(secrets.stream().filter(this::isMirrored).toList());
-    if (path.isRoot() && into.isRoot()) {
+    var rules = new TreeMap<String, Object>();
+    for (RuleSet set : state.rules().all()) {
+      String scope =
+          switch (set.scope()) {
+            case RuleScope.Subtree(ZPath at) -> mirroredName(at, root);
+            case RuleScope.KeyPrefix(Bytes prefix) -> hasKeys() ? name(prefix) : null;
+          };
+      if (scope != null) {
+        rules.put(scope, set.rules());
+      }
+    }
+    metadata.add(rules);
+    if (hasKeys()) {
       metadata.add(state.keys().accounts().encoded());
       for (ZooVector.Cursor<Long, Lease> leases = state.keys().leases().cursor(); leases.next(); ) {
         metadata.add(leases.key());
