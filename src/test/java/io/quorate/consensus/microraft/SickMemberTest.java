@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -94,6 +95,7 @@ class SickMemberTest extends SimulatedClusterTestBase implements ServerSetup, Se
   }
 
   @Test
+  @Tag("campaign")
   void restartedLeaderWithASlowClockKeepsTheLogTime() {
     SimMember sick = leader();
     SimMember stale = follower();
