@@ -30,8 +30,8 @@ import tools.jackson.databind.JsonNode;
  * @param initialSyncDone whether at least one full snapshot of the znodes has been replicated
  * @param zxid the source zxid up to which everything is replicated; 0 until it is known
  * @param purgeZxid the source zxid of the last purge that was repeated here, or 0
- * @param access the source's token for what the mirror could read up to {@code position}; empty if
- *     it is unknown
+ * @param hasAccessChanged whether the permissions on the source have changed since the last
+ *     snapshot, so that writes may have been skipped
  */
 record Mirror(
     URI from,
@@ -45,7 +45,7 @@ record Mirror(
     KeyPhase keys,
     long zxid,
     long purgeZxid,
-    String access) {
+    boolean hasAccessChanged) {
 
   /**
    * The replication phase of keys, leases, users and roles. Their position is not stored, because
@@ -60,7 +60,7 @@ record Mirror(
 
   static Mirror initial(URI from, ZPath path, ZPath into, String user) {
     return new Mirror(
-        from, path, into, user, Origin.UNKNOWN, "", "", false, KeyPhase.NOT_MIRRORED, 0, 0, "");
+        from, path, into, user, Origin.UNKNOWN, "", "", false, KeyPhase.NOT_MIRRORED, 0, 0, false);
   }
 
   static Optional<Mirror> of(State state) {
@@ -103,7 +103,7 @@ record Mirror(
         hasKeys ? keys : KeyPhase.NOT_MIRRORED,
         fields.path("zxid").asLong(zxid),
         fields.path("purgeZxid").asLong(0),
-        JsonFields.text(fields, "access", ""));
+        JsonFields.flag(fields, "accessChanged", false));
   }
 
   /** Returns the data of the mirror znode at a format level. */
@@ -121,7 +121,7 @@ record Mirror(
     fields.put("keysWhole", keys == KeyPhase.FOLLOWING);
     fields.put("zxid", zxid);
     fields.put("purgeZxid", purgeZxid);
-    fields.put("access", access);
+    fields.put("accessChanged", hasAccessChanged);
     return Bytes.utf8(
         into
             + "\n"
@@ -162,21 +162,22 @@ record Mirror(
         keys,
         zxid,
         purgeZxid,
-        access);
+        hasAccessChanged);
   }
 
   /** Returns this mirror with everything up to {@code pos} replicated. */
   Mirror withPosition(String pos) {
-    return new Mirror(from, path, into, user, origin, pos, "", true, keys, zxid, purgeZxid, access);
+    return new Mirror(
+        from, path, into, user, origin, pos, "", true, keys, zxid, purgeZxid, hasAccessChanged);
   }
 
   /**
    * Returns this mirror reset for a full resync of the tree, which is needed when the source's
-   * history has been compacted past {@code position}, or the mirror's permissions have changed.
+   * history has been compacted past {@code position}.
    */
   Mirror resetForResync() {
     return new Mirror(
-        from, path, into, user, origin, "", "", initialSyncDone, keys, zxid, purgeZxid, access);
+        from, path, into, user, origin, "", "", initialSyncDone, keys, zxid, purgeZxid, false);
   }
 
   Mirror withOrigin(Origin known) {
@@ -192,7 +193,7 @@ record Mirror(
         keys,
         zxid,
         purgeZxid,
-        access);
+        hasAccessChanged);
   }
 
   Mirror withKeyPhase(KeyPhase phase) {
@@ -208,7 +209,7 @@ record Mirror(
         phase,
         zxid,
         purgeZxid,
-        access);
+        hasAccessChanged);
   }
 
   Mirror withZxid(long sourceZxid) {
@@ -224,7 +225,7 @@ record Mirror(
         keys,
         sourceZxid,
         purgeZxid,
-        access);
+        hasAccessChanged);
   }
 
   Mirror withPurgeZxid(long sourceZxid) {
@@ -240,10 +241,10 @@ record Mirror(
         keys,
         zxid,
         sourceZxid,
-        access);
+        hasAccessChanged);
   }
 
-  Mirror withAccess(String token) {
+  Mirror withChangedAccess() {
     return new Mirror(
         from,
         path,
@@ -256,7 +257,7 @@ record Mirror(
         keys,
         zxid,
         purgeZxid,
-        token);
+        true);
   }
 
   /** Returns the zxid of the position, or 0 if there is none. */

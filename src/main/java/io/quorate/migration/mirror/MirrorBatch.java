@@ -63,6 +63,7 @@ final class MirrorBatch {
     return edits.count() > 0
         || !steps.isEmpty()
         || mirror.keys() != initialMirror.keys()
+        || mirror.hasAccessChanged() != initialMirror.hasAccessChanged()
         || mirror.purgeZxid() != initialMirror.purgeZxid()
         || mirror.initialSyncDone() != initialMirror.initialSyncDone()
         || !mirror.lastSnapshotPath().equals(initialMirror.lastSnapshotPath());
@@ -87,8 +88,11 @@ final class MirrorBatch {
     mirror = mirror.withPurgeZxid(sourceZxid);
   }
 
-  void setAccess(String token) {
-    mirror = mirror.withAccess(token);
+  /**
+   * An automatic resync would delete what the mirror can no longer read, so the operator decides.
+   */
+  void markAccessChanged() {
+    mirror = mirror.withChangedAccess();
   }
 
   /** Returns a batch that replaces this one, and only requests a new snapshot of the znodes. */

@@ -49,9 +49,6 @@ final class MirrorConnection implements AutoCloseable {
    */
   private static final long IDLE_COMMIT_INTERVAL_MS = 60_000;
 
-  private static final String ACCESS_CHANGED =
-      "The mirror's permissions on the source have changed";
-
   private final Coordinator coordinator;
   private final Clock clock;
   private final Waiter waiter;
@@ -263,13 +260,7 @@ final class MirrorConnection implements AutoCloseable {
   private boolean consume(JsonNode message) throws IOException {
     batch.mirror().origin().requireSameCluster(message.path("clusterId").asString(""));
     switch (message.path("op").asString("")) {
-      case "subscribed" -> {
-        onSubscribed(message);
-        if (!adoptAccess(message.path("access").asString(""))) {
-          requestResync(ACCESS_CHANGED);
-          return false;
-        }
-      }
+      case "subscribed" -> onSubscribed(message);
       case "event" -> {
         beforeChange(zxidOf(message));
         while (!batch.add(new SourceEvent(message))) {
@@ -279,8 +270,7 @@ final class MirrorConnection implements AutoCloseable {
       case "bookmark" -> {
         if (message.path("reload").asBoolean(false)) {
           source.requireAccess();
-          requestResync(ACCESS_CHANGED);
-          return false;
+          batch.markAccessChanged();
         }
         onBookmark(message.path("pos").asString(""));
       }
@@ -292,7 +282,10 @@ final class MirrorConnection implements AutoCloseable {
         }
       }
       case "gone" -> {
-        requestResync("The source's history no longer covers the mirror's position");
+        LOG.warn(
+            "The source's history no longer covers the mirror's position; starting a full resync");
+        batch = batch.resetForResync();
+        submitBatch();
         return false;
       }
       case "lagging" -> {
@@ -319,23 +312,6 @@ final class MirrorConnection implements AutoCloseable {
     }
     source.requireAccess();
     isSubscribed = true;
-  }
-
-  /** Returns false if the events up to the position were filtered by other permissions. */
-  private boolean adoptAccess(String token) {
-    Mirror mirror = batch.mirror();
-    // Only operators get keys. An earlier release gives each of them another token.
-    String access = mirror.hasKeys() ? "operator" : token;
-    batch.setAccess(access);
-    return mirror.position().isEmpty()
-        || mirror.access().isEmpty()
-        || mirror.access().equals(access);
-  }
-
-  private void requestResync(String cause) throws IOException {
-    LOG.warn("{}; starting a full resync", cause);
-    batch = batch.resetForResync();
-    submitBatch();
   }
 
   private void onBookmark(String position) throws IOException {

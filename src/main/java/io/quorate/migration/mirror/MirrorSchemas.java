@@ -54,7 +54,7 @@ final class MirrorSchemas {
           @Nullable String keysReason,
       @Schema(description = "Upper bound on the replication lag, in milliseconds.")
           @Nullable Long lagMs,
-      @Schema(description = "Why replication is stalled; absent if it is not.")
+      @Schema(description = "Why replication is stalled or incomplete, if it is.")
           @Nullable String problem) {}
 
   @Api.Sample(

@@ -261,7 +261,7 @@ final class MirrorService {
     Mirror last = removedMirror(result); // replication has continued until then
     long replicatedZxid = replicatedZxid(last, status);
     MirrorStatus document = statusDocument(last, result.state(), status);
-    boolean isLossKnown = hasRulesAndPurges && last.isFollowing();
+    boolean isLossKnown = hasRulesAndPurges && last.isFollowing() && !last.hasAccessChanged();
     return new PromotedMirror(
         Json.hex(replicatedZxid),
         document.phase(),
@@ -374,6 +374,11 @@ final class MirrorService {
 
   private static MirrorStatus statusDocument(Mirror mirror, State state, JsonNode status) {
     String problem = status.path("problem").asString("");
+    if (problem.isEmpty() && mirror.hasAccessChanged()) {
+      problem =
+          "the mirror's permissions on the source have changed, so it may have skipped writes: let"
+              + " it read everything, then POST /mirror/resync";
+    }
     return new MirrorStatus(
         mirror.from().toString(),
         mirror.path().toString(),

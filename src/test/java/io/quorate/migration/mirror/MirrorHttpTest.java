@@ -218,36 +218,27 @@ class MirrorHttpTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   @Tag("campaign")
-  void writesDuringGapInGrantAreReplicatedAfterwards(boolean isConnectedAtGrant) {
-    operator(source).put("/znodes/app/changed?parents=true", "1");
-    operator(source).put("/znodes/app/deleted", "1");
-    json(standby)
-        .post(
-            "/mirror",
-            "{\"from\":\"http://127.0.0.1:%d\",\"into\":\"/copy\"}".formatted(source.port));
+  void writesSkippedDuringGapInGrantAreReportedUntilResync(boolean resyncs) {
+    operator(source).put("/znodes/app", "1");
+    json(standby).post("/mirror", "{\"from\":\"http://127.0.0.1:%d\"}".formatted(source.port));
     awaitFollowing();
     operator(source)
         .put(
             "/policies?path=/app", "{\"grants\":[{\"who\":\"x509:CN=app\",\"perms\":[\"read\"]}]}");
-    operator(source).put("/znodes/app/changed", "2");
-    operator(source).delete("/znodes/app/deleted");
+    operator(source).put("/znodes/app", "2");
     operator(source).put("/znodes/marker", "1");
-    awaitText("/znodes/copy/marker", "1");
-    awaitFollowing();
-
-    if (!isConnectedAtGrant) {
-      standby.replicator().setLeading(false);
-      await()
-          .pollInterval(Waits.SLOW_POLL)
-          .until(() -> !standby.http().get("/mirror").json().has("lagMs"));
-    }
+    awaitText("/znodes/marker", "1");
     operator(source).delete("/policies?path=/app");
-    operator(source).put("/znodes/marker", "2");
-    standby.replicator().setLeading(true);
+    assertThat(problem()).contains("may have skipped writes");
 
-    awaitText("/znodes/copy/marker", "2");
-    assertThat(standby.http().get("/znodes/copy/app/changed").text()).isEqualTo("2");
-    assertThat(standby.http().get("/znodes/copy/app/deleted").status()).isEqualTo(404);
+    if (resyncs) {
+      standby.http().post("/mirror/resync", "");
+      awaitFollowing();
+    }
+
+    assertThat(standby.http().post("/mirror/promote", "").text())
+        .contains(resyncs ? "\"missing\":0" : "\"missing\":null");
+    assertThat(standby.http().get("/znodes/app").text()).isEqualTo(resyncs ? "2" : "1");
   }
 
   @Test

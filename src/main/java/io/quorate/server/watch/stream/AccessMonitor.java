@@ -60,9 +60,6 @@ final class AccessMonitor {
   }
 
   private long fingerprintOf(Policies policies) {
-    if (identities.contains(Identity.SUPER)) {
-      return 0; // an operator reads everything, from any address
-    }
     long hash = mayRead(policies, root, Acl.OPEN) ? 1 : 0;
     for (Policies.Policy policy : policies.all()) {
       ZPath path = policy.path();
