@@ -264,7 +264,7 @@ class FleetTest {
 
     openIdleConnectionsUpTo(addressShare - 2);
     assertThat(new Connection("127.0.0.1").call(take, WAIT_HEADERS, "").status()).isEqualTo(503);
-    assertThat(new Connection("127.0.0.1").call(poll, pollHeaders, "").status()).isEqualTo(503);
+    assertShortened(new Connection("127.0.0.1").call(poll, pollHeaders, ""), 304);
     await().until(() -> port().getConnectionCount() - 1 == addressShare - 2);
     var lateProducer = new Connection("127.0.0.1");
     for (int i = 0; i < workers; i++) {

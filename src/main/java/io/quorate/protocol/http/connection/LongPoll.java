@@ -222,9 +222,6 @@ public final class LongPoll implements SmartLifecycle {
     boolean isParked = false;
     try {
       State result = poll(waiter, condition, deadlineNanos);
-      if (result == null && !RequestParking.hasCapacityFor(request)) {
-        throw new RequestParking.NoCapacityException();
-      }
       isParked = result == null && tryPark(request, waiter, deadlineNanos, unsubscribe);
       if (isParked) {
         throw new ParkedRequest.ParkedException();
