@@ -7,7 +7,6 @@ import java.util.Scanner;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.recipes.locks.InterProcessMutex;
-import org.apache.curator.framework.state.ConnectionState;
 import org.apache.curator.retry.RetryUntilElapsed;
 import org.apache.zookeeper.CreateMode;
 
@@ -15,11 +14,14 @@ import org.apache.zookeeper.CreateMode;
 public final class CuratorPlayer {
   private final CuratorFramework client;
   private final Map<String, Lock> locks = new HashMap<>();
-  private volatile boolean isSessionLost;
 
   private final class Lock extends InterProcessMutex {
     Lock(String path) {
       super(client, path);
+    }
+
+    boolean exists() throws Exception {
+      return client.checkExists().forPath(getLockPath()) != null;
     }
 
     long acquireFencingToken() throws Exception {
@@ -31,9 +33,6 @@ public final class CuratorPlayer {
   private CuratorPlayer(String members, int sessionMs) {
     var retries = new RetryUntilElapsed(30_000, 200);
     client = CuratorFrameworkFactory.newClient(members, sessionMs, sessionMs, retries);
-    client
-        .getConnectionStateListenable()
-        .addListener((source, state) -> isSessionLost |= state == ConnectionState.LOST);
     client.start();
   }
 
@@ -47,7 +46,7 @@ public final class CuratorPlayer {
         return "held " + locks.get(words[2]).acquireFencingToken();
       }
       case "holds" -> {
-        return isSessionLost ? "no" : "yes";
+        return locks.get(words[1]).exists() ? "yes" : "no";
       }
       case "release" -> locks.remove(words[1]).release();
       default -> throw new IllegalArgumentException("unknown command " + words[0]);

@@ -72,8 +72,9 @@ class Member:
         wait_until(f"{self.host} is ready", lambda: self.running_process() and self.request("GET", path)[0] == 200)
 
     def serves_installed_certificate(self) -> bool:
-        served = ssl.get_server_certificate((self.host, 8080), timeout=30)
-        return "".join(served.split()) in "".join((self.folder / "member.crt").read_text().split())
+        installed = "".join((self.folder / "member.crt").read_text().split())
+        served = (ssl.get_server_certificate((self.host, port), timeout=30) for port in (8080, 2281, 2379))
+        return all("".join(certificate.split()) in installed for certificate in served)
 
 
 class Cluster:

@@ -22,6 +22,7 @@ QUOTA_ALERT = "QuorateQuotaNearlyFull"
 # A new leader restarts a timeout, and a starting member suspends it for up to one more. An election is shorter.
 FAILOVER_DELAY = 3 * SESSION_SECONDS
 MAX_EXPIRY_DELAY = 120  # quorate.max-expiry-delay
+CURATOR_SESSION_SECONDS = 60  # its default, which Spring uses
 MAX_CONNECTIONS = 3000  # more than a member with this heap accepts
 
 
@@ -33,6 +34,14 @@ def start_load_balancer() -> None:
         *(f"server node{n} node{n}:8080 check check-ssl ca-file {TRUSTED}" for n in range(1, 5)), "",
     ]))
     start("balancer", "haproxy", "-db", "-f", "balancer.cfg")
+
+
+@contextlib.contextmanager
+def no_warnings() -> Iterator[None]:
+    earlier = warnings()
+    yield
+    with checking("healthy cluster"):
+        assert not (new := warnings() - earlier), f"warnings: {sorted(new)}"
 
 
 class Drill:
@@ -79,11 +88,11 @@ class Drill:
 
     def check_alerts(self) -> None:
         allowed = self.allowed_alerts  # read first, because a recovery narrows it
-        unexpected = self.prometheus.firing() - allowed
+        unexpected = self.prometheus.alerts("firing") - allowed
         assert not unexpected, f"unexpected alerts: {unexpected}"
 
     def await_only_alerts(self, alerts: set[str]) -> None:
-        wait_until("the alerts are resolved", lambda: self.prometheus.firing() <= alerts, 360)
+        wait_until("the alerts are resolved", lambda: self.prometheus.alerts("pending", "firing") <= alerts, 360)
         self.allowed_alerts = alerts
 
     def await_standby(self) -> None:
@@ -94,10 +103,8 @@ class Drill:
     def stay_healthy(self, seconds: float) -> None:
         log("healthy")
         self.applications.dead_sessions.allowed_delays.append(0)
-        earlier = warnings()
-        time.sleep(seconds)
-        with checking("healthy cluster"):
-            assert not (new := warnings() - earlier), f"warnings: {sorted(new)}"
+        with no_warnings():
+            time.sleep(seconds)
 
     @contextlib.contextmanager
     def phase(self, description: str, *alerts: str, expiry_delay: int = FAILOVER_DELAY) -> Iterator[None]:
@@ -122,14 +129,14 @@ class Drill:
                     member.stop(signal.SIGTERM)
                     member.start()
                     member.await_ready()
-        with self.phase("finalizing", expiry_delay=0):
+        with self.phase("finalizing", expiry_delay=0), no_warnings():
             for cluster in self.clusters:
                 level = cluster.request("GET", "/cluster")["formatLevel"]
                 cluster.cli("cluster", "--finalize-upgrade")
                 assert cluster.request("GET", "/cluster")["formatLevel"] > level
 
     def close(self) -> None:
-        with self.phase("closing", expiry_delay=0):
+        with self.phase("closing", expiry_delay=0), no_warnings():
             for cluster in self.clusters:
                 self.check_ungranted(cluster, 200)
                 cluster.request("PATCH", "/cluster/settings", {"closed": True})
@@ -234,7 +241,7 @@ class Drill:
             self.applications.writes.check(cluster)
         for player in self.applications.locks:
             self.applications.writes.step(player)
-        wait_until("the Spring application is registered", self.applications.spring.is_registered)
+        time.sleep(CURATOR_SESSION_SECONDS + SESSION_SECONDS)  # until a restored session would have expired
         self.applications.spring.step()
         self.await_only_alerts(set())
 

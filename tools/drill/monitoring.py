@@ -38,17 +38,18 @@ class Prometheus:
         for cluster in self.clusters:
             (HOME / f"targets/{cluster.name}.json").write_text(json.dumps([{"targets": cluster.addresses("{}:8080")}]))
 
-    def firing(self, host: str = "") -> set[str]:
+    def alerts(self, *states: str, host: str = "") -> set[str]:
         return {
             alert["labels"]["alertname"] for alert in json.loads(get(URL + "/api/v1/alerts"))["data"]["alerts"]
-            if alert["state"] == "firing" and alert["labels"].get("instance", "").startswith(host)
+            if alert["state"] in states and alert["labels"].get("instance", "").startswith(host)
         }
 
     def await_alert(self, name: str, host: str = "") -> None:
-        wait_until(f"{name} fires {host}", lambda: name in self.firing(host), 360)
+        wait_until(f"{name} fires {host}", lambda: name in self.alerts("firing", host=host), 360)
 
 
 def warnings() -> set[str]:
-    """Returns all warnings and errors that members have logged so far."""
+    """Returns all warnings and errors that members have logged so far, except the late summaries of repeated ones."""
     logs = [log for host in ADDRESSES if (log := HOME / f"{host}.log").exists()]
-    return {f"{log.stem}: {line}" for log in logs for line in re.findall(r"(?m)^.*(?:WARN|ERROR).*\n", log.read_text())}
+    pattern = r"(?m)^(?!.* more times in the last minute).*(?:WARN|ERROR).*\n"
+    return {f"{log.stem}: {line}" for log in logs for line in re.findall(pattern, log.read_text())}

@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 from cluster import DNS_PORT, Cluster
 from machine import ADDRESSES, CLIENT_ADDRESS, HOME, PROGRAMS, REPOSITORY, get, start, wait_until
-from players import KINDS, SESSION_SECONDS, Player, java_with_zookeeper_tls
+from players import KINDS, LIBRARIES, SESSION_SECONDS, Player, java_with_zookeeper_tls
 
 numbers = itertools.count()
 
@@ -80,6 +80,7 @@ class LiveSessions:
     """Each player must keep an ephemeral znode or leased key, and a lock, throughout."""
 
     def __init__(self, players: list[Player]) -> None:
+        self.contender = players[0]
         self.creations = {player: player.create_ephemeral() for player in players}
         for player in players:
             player.call(f"lock /app/locks/{player.name} own", "held ")
@@ -88,14 +89,17 @@ class LiveSessions:
         for player, creation in self.creations.items():
             assert player.ephemeral_creation() == creation, f"the session of {player.name} has expired"
             player.call("holds own", "yes")
+            if player.kind in LIBRARIES and player is not self.contender:
+                self.contender.call(f"try /app/locks/{player.name} other", "busy")
 
 
 class DeadSessions:
-    """A new client must be served, and its session or lease must expire in time after it is killed."""
+    """The session or lease of a killed client must expire in time. Its successor must get its lock and item."""
 
     def __init__(self, cluster: Cluster, seed: int) -> None:
         self.cluster = cluster
         self.kinds = itertools.cycle(random.Random(seed).sample(KINDS, len(KINDS)))
+        cluster.cli("put", "/app/abandoned", "item")
         self.allowed_delays = [0]  # of each phase so far
         self.max_seconds: dict[int, float] = {}  # by allowed delay
 
@@ -104,13 +108,16 @@ class DeadSessions:
         player = Player(self.cluster, kind, f"killed-{kind}")
         try:
             player.create_ephemeral()
+            player.call(f"lock /app/locks/{player.name} own", "held ")
+            if kind in LIBRARIES:
+                player.call("take /app/abandoned item", "item")
         finally:
             player.kill()
         killed = time.monotonic()
         wait_until(f"{player.name} expires", lambda: not player.ephemeral_creation(), 180)
         seconds, delay = round(time.monotonic() - killed, 1), max(self.allowed_delays[first_phase:])
         self.max_seconds[delay] = max(seconds, self.max_seconds.get(delay, 0))
-        assert seconds < SESSION_SECONDS + delay + 3, f"{player.name} expired after {seconds} s"
+        assert SESSION_SECONDS / 3 < seconds < SESSION_SECONDS + delay + 3, f"{player.name} expired after {seconds} s"
 
 
 class Tenant:

@@ -40,6 +40,15 @@ func retry[T any](operation func(context.Context) (T, error)) (T, error) {
 	}
 }
 
+// createRevision returns the lock's fencing token, or 0 if its key is gone.
+func (p *player) createRevision(ctx context.Context, lock *concurrency.Mutex) (int64, error) {
+	response, err := p.client.Get(ctx, lock.Key())
+	if err != nil || response.Count == 0 {
+		return 0, err
+	}
+	return response.Kvs[0].CreateRevision, nil
+}
+
 func (p *player) execute(ctx context.Context, words []string) (string, error) {
 	var err error
 	switch words[0] {
@@ -51,15 +60,14 @@ func (p *player) execute(ctx context.Context, words []string) (string, error) {
 		lock := concurrency.NewMutex(p.session, words[1])
 		if err = lock.Lock(ctx); err == nil {
 			p.locks[words[2]] = lock
-			return fmt.Sprint("held ", lock.Header().Revision), nil
+			revision, err := p.createRevision(ctx, lock)
+			return fmt.Sprint("held ", revision), err
 		}
 	case "holds":
-		select {
-		case <-p.session.Done():
-			return "no", nil
-		default:
-			return "yes", nil
+		if revision, err := p.createRevision(ctx, p.locks[words[1]]); revision == 0 {
+			return "no", err
 		}
+		return "yes", nil
 	case "release":
 		err = p.locks[words[1]].Unlock(ctx)
 	default:
