@@ -10621,7 +10621,7 @@ components:
           description: "Upper bound on the replication lag, in milliseconds."
         problem:
           type: string
-          description: Why replication is stalled or incomplete, if it is.
+          description: "Why replication is stalled or incomplete, if it is."
     MirrorRequest:
       type: object
       properties:
