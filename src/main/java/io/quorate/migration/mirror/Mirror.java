@@ -30,8 +30,8 @@ import tools.jackson.databind.JsonNode;
  * @param initialSyncDone whether at least one full snapshot of the znodes has been replicated
  * @param zxid the source zxid up to which everything is replicated; 0 until it is known
  * @param purgeZxid the source zxid of the last purge that was repeated here, or 0
- * @param hasAccessChanged whether the permissions on the source have changed since the last
- *     snapshot, so that writes may have been skipped
+ * @param hasAccessChanged whether the permissions on the source have changed since the start or the
+ *     last manual resync, so that writes may have been skipped
  */
 record Mirror(
     URI from,
@@ -46,6 +46,10 @@ record Mirror(
     long zxid,
     long purgeZxid,
     boolean hasAccessChanged) {
+
+  static final String ACCESS_CHANGED =
+      "the mirror's permissions on the source have changed, so it may have skipped writes: let it"
+          + " read everything, then POST /mirror/resync";
 
   /**
    * The replication phase of keys, leases, users and roles. Their position is not stored, because
@@ -177,7 +181,18 @@ record Mirror(
    */
   Mirror resetForResync() {
     return new Mirror(
-        from, path, into, user, origin, "", "", initialSyncDone, keys, zxid, purgeZxid, false);
+        from,
+        path,
+        into,
+        user,
+        origin,
+        "",
+        "",
+        initialSyncDone,
+        keys,
+        zxid,
+        purgeZxid,
+        hasAccessChanged);
   }
 
   Mirror withOrigin(Origin known) {

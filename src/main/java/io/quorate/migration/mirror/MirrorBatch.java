@@ -63,7 +63,6 @@ final class MirrorBatch {
     return edits.count() > 0
         || !steps.isEmpty()
         || mirror.keys() != initialMirror.keys()
-        || mirror.hasAccessChanged() != initialMirror.hasAccessChanged()
         || mirror.purgeZxid() != initialMirror.purgeZxid()
         || mirror.initialSyncDone() != initialMirror.initialSyncDone()
         || !mirror.lastSnapshotPath().equals(initialMirror.lastSnapshotPath());
@@ -88,11 +87,9 @@ final class MirrorBatch {
     mirror = mirror.withPurgeZxid(sourceZxid);
   }
 
-  /**
-   * An automatic resync would delete what the mirror can no longer read, so the operator decides.
-   */
-  void markAccessChanged() {
-    mirror = mirror.withChangedAccess();
+  /** Returns a batch that replaces this one, and only records a change of permissions. */
+  MirrorBatch resetForChangedAccess() {
+    return new MirrorBatch(state, initialMirror.withChangedAccess());
   }
 
   /** Returns a batch that replaces this one, and only requests a new snapshot of the znodes. */

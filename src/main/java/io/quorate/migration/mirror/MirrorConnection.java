@@ -269,8 +269,14 @@ final class MirrorConnection implements AutoCloseable {
       }
       case "bookmark" -> {
         if (message.path("reload").asBoolean(false)) {
+          if (!batch.mirror().hasAccessChanged()) {
+            // A resync would delete what the mirror can no longer read, so the operator decides.
+            LOG.warn("The standby may be incomplete: {}", Mirror.ACCESS_CHANGED);
+            batch = batch.resetForChangedAccess();
+            submitBatch();
+            return false;
+          }
           source.requireAccess();
-          batch.markAccessChanged();
         }
         onBookmark(message.path("pos").asString(""));
       }
@@ -454,7 +460,11 @@ final class MirrorConnection implements AutoCloseable {
     } else if (sourceZxidRequest.isDone() && batch.mirror().isFollowing()) {
       if (progress.zxid() >= sourceZxidRequest.join()) {
         sourceZxidRequest = null;
-        progress.markCaughtUp(sourceZxidRequestedMs);
+        if (batch.mirror().hasAccessChanged()) {
+          progress.setProblem(Mirror.ACCESS_CHANGED); // and the lag grows, which raises an alert
+        } else {
+          progress.markCaughtUp(sourceZxidRequestedMs);
+        }
       }
     }
   }

@@ -375,9 +375,7 @@ final class MirrorService {
   private static MirrorStatus statusDocument(Mirror mirror, State state, JsonNode status) {
     String problem = status.path("problem").asString("");
     if (problem.isEmpty() && mirror.hasAccessChanged()) {
-      problem =
-          "the mirror's permissions on the source have changed, so it may have skipped writes: let"
-              + " it read everything, then POST /mirror/resync";
+      problem = Mirror.ACCESS_CHANGED;
     }
     return new MirrorStatus(
         mirror.from().toString(),
