@@ -18,6 +18,14 @@ COMPAT_HOME=""
 COMPAT_COUNT=0
 declare -A COMPAT_PID
 
+compat_build() { # the jar, if it is missing or older than its sources
+  [ -z "${QUORATE_JAR:-}" ] || return 0
+  if [ ! -f "$COMPAT_JAR" ] || [ -n "$(find "$COMPAT_REPO"/{pom.xml,src/main,clients/java/src/main} -newer "$COMPAT_JAR" -print -quit)" ]; then
+    echo "Building $COMPAT_JAR, which is missing or older than its sources"
+    (cd "$COMPAT_REPO" && ./mvnw -q -B -ntp -DskipTests package)
+  fi
+}
+
 compat_start() {
   if [ -n "${QUORATE_ZOOKEEPER:-}" ]; then
     export ZOOKEEPER=$QUORATE_ZOOKEEPER HTTP=${QUORATE_HTTP:-} TLS=""
