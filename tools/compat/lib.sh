@@ -17,6 +17,22 @@ COMPAT_JAR=${QUORATE_JAR:-$COMPAT_REPO/target/quorate.jar}
 COMPAT_HOME=""
 COMPAT_COUNT=0
 declare -A COMPAT_PID
+# Above Linux's ephemeral ports, any of which another socket may take while a server starts or is down.
+COMPAT_NEXT_PORT=$((61000 + RANDOM % 4000))
+
+compat_free_ports() { # ARRAY COUNT: fills the array with ports that no earlier call returned
+  read -r -a "${1?}" <<<"$(python3 - "$COMPAT_NEXT_PORT" "$2" <<'PY'
+import contextlib, itertools, socket, sys
+def is_free(port):
+    with socket.socket() as probe, contextlib.suppress(OSError):
+        probe.bind(("127.0.0.1", port))
+        return True
+print(*itertools.islice(filter(is_free, range(int(sys.argv[1]), 65536)), int(sys.argv[2])))
+PY
+)"
+  local last="${1}[$2 - 1]"
+  COMPAT_NEXT_PORT=$((${!last} + 1))
+}
 
 compat_build() { # the jar, if it is missing or older than its sources
   [ -z "${QUORATE_JAR:-}" ] || return 0
@@ -36,14 +52,7 @@ compat_start() {
   [ -f "$COMPAT_JAR" ] || (cd "$COMPAT_REPO" && ./mvnw -q -B -ntp -DskipTests package)
   COMPAT_HOME=$(mktemp -d)
   trap compat_stop EXIT
-  read -r -a COMPAT_PORTS <<<"$(python3 - "$((5 * COMPAT_COUNT))" <<'PY'
-import socket, sys
-held = [socket.socket() for _ in range(int(sys.argv[1]))]
-for s in held:
-    s.bind(("127.0.0.1", 0))
-print(*[s.getsockname()[1] for s in held])
-PY
-)"
+  compat_free_ports COMPAT_PORTS $((5 * COMPAT_COUNT))
   COMPAT_MEMBERS="" ZOOKEEPER="" TLS="" HTTPS=""
   local id
   for id in $(seq 1 "$COMPAT_COUNT"); do

@@ -8,14 +8,7 @@ if ! ls "$lib"/kafka_2.13-*.jar >/dev/null 2>&1; then
   timeout 600 "$COMPAT_REPO/mvnw" -q -B -ntp -f "$here/pom.xml" \
     org.apache.maven.plugins:maven-dependency-plugin:copy-dependencies "-DoutputDirectory=$lib" >&2
 fi
-read -r -a broker_port <<<"$(python3 - <<'PY'
-import socket
-held = [socket.socket() for _ in range(2)]
-for s in held:
-    s.bind(("127.0.0.1", 0))
-print(*[s.getsockname()[1] for s in held])
-PY
-)"
+compat_free_ports broker_port 2
 declare -a broker_pid
 
 broker() { # ID: starts it
