@@ -339,11 +339,12 @@ class CuratorTest {
     provider.start();
     consumer.start();
 
-    assertThat(consumer.queryForInstances("shop"))
+    // The consumer may read from another member, which applies the provider's writes later.
+    assertThat(await().until(() -> consumer.queryForInstances("shop"), found -> !found.isEmpty()))
         .extracting(ServiceInstance::getAddress)
         .containsExactly("10.0.0.1");
     provider.close();
-    assertThat(consumer.queryForInstances("shop")).isEmpty();
+    await().until(() -> consumer.queryForInstances("shop").isEmpty());
     consumer.close();
   }
 
