@@ -294,6 +294,7 @@ public final class ArchiveReader {
               .filter(next -> next.name().index() <= replay.index() && !tried.contains(next))
               .max(Comparator.comparing(next -> next.isInSpanOf(replay.backup())))
               .orElse(null);
+      file = file == null ? overlappingPredecessor(replay, tried) : file;
       if (file == null) {
         return;
       }
@@ -308,6 +309,23 @@ public final class ArchiveReader {
         onUnreadable(file, e);
       }
     }
+  }
+
+  /** After a failed sync, the next file repeats its changes, but may be damaged or unfinished. */
+  private @Nullable ArchiveFile overlappingPredecessor(ArchiveReplay replay, Set<ArchiveFile> tried)
+      throws IOException {
+    List<ArchiveFile> changes = files.stream().filter(file -> !file.name().isBackup()).toList();
+    for (ArchiveFile successor : changesFrom(replay.index())) {
+      if (tried.contains(successor)) {
+        ArchiveFile file = changes.get(Math.max(0, changes.indexOf(successor) - 1));
+        if (file.isInSpanOf(successor)
+            && !tried.contains(file)
+            && continues(ChangesExtent.scan(file), replay)) {
+          return file;
+        }
+      }
+    }
+    return null;
   }
 
   private static boolean continues(ChangesExtent extent, ArchiveReplay replay) {

@@ -241,6 +241,26 @@ class DamagedArchiveTest {
   }
 
   @Test
+  void fileWithAFailedSyncCoversItsTruncatedSuccessor() throws Exception {
+    try (var member = member(1, false)) {
+      write(member, 2);
+      Path backup = files(member, ".backup").getLast();
+      Path changes = files(member, ".changes").getLast();
+      Path other = Files.createDirectory(member.directory().resolveSibling("member-2"));
+      Files.copy(changes, other.resolve(changes.getFileName()));
+      RecoveryPoint synced =
+          ChangesFile.findLastSyncPoint(Files.readAllBytes(changes)).orElseThrow().point();
+      write(member, 1);
+      Files.move(backup, other.resolve(backup.getFileName()));
+      var successor = ArchiveFileName.of(1, synced, ArchiveFileName.Kind.CHANGES);
+      Files.write(changes.resolveSibling(successor.name()), ChangesFile.encodeHeader(synced));
+
+      assertThat(verify(member).spans().getLast().toZxid()).isEqualTo(member.state().zxid());
+      assertThat(member.restore(RecoveryTarget.NEWEST).zxid()).isEqualTo(member.state().zxid());
+    }
+  }
+
+  @Test
   void damageInTheNewestFileStartsANewBackup() throws Exception {
     try (var member = member(1, false)) {
       write(member, 5);
