@@ -23,6 +23,9 @@ final class TlsChannel extends SecureNioChannel {
   /** Tomcat keeps the names of a ClientHello's cipher suites and versions with the connection. */
   private static final int MAX_OFFERS = 400;
 
+  /** The header ends with the length of the record's body. */
+  private static final int RECORD_HEADER_BYTES = 5;
+
   private static final int POOL_SIZE = 64;
   private static final SynchronizedStack<ByteBuffer> POOL =
       new SynchronizedStack<>(POOL_SIZE, POOL_SIZE);
@@ -208,10 +211,25 @@ final class TlsChannel extends SecureNioChannel {
     int bytes =
         netInBuffer.capacity() + netOutBuffer.capacity() + (handshakeComplete ? 0 : handshakeBytes);
     HttpConnection owner = connection;
-    if (owner != null && !owner.tryKeepTlsBytes(bytes, unread.capacity())) {
+    int complete = handshakeComplete ? completeRecordBytes() : 0;
+    if (owner != null && !owner.tryKeepTlsBytes(bytes - complete, unread.capacity() + complete)) {
       admission.onTlsRecordRejected(owner);
       throw new IOException("the limit on incomplete TLS records is reached");
     }
+  }
+
+  /** A busy member reads the first request together with the end of the handshake. */
+  private int completeRecordBytes() {
+    int bytes = 0;
+    while (bytes + RECORD_HEADER_BYTES <= netInBuffer.limit()) {
+      int body = bytes + RECORD_HEADER_BYTES;
+      int end = body + Short.toUnsignedInt(netInBuffer.getShort(body - Short.BYTES));
+      if (end > netInBuffer.limit()) {
+        break;
+      }
+      bytes = end;
+    }
+    return bytes;
   }
 
   private ByteBuffer borrow() {

@@ -129,6 +129,10 @@ class TlsChannelTest {
       awaitCharge(fullBytes);
     }
     assertEchoes(secure(connect()), List.of(new byte[100_000]));
+    try (SSLSocket socket = secure(new CoalescingSocket(server.getPort()))) {
+      socket.startHandshake();
+      assertEchoes(socket, List.of(new byte[CoalescingSocket.BYTES]));
+    }
   }
 
   @ParameterizedTest
@@ -211,6 +215,32 @@ class TlsChannelTest {
           out.write(bytes, offset, first);
           RequestThread.sleep(1);
           out.write(bytes, offset + first, length - first);
+        }
+      };
+    }
+  }
+
+  /**
+   * Sends the end of a TLS 1.3 handshake together with the request, as a busy member reads them.
+   */
+  private static final class CoalescingSocket extends Socket {
+    static final int BYTES = 15_000;
+
+    CoalescingSocket(int port) throws IOException {
+      super("127.0.0.1", port);
+    }
+
+    @Override
+    public OutputStream getOutputStream() throws IOException {
+      OutputStream network = super.getOutputStream();
+      return new ByteArrayOutputStream() {
+        @Override
+        public void flush() throws IOException {
+          boolean isClientHello = buf[0] == 22;
+          if (isClientHello || size() > BYTES) {
+            writeTo(network);
+            reset();
+          }
         }
       };
     }
