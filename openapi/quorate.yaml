@@ -2736,7 +2736,6 @@ paths:
                       time: 2026-12-01T09:00:00Z
                       reason: nothing was heard from the client for 10 s (session
                         expired)
-                      expired: true
                       timeoutMs: 10000
                       member: 1
                       ephemerals: 1
@@ -9483,9 +9482,6 @@ components:
         reason:
           type: string
           description: "Whether the session expired or was closed, as a message."
-        expired:
-          type: boolean
-          description: "True if the session expired, false if it was closed."
         timeoutMs:
           type: integer
           format: int32

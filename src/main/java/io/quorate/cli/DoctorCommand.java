@@ -356,11 +356,7 @@ final class DoctorCommand extends CliCommand {
     var expiriesByAddress = new TreeMap<String, Integer>();
     for (JsonNode session : ended) {
       Instant time = Instant.parse(session.path("time").asString(""));
-      // Earlier releases have only the reason.
-      boolean isExpired =
-          session.has("expired")
-              ? session.path("expired").asBoolean(false)
-              : session.path("reason").asString("").startsWith("nothing was heard");
+      boolean isExpired = session.path("reason").asString("").startsWith("nothing was heard");
       if (isExpired && time.toEpochMilli() > System.currentTimeMillis() - FLAP_WINDOW_MS) {
         expiriesByAddress.merge(
             session.path("address").asString("an unknown address"), 1, Integer::sum);

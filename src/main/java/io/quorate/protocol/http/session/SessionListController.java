@@ -84,13 +84,11 @@ class SessionListController implements SessionListApi {
     return new SessionSchemas.EndedSession(
         Json.hex(session.id()),
         Instant.ofEpochMilli(session.timeMs()).toString(),
-        // The doctor command of earlier releases matches "nothing was heard".
         session.expired()
             ? "nothing was heard from the client for "
                 + session.timeoutMs() / 1_000.0
                 + " s (session expired)"
             : "it was closed",
-        session.expired(),
         session.timeoutMs(),
         session.member(),
         session.ephemerals(),

@@ -42,7 +42,6 @@ final class SessionSchemas {
       String time,
       @Schema(description = "Whether the session expired or was closed, as a message.")
           String reason,
-      @Schema(description = "True if the session expired, false if it was closed.") boolean expired,
       int timeoutMs,
       int member,
       @Schema(description = "Number of ephemeral znodes that were deleted with the session.")
@@ -56,8 +55,7 @@ final class SessionSchemas {
       value =
           "{\"zxid\":\"0x2a\",\"total\":1,\"sessions\":[{\"id\":\"0x100019e2f3a40001\",\"timeoutMs\":30000,"
               + "\"member\":1,\"ephemerals\":1,\"door\":\"zookeeper\",\"address\":\"10.0.0.7\",\"heard\":\"2026-12-01T10:00:00Z\"}],\"ended\":[{\"id\":\"0x100019e2f3a40000\",\"time\":\"2026-12-01T09:00:00Z\",\"reason\":\"nothing"
-              + " was heard from the client for 10 s (session"
-              + " expired)\",\"expired\":true,\"timeoutMs\":10000,"
+              + " was heard from the client for 10 s (session expired)\",\"timeoutMs\":10000,"
               + "\"member\":1,\"ephemerals\":1,\"paths\":[\"/app/workers/web-1\"]}]}")
   @Schema(name = "Sessions")
   record SessionList(

@@ -100,7 +100,6 @@ class SessionHttpTest extends WebServerTestBase {
     }
     Objects.requireNonNull(ended);
     assertThat(ended.path("reason").asString()).isEqualTo("it was closed");
-    assertThat(ended.path("expired").asBoolean(true)).isFalse();
     assertThat(ended.path("paths").toString()).isEqualTo("[\"/stuck\"]");
     JsonNode firstPage = http().get("/sessions?limit=1").json();
     assertThat(firstPage.path("next").asString("").isEmpty())
@@ -169,12 +168,6 @@ class SessionHttpTest extends WebServerTestBase {
     await().untilAsserted(() -> assertThat(http().get("/znodes/silent").status()).isEqualTo(404));
     assertThat(http().get("/znodes/lively").status()).isEqualTo(200);
     assertThat(idle.http().send("PUT", "/sessions/" + idle.id, null).status()).isEqualTo(410);
-    // The doctor command of earlier releases matches this text.
-    await()
-        .untilAsserted(
-            () ->
-                assertThat(http().get("/sessions").text())
-                    .containsPattern("\"reason\":\"nothing was heard[^\"]*\",\"expired\":true"));
   }
 
   // Transactions
