@@ -2,6 +2,7 @@ package io.quorate.migration.mirror;
 
 import io.quorate.protocol.http.connection.Https;
 import io.quorate.security.tls.ReloadingCredentials;
+import io.quorate.security.tls.SwitchingSslContext;
 import io.quorate.security.tls.TlsManagers;
 import java.net.http.HttpClient;
 import java.security.GeneralSecurityException;
@@ -57,7 +58,12 @@ final class SourceHttpClient implements Source.Connector {
     return httpClient;
   }
 
-  private static SSLContext sslContext(ReloadingCredentials credentials) {
+  /** Resumes no TLS session, so each connection validates the source with the current files. */
+  static SSLContext sslContext(ReloadingCredentials credentials) {
+    return new SwitchingSslContext(() -> newContext(credentials));
+  }
+
+  private static SSLContext newContext(ReloadingCredentials credentials) {
     try {
       var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       factory.init((KeyStore) null);
