@@ -33,6 +33,7 @@ class FirstCommandIT {
     Files.writeString(staleCache.resolve("commands.aot"), "cache of the previous build");
     var command = new ProcessBuilder("/bin/bash", tools.resolve("quorate").toString(), "--version");
     command.environment().clear();
+    command.environment().put("JAVA_HOME", System.getProperty("java.home"));
 
     Process first = command.redirectErrorStream(true).start();
     String output = new String(first.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
