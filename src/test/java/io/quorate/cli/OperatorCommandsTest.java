@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
 /** Tests the monitoring, diagnostic and migration commands, and failover between servers. */
@@ -247,6 +248,23 @@ class OperatorCommandsTest extends CliTestBase {
       assertThat(result.err()).contains("ZooKeeper servers are still running");
     } finally {
       member.stop(0);
+    }
+  }
+
+  @Test
+  void doctorCountsExpiredSessions() throws IOException {
+    String session =
+        "{'time':'2999-01-01T00:00:00Z','address':'client','reason':'nothing was heard'}";
+    String sessions = ("{'ended':" + Collections.nCopies(20, session) + "}").replace('\'', '"');
+    try (var proxy =
+        new MockMember(
+            request -> {
+              var response = server.http().get(request.split(" ")[1]);
+              return MockResponse.of(
+                  response.status(),
+                  request.startsWith("GET /sessions") ? sessions : response.text());
+            })) {
+      assertThat(runAt(proxy.url(), "doctor").out()).contains("20 sessions from client expired");
     }
   }
 }

@@ -84,6 +84,7 @@ class SessionListController implements SessionListApi {
     return new SessionSchemas.EndedSession(
         Json.hex(session.id()),
         Instant.ofEpochMilli(session.timeMs()).toString(),
+        // "nothing was heard" is part of the API: released doctor commands match it.
         session.expired()
             ? "nothing was heard from the client for "
                 + session.timeoutMs() / 1_000.0
