@@ -312,16 +312,22 @@ public final class ArchiveReader {
   }
 
   /** After a failed sync, the next file repeats its changes, but may be damaged or unfinished. */
-  private @Nullable ArchiveFile overlappingPredecessor(ArchiveReplay replay, Set<ArchiveFile> tried)
-      throws IOException {
+  private @Nullable ArchiveFile overlappingPredecessor(
+      ArchiveReplay replay, Set<ArchiveFile> tried) {
     List<ArchiveFile> changes = files.stream().filter(file -> !file.name().isBackup()).toList();
     for (ArchiveFile successor : changesFrom(replay.index())) {
       if (tried.contains(successor)) {
         ArchiveFile file = changes.get(Math.max(0, changes.indexOf(successor) - 1));
-        if (file.isInSpanOf(successor)
-            && !tried.contains(file)
-            && continues(ChangesExtent.scan(file), replay)) {
-          return file;
+        try {
+          if (file.isInSpanOf(successor)
+              && !tried.contains(file)
+              && continues(ChangesExtent.scan(file), replay)) {
+            return file;
+          }
+        } catch (IOException e) {
+          // Only a warning: the file has no synced change that the replay lacks.
+          tried.add(file);
+          problems.add(file.describe(e));
         }
       }
     }

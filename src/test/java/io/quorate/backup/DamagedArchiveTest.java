@@ -2,6 +2,10 @@ package io.quorate.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.mockito.ArgumentMatchers.argThat;
+import static org.mockito.Mockito.doReturn;
+import static org.mockito.Mockito.doThrow;
+import static org.mockito.Mockito.spy;
 
 import io.quorate.backup.ArchiveReader.RecoveryTarget;
 import io.quorate.state.State;
@@ -11,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -257,6 +262,33 @@ class DamagedArchiveTest {
 
       assertThat(verify(member).spans().getLast().toZxid()).isEqualTo(member.state().zxid());
       assertThat(member.restore(RecoveryTarget.NEWEST).zxid()).isEqualTo(member.state().zxid());
+    }
+  }
+
+  @Test
+  void ioErrorInAFileBeforeTheNewestBackupIsOnlyAWarning() throws Exception {
+    try (var member = member(1, false)) {
+      write(member, 2);
+      member.clock.nowMs += ArchivedMember.BACKUP_INTERVAL.toMillis();
+      write(member, 3);
+      List<Path> changes = files(member, ".changes");
+      String unreadable = changes.get(changes.size() - 2).getFileName().toString();
+      ArchiveLocation location = spy(ArchiveLocation.of(member.archive));
+      ArchiveStore store = spy(location.sources().getFirst().store());
+      doReturn(List.of(new ArchiveLocation.MemberSource(store, "cluster")))
+          .when(location)
+          .sources();
+      doThrow(new IOException("Input/output error"))
+          .when(store)
+          .read(argThat(file -> file.name().equals(unreadable)));
+      var warnings = new ArrayList<String>();
+
+      State restored =
+          ArchiveReader.recover(location, RecoveryTarget.NEWEST, member.encryption, warnings::add)
+              .state();
+
+      assertThat(restored.digest()).isEqualTo(member.state().digest());
+      assertThat(warnings).singleElement().asString().contains(unreadable, "Input/output error");
     }
   }
 
