@@ -35,12 +35,12 @@ final class MirrorBatch {
   /** A source transaction with more operations is split, to fit the work budget of one command. */
   private static final int MAX_ATOMIC_OPERATIONS = 24_000;
 
-  private final State state;
+  private State state;
   private final TreeEdits edits;
   private final List<KeyStep> steps = new ArrayList<>();
   private boolean hasRevisions;
 
-  private final Mirror initialMirror;
+  private Mirror initialMirror;
   private Mirror mirror;
   private long bytes;
 
@@ -87,9 +87,16 @@ final class MirrorBatch {
     mirror = mirror.withPurgeZxid(sourceZxid);
   }
 
-  /** Returns a batch that replaces this one, and only records a change of permissions. */
-  MirrorBatch resetForChangedAccess() {
-    return new MirrorBatch(state, initialMirror.withChangedAccess());
+  /** Stores only a change of permissions, since this batch may end within a source transaction. */
+  Command toChangedAccessCommand() {
+    return new MirrorBatch(state, initialMirror.withChangedAccess()).toCommand();
+  }
+
+  /** Continues from the state that {@link #toChangedAccessCommand} has produced. */
+  void onChangedAccessStored(State stored) {
+    state = stored;
+    initialMirror = initialMirror.withChangedAccess();
+    mirror = mirror.withChangedAccess();
   }
 
   /** Returns a batch that replaces this one, and only requests a new snapshot of the znodes. */

@@ -272,9 +272,7 @@ final class MirrorConnection implements AutoCloseable {
           if (!batch.mirror().hasAccessChanged()) {
             // A resync would delete what the mirror can no longer read, so the operator decides.
             LOG.warn("The standby may be incomplete: {}", Mirror.ACCESS_CHANGED);
-            batch = batch.resetForChangedAccess();
-            submitBatch();
-            return false;
+            batch.onChangedAccessStored(apply(batch.toChangedAccessCommand()));
           }
           source.requireAccess();
         }
@@ -400,8 +398,8 @@ final class MirrorConnection implements AutoCloseable {
     return waiter.join(coordinator.submit(Submission.of(Author.CLUSTER, command)));
   }
 
-  private void submitBatch() throws IOException {
-    WriteResult result = submit(batch.toCommand());
+  private State apply(Command command) throws IOException {
+    WriteResult result = submit(command);
     if (result.outcome().isRejection()) {
       Outcome.Rejected rejected =
           result.outcome() instanceof Outcome.MultiRejected several
@@ -412,7 +410,11 @@ final class MirrorConnection implements AutoCloseable {
           : new IOException(
               "failed to apply a mirrored change: " + rejected.code() + ", " + rejected.detail());
     }
-    batch = new MirrorBatch(result.state(), batch.mirror());
+    return result.state();
+  }
+
+  private void submitBatch() throws IOException {
+    batch = new MirrorBatch(apply(batch.toCommand()), batch.mirror());
     batchStartMs = -1;
     lastCommitMs = now();
     progress.advanceTo(batch.mirror().zxid());

@@ -243,6 +243,37 @@ class MirrorHttpTest {
 
   @Test
   @Tag("campaign")
+  void deniedZnodeStaysAlthoughTheStoredPositionIsCompacted() {
+    assertThat(
+            operator(source)
+                .send("PATCH", "/cluster/settings", "{\"historyEvents\":50}".getBytes(UTF_8))
+                .status())
+        .isEqualTo(200);
+    operator(source).put("/znodes/app/denied?parents=true", "1");
+    json(standby)
+        .post(
+            "/mirror",
+            "{\"from\":\"http://127.0.0.1:%d\",\"path\":\"/app\",\"into\":\"/app\"}"
+                .formatted(source.port));
+    awaitFollowing();
+    for (int i = 0; i < 150; i++) {
+      operator(source).put("/znodes/elsewhere", "" + i);
+    }
+
+    operator(source)
+        .put(
+            "/policies?path=/app/denied",
+            "{\"grants\":[{\"who\":\"x509:CN=app\",\"perms\":[\"read\"]}]}");
+    operator(source).put("/znodes/app/denied", "2");
+    operator(source).put("/znodes/app/marker", "1");
+    awaitText("/znodes/app/marker", "1");
+
+    assertThat(standby.http().get("/znodes/app/denied").text()).isEqualTo("1");
+    assertThat(problem()).contains("may have skipped writes");
+  }
+
+  @Test
+  @Tag("campaign")
   void resyncWithoutAccessKeepsDataAndRules() {
     operator(source).put("/znodes/app", "1");
     operator(source).put("/rules?path=/app", "{\"format\":\"json\"}");

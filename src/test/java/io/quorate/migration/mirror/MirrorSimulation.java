@@ -48,6 +48,7 @@ final class MirrorSimulation {
     KEY_RESYNC,
     STOPPED,
     KEYS_ADDED,
+    ACCESS_CHANGED,
     STATUS_BEFORE_RESYNC_IS_APPLIED,
     PURGE_REPEATED,
     ROLLBACK_DETECTED,
@@ -201,6 +202,7 @@ final class MirrorSimulation {
           runFor(32_000);
         }
       }
+      case 24, 25 -> link.isAccessChangeDue = true;
       default -> {}
     }
     if (!isBeyondGuarantees) {
@@ -318,6 +320,7 @@ final class MirrorSimulation {
    */
   private void settle() {
     trace.add("the faults stop");
+    link.isAccessChangeDue = false;
     heal();
     long zxid = history.latest().zxid();
     long startMs = nowMs;
@@ -327,7 +330,7 @@ final class MirrorSimulation {
           MirrorStatus status = call("status", MirrorService::status, false);
           if (status != null && requiresResync(status)) {
             reached.add(Branch.STOPPED);
-            assertThat(isSourceReplaced || isUpgrading)
+            assertThat(isSourceReplaced || isUpgrading || mirror().hasAccessChanged())
                 .as("cause of: " + status.problem())
                 .isTrue();
             resyncWithLaggingLeader();

@@ -59,6 +59,9 @@ final class SimLink implements Source.Connector {
   /** Whether the source offers its keys, which an older release does not. */
   boolean hasKeyFeed = true;
 
+  /** Whether one of the next changes reports changed permissions. No event is hidden. */
+  boolean isAccessChangeDue;
+
   SimLink(Random random, LongSupplier nowMs, Waiter waiter, Supplier<List<Node>> members) {
     this.random = random;
     this.nowMs = nowMs;
@@ -367,6 +370,16 @@ final class SimLink implements Source.Connector {
 
     @Override
     public void onEvent(TreeEvent event, boolean isInitial) {
+      EventPosition at = event.position();
+      // Prefers the middle of a transaction, where the mirror cannot commit.
+      if (isAccessChangeDue && !isInitial && (at.n() > 0 || random.nextInt(5) == 0)) {
+        isAccessChangeDue = false;
+        EventPosition before =
+            at.n() == 0
+                ? EventPosition.after(at.zxid() - 1)
+                : new EventPosition(at.zxid(), at.n() - 1);
+        write(json(Map.of("op", "bookmark", "pos", before.toString(), "reload", true)));
+      }
       write(json(OperatorEvents.frame(event, isInitial)));
     }
 

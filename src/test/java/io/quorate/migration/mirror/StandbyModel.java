@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code missing} is the number of later zxids of that source, and if it is 0, the leases,
  *       users and rules are the source's too, and its purges have been repeated.
  *   <li>No mirrored change is rejected.
+ *   <li>After a change of permissions, {@code missing} is unknown until the operator resyncs.
  * </ul>
  */
 final class StandbyModel implements SimCluster.Listener {
@@ -141,6 +142,10 @@ final class StandbyModel implements SimCluster.Listener {
                 current.zxid(),
                 state.keys().revision(),
                 current.origin()));
+    if (mirror != null && mirror.hasAccessChanged() && Mirror.id(state) == mirrorId) {
+      assertThat(current.hasAccessChanged()).as("changed permissions stay reported").isTrue();
+      reached.add(MirrorSimulation.Branch.ACCESS_CHANGED);
+    }
     if (Mirror.id(state) != mirrorId) {
       mirrorId = Mirror.id(state);
       hasFollowed = false;
@@ -272,6 +277,9 @@ final class StandbyModel implements SimCluster.Listener {
     }
     reached.add(
         missing == 0 ? MirrorSimulation.Branch.NO_LOSS : MirrorSimulation.Branch.LOSS_COUNTED);
+    assertThat(Objects.requireNonNull(mirror).hasAccessChanged())
+        .as("missing is known despite changed permissions")
+        .isFalse();
     assertThat(candidates).as("the source that was followed").contains(source);
     assertThat(zxid + missing)
         .as("zxid + missing")
