@@ -2,8 +2,10 @@ package io.quorate.migration.mirror;
 
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
+import io.quorate.state.Command;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
+import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.history.EventPosition;
 import io.quorate.state.tree.Bytes;
@@ -12,6 +14,8 @@ import io.quorate.state.tree.Znode;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
@@ -78,6 +82,19 @@ record Mirror(
   static long id(State state) {
     Znode node = state.find(MirroredTree.MIRROR);
     return node != null && MirroredTree.root(node) != null ? node.czxid() : 0;
+  }
+
+  /**
+   * Returns the operation for a transaction that adds keys to the mirror, or replaces it. It is
+   * rejected if another such transaction has followed {@code state}. It compares and increments the
+   * version of the znode's ACL, because that of its data changes with every batch.
+   */
+  static Command.Op fence(State state) {
+    Znode node = Objects.requireNonNull(state.find(MirroredTree.MIRROR));
+    return new Command.SetAcl(
+        MirroredTree.MIRROR,
+        node.acl(),
+        new Precondition.OneOf(List.of(Precondition.Etags.acl(node))));
   }
 
   /** Parses the data of the mirror znode. */

@@ -156,6 +156,9 @@ final class MirrorBatch {
             mirror.serialize(state.level()),
             MirroredTree.CONTENT_TYPE,
             isUnchanged(state)));
+    if (mirror.hasKeys() != initialMirror.hasKeys()) {
+      allOps.add(Mirror.fence(state));
+    }
     allOps.addAll(edits.operations());
     return mirror.hasKeys() ? new Command.KeySteps(allOps, steps) : new Command.Multi(allOps);
   }

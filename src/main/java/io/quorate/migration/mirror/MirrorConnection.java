@@ -410,6 +410,10 @@ final class MirrorConnection implements AutoCloseable {
           : new IOException(
               "failed to apply a mirrored change: " + rejected.code() + ", " + rejected.detail());
     }
+    // The state may include later writes. Its ETag would let a batch overwrite another mirror.
+    if (Mirror.id(result.state()) != progress.mirrorId) {
+      throw new IOException("the mirror was replaced or removed");
+    }
     return result.state();
   }
 

@@ -109,7 +109,7 @@ final class MirrorService {
       // Check again: a client may have written there before the subtree became read-only.
       requireEmpty(result.state(), mirror.into());
     } catch (Problem e) {
-      submit(removal(mirror, List.of(new KeyStep.AbortLoad())));
+      submit(removal(result.state(), List.of(new KeyStep.AbortLoad())));
       throw e;
     }
     JsonNode status = Json.MAPPER.createObjectNode().put("keysReason", keysReason.orElse(""));
@@ -232,12 +232,15 @@ final class MirrorService {
             .withOrigin(origin)
             .withKeyPhase(current.hasKeys() ? Mirror.KeyPhase.COPYING : current.keys());
     // A new znode is a new mirror to the leader, which therefore discards its progress.
-    WriteResult result = submit(new Command.Multi(List.of(DELETE_MIRROR, creation(mirror, state))));
+    WriteResult result =
+        submit(
+            new Command.Multi(
+                List.of(Mirror.fence(state), DELETE_MIRROR, creation(mirror, state))));
     return statusDocument(mirror, result.state(), Json.MAPPER.createObjectNode());
   }
 
   void stop() {
-    submit(removal(requireMirror(coordinator.state()), List.of(new KeyStep.AbortLoad())));
+    submit(removal(coordinator.state(), List.of(new KeyStep.AbortLoad())));
   }
 
   PromotedMirror promote(NextRevision nextRevision) {
@@ -255,7 +258,7 @@ final class MirrorService {
     if (Mirror.id(state) != Mirror.id(before)) {
       throw concurrentChange();
     }
-    Command removal = removal(mirror, finalKeySteps(state, nextRevision));
+    Command removal = removal(state, finalKeySteps(state, nextRevision));
     WriteResult result =
         submit(promotion(removal, Math.max(replicatedZxid(mirror, status), sourceZxid.orElse(0))));
     Mirror last = removedMirror(result); // replication has continued until then
@@ -347,9 +350,16 @@ final class MirrorService {
         : new Command.Promote(NewClusterDirectory.zxidAfterLoss(known, clock.wallMs()), removal);
   }
 
-  private static Command removal(Mirror mirror, List<KeyStep> finalSteps) {
+  private static Command removal(State state, List<KeyStep> finalSteps) {
+    Mirror mirror = requireMirror(state);
     List<Command.Op> ops = List.of(new Command.Read(MirroredTree.MIRROR), DELETE_MIRROR);
-    return mirror.hasKeys() ? new Command.KeySteps(ops, finalSteps) : new Command.Multi(ops);
+    // The leader may add keys first. A fence would make the removal fail when disk space is low.
+    boolean mayGetKeys =
+        KeyMirroringReasons.unsupportedReason(mirror, state).isEmpty()
+            && !state.migration().locksOutEtcdClients();
+    return mirror.hasKeys() || mayGetKeys
+        ? new Command.KeySteps(ops, finalSteps)
+        : new Command.Multi(ops);
   }
 
   private static Mirror removedMirror(WriteResult removal) {
@@ -418,6 +428,6 @@ final class MirrorService {
   }
 
   private static Problem concurrentChange() {
-    return conflict("the mirror was started or stopped concurrently; check GET /mirror");
+    return conflict("the mirror was changed concurrently; check GET /mirror, and retry");
   }
 }

@@ -1,15 +1,33 @@
 package io.quorate.migration.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.AdditionalAnswers.delegatesTo;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.doAnswer;
+import static org.mockito.Mockito.doReturn;
+import static org.mockito.Mockito.mock;
 
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
+import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.server.Coordinator;
+import io.quorate.server.QuorateServer;
+import io.quorate.state.Submission;
+import io.quorate.state.mvcc.KeyRange;
+import io.quorate.state.mvcc.KeyStep;
+import io.quorate.state.mvcc.KeyValue;
+import io.quorate.state.tree.Bytes;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the rules, purges, lag and watches of a standby, before and after its promotion. */
 class StandbyTest {
@@ -76,6 +94,67 @@ class StandbyTest {
                     == lastPurge);
     assertThat(leaks).extracting(target -> standby.get(target).status()).containsOnly(410);
     assertThat(standby.delete("/history?key=password").json().path("erased").asInt(-1)).isZero();
+  }
+
+  @Test
+  @Tag("campaign")
+  void resyncIsRejectedIfKeysAreAddedFirst() {
+    assertThatThrownBy(serviceOvertakenByKeys()::resync)
+        .isInstanceOfSatisfying(
+            Problem.class, problem -> assertThat(problem.status()).isEqualTo(409));
+
+    assertThat(Mirror.of(standbyServer.member.coordinator().state()).orElseThrow().hasKeys())
+        .isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  @Tag("campaign")
+  void removalRaisesTheRevisionIfKeysAreAddedFirst(boolean promotes) {
+    MirrorService mirrors = serviceOvertakenByKeys();
+
+    if (promotes) {
+      mirrors.promote(MirrorService.NextRevision.CONSECUTIVE);
+    } else {
+      mirrors.stop();
+    }
+
+    assertThat(standbyServer.member.coordinator().state().keys().revision()).isEqualTo(2);
+  }
+
+  /** Just before the service's write, a mirror without keys loads a key of revision 2. */
+  private MirrorService serviceOvertakenByKeys() {
+    startMirror();
+    Coordinator coordinator = standbyServer.member.coordinator();
+    await().until(() -> Mirror.of(coordinator.state()).orElseThrow().isFollowing());
+    standbyServer.bean(MirrorFollower.class).stop();
+    Mirror withoutKeys =
+        Mirror.of(coordinator.state()).orElseThrow().withKeyPhase(Mirror.KeyPhase.NOT_MIRRORED);
+    commit(coordinator, new MirrorBatch(coordinator.state(), withoutKeys));
+    source.post("/txn", "{\"then\":[{\"put\":\"key\",\"value\":\"1\"}]}");
+    KeyValue key =
+        Objects.requireNonNull(
+            sourceServer.member.coordinator().state().keys().keys().get(Bytes.utf8("key")));
+    Coordinator racing = mock(Coordinator.class, delegatesTo(coordinator));
+    doAnswer(
+            call -> {
+              var batch = new MirrorBatch(coordinator.state(), withoutKeys);
+              batch.startKeyMirroring();
+              batch.add(new KeyStep.Load(KeyRange.ALL, List.of(key)), 0);
+              commit(coordinator, batch);
+              return coordinator.submit(call.getArgument(0));
+            })
+        .when(racing)
+        .submit(any());
+    QuorateServer server =
+        mock(QuorateServer.class, delegatesTo(standbyServer.bean(QuorateServer.class)));
+    doReturn(racing).when(server).coordinator();
+    return new MirrorService(server, standbyServer.bean(SourceHttpClient.class), Waiter.SYSTEM);
+  }
+
+  private static void commit(Coordinator coordinator, MirrorBatch batch) {
+    var submission = Submission.of(Submission.Author.CLUSTER, batch.toCommand());
+    assertThat(coordinator.submit(submission).join().outcome().isRejection()).isFalse();
   }
 
   @Test
