@@ -275,6 +275,7 @@ def a_session_moves_between_members(zk):
     assert KazooState.LOST not in states
     mine.stop()
     mine.close()
+    zk.sync(ROOT)
     assert zk.exists(ROOT + "/moving") is None
 
 
