@@ -47,6 +47,9 @@ final class AttackRunner implements AutoCloseable {
   private static final Pattern HEAP =
       Pattern.compile("(?m)^jvm_memory_used_bytes\\{area=\"heap\".* (\\S+)$");
 
+  private static final Pattern NEGATIVE_USAGE =
+      Pattern.compile("(?m)^quorate_client_memory_bytes\\S* -.*$");
+
   private final int size;
   private final long seed;
   private final Path dir;
@@ -197,7 +200,12 @@ final class AttackRunner implements AutoCloseable {
     }
     List<Footprint> footprints = new ArrayList<>();
     for (int id = 1; id <= size && !broken; id++) {
-      footprints.add(footprint(members, id));
+      String metrics = members.send(id, "GET", "/actuator/prometheus", "").body();
+      footprints.add(footprint(members.member(id).pid(), metrics));
+      NEGATIVE_USAGE
+          .matcher(metrics)
+          .results()
+          .forEach(line -> violations.add("memory was released twice: " + line.group()));
     }
     if (broken) {
       saveDiagnostics(members, attack);
@@ -286,11 +294,9 @@ final class AttackRunner implements AutoCloseable {
     return "member " + id + " is running but does not serve requests: " + lastStatus;
   }
 
-  private static Footprint footprint(LocalCluster cluster, int id)
-      throws IOException, InterruptedException {
-    long pid = cluster.member(id).pid();
+  private static Footprint footprint(long pid, String metrics) {
     long heap = 0;
-    Matcher pools = HEAP.matcher(cluster.send(id, "GET", "/actuator/prometheus", "").body());
+    Matcher pools = HEAP.matcher(metrics);
     while (pools.find()) {
       heap += (long) Double.parseDouble(pools.group(1));
     }

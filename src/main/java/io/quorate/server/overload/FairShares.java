@@ -98,7 +98,8 @@ public final class FairShares {
      * @return whether the share is over its limit afterwards; see {@link #isWithinLimit}
      */
     public boolean charge(long bytes) {
-      release(-bytes);
+      shareBytes.addAndGet(bytes);
+      subtract(-bytes);
       return !isWithinLimit();
     }
 
@@ -114,9 +115,9 @@ public final class FairShares {
               && (kind.isBuffer() || freeBytes >= 0);
     }
 
+    /** Releases at most what the share holds, because a buffer may outlast {@link #close}. */
     public void release(long bytes) {
-      shareBytes.addAndGet(-bytes);
-      subtract(bytes);
+      subtract(Math.min(bytes, shareBytes.getAndUpdate(held -> Math.max(0, held - bytes))));
     }
 
     private void subtract(long bytes) {

@@ -29,6 +29,16 @@ class FairSharesTest {
   }
 
   @Test
+  void releaseAfterCloseDoesNotRaiseTheLimit() {
+    first.charge(60);
+    first.close();
+    first.release(60);
+
+    assertThat(memory.usedBytes(Kind.RESPONSES)).isZero();
+    assertThat(first.clientBytes()).isZero();
+  }
+
+  @Test
   void clientWithManyConnectionsLeavesCapacityForOthers() {
     var greedy = new ArrayList<FairShares.Share>();
     for (int i = 0; i < 60; i++) {
