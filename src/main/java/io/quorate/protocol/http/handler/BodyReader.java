@@ -5,6 +5,7 @@ import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.server.Coordinator;
+import io.quorate.server.limit.HeapSize;
 import io.quorate.server.overload.ClientMemoryBudget;
 import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.stereotype.Component;
@@ -21,7 +22,7 @@ public final class BodyReader {
       Coordinator coordinator, AdmissionControl admissionControl, ClientMemoryBudget memoryBudget) {
     this.coordinator = coordinator;
     this.admissionControl = admissionControl;
-    this.requestBody = new RequestBody(memoryBudget, System::nanoTime);
+    this.requestBody = new RequestBody(memoryBudget, HeapSize.ofThisJvm(), System::nanoTime);
   }
 
   /**

@@ -3,6 +3,8 @@ package io.quorate.protocol.http.handler;
 import io.quorate.protocol.http.connection.RequestClassifier;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
+import io.quorate.server.limit.HeapSize;
+import io.quorate.server.limit.HeapUsage;
 import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.ClientMemoryBudget;
 import jakarta.servlet.http.HttpServletRequest;
@@ -33,9 +35,11 @@ final class RequestBody {
   private static final String ACCOUNT_ATTRIBUTE = RequestBody.class.getName();
 
   private final ClientMemoryBudget memoryBudget;
+  private final HeapSize heap;
   private final LongSupplier nanoTime;
 
-  RequestBody(ClientMemoryBudget memoryBudget, LongSupplier nanoTime) {
+  RequestBody(ClientMemoryBudget memoryBudget, HeapSize heap, LongSupplier nanoTime) {
+    this.heap = heap;
     this.memoryBudget = memoryBudget;
     this.nanoTime = nanoTime;
   }
@@ -61,7 +65,7 @@ final class RequestBody {
 
   private byte[] readFixedLength(HttpServletRequest request, String client, int length)
       throws IOException {
-    reserve(request, client, length);
+    reserve(request, client, HeapUsage.arrayBytes(length, heap));
     byte[] body = new byte[length];
     int filled = fill(request.getInputStream(), body, 0, nanoTime.getAsLong());
     return filled == length ? body : Arrays.copyOf(body, filled);
@@ -78,8 +82,12 @@ final class RequestBody {
       if (filled > limit) {
         throw tooLarge(limit);
       }
-      reserve(request, client, body.length);
-      body = Arrays.copyOf(body, (int) Math.min(2L * body.length, limit + 1L));
+      int length = (int) Math.min(2L * body.length, limit + 1L);
+      reserve(
+          request,
+          client,
+          HeapUsage.arrayBytes(length, heap) - HeapUsage.arrayBytes(body.length, heap));
+      body = Arrays.copyOf(body, length);
       filled = fill(in, body, filled, startNanos);
     }
     return Arrays.copyOf(body, filled);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.server.limit.HeapSize;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.testing.ClientMemories;
 import jakarta.servlet.ReadListener;
@@ -20,7 +21,8 @@ class RequestBodyTest {
 
   private final AtomicLong nowNanos = new AtomicLong();
   private final ClientMemoryBudget budget = ClientMemories.withShare(4L << 20);
-  private final RequestBody requestBody = new RequestBody(budget, nowNanos::get);
+  private final RequestBody requestBody =
+      new RequestBody(budget, new HeapSize(512L << 20, 0), nowNanos::get);
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 8_191, 8_192, 8_193, 100_000, LIMIT})
@@ -62,6 +64,15 @@ class RequestBodyTest {
     RequestBody.release(other);
     RequestBody.release(first);
     assertThat(requestBody.read(request(LIMIT, true, 0), "client", LIMIT)).hasSize(LIMIT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void bodyIsChargedWithTheRegionThatItOccupies(boolean withLength) {
+    new RequestBody(budget, new HeapSize(512L << 20, 1 << 20), nowNanos::get)
+        .read(request(524_287, withLength, 0), "client", LIMIT);
+
+    assertThat(budget.usedBytes()).isGreaterThan(1_000_000);
   }
 
   @Test
