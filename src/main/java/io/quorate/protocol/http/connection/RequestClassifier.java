@@ -5,12 +5,16 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.regex.Pattern;
 
 /** Maps HTTP requests to their {@link RequestClass}. */
 public final class RequestClassifier {
   private static final String SESSIONS = "/sessions/";
   private static final String ACTUATOR = "/actuator/";
   private static final int MAX_INSPECTED_BYTES = 1_024;
+
+  /** The start of an absolute request target, as a proxy may send it. */
+  private static final Pattern ORIGIN = Pattern.compile("^https?://[^/?]*");
 
   private RequestClassifier() {}
 
@@ -28,10 +32,11 @@ public final class RequestClassifier {
     input.get(input.position(), bytes);
     String head = new String(bytes, StandardCharsets.ISO_8859_1);
     String[] line = head.split(" ", 3);
-    if (line.length < 3 || !line[1].startsWith(contextPath)) {
+    String path = line.length < 3 ? "" : ORIGIN.matcher(line[1]).replaceFirst("");
+    if (path.isEmpty() || !path.startsWith(contextPath)) {
       return RequestClass.ORDINARY;
     }
-    String target = line[1].substring(contextPath.length());
+    String target = path.substring(contextPath.length());
     String headers = line[2].toLowerCase(Locale.ROOT);
     if (line[0].equals("GET")
         && target.startsWith("/watch")

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.connection.RequestScheduler.Start;
 import io.quorate.server.overload.RequestClass;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -184,11 +185,12 @@ class RequestSchedulerTest {
     "GET /watch?initial=snapshot HTTP/1.1, Host: a, ORDINARY"
   })
   void classFollowsFromTheFirstBytes(String line, String header, RequestClass expected) {
-    for (String prefix : List.of("", "/prefix")) {
+    for (String prefix : List.of("", "/prefix", "http://host/prefix")) {
       String head = line.replace(" /", " " + prefix + "/") + "\r\n" + header;
       var input = ByteBuffer.wrap(head.getBytes(StandardCharsets.US_ASCII));
 
-      assertThat(RequestClassifier.estimate(input, prefix)).isEqualTo(expected);
+      assertThat(RequestClassifier.estimate(input, URI.create(prefix).getPath()))
+          .isEqualTo(expected);
       assertThat(input.position()).isZero();
     }
   }
