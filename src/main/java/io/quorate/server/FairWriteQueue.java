@@ -20,7 +20,7 @@ import java.util.function.Predicate;
  * <p>Each write is assigned to a numbered round: the next round to start, or the first one that its
  * session has not used, whichever is later. Source: Goyal, Vin and Cheng, "Start-time fair
  * queueing", 1996. Here a round that has started accepts no more writes, so that new clients cannot
- * starve the others.
+ * starve the others; small writes only go between its large ones.
  *
  * <p>Not thread-safe; guarded by the lock of its {@link Batcher}.
  */
@@ -50,6 +50,9 @@ final class FairWriteQueue {
 
   /** Idle sessions are swept when {@link #sessions} grows beyond this size. */
   private int sweepThreshold = MIN_SWEEP_THRESHOLD;
+
+  /** Whether the last batch began with a large write, and was more than half full. */
+  private boolean followsLargeWrite;
 
   private final Usage total = new Usage();
 
@@ -146,6 +149,9 @@ final class FairWriteQueue {
    * exceeds {@code maxBytes}.
    */
   List<PendingWrite> take(int maxCount, int maxBytes) {
+    if (followsLargeWrite) {
+      advanceSmallWrites();
+    }
     var taken = new ArrayList<PendingWrite>();
     int takenBytes = 0;
     while (total.count > 0 && taken.size() < maxCount) {
@@ -161,7 +167,28 @@ final class FairWriteQueue {
         rounds.remove(first.getKey());
       }
     }
+    followsLargeWrite =
+        takenBytes > BYTES_PER_ROUND / 2 && Usage.chargedBytesOf(taken.getFirst()) > 0;
     return taken;
+  }
+
+  /**
+   * Moves the writes of this round and the next to the head, if their sessions have only small
+   * ones. A round of large writes takes one batch for each, which can outlast a client's read
+   * timeout.
+   */
+  private void advanceSmallWrites() {
+    var small = new ArrayList<PendingWrite>();
+    var dueRounds = rounds.headMap(nextRound, true).values();
+    for (ArrayDeque<PendingWrite> round : dueRounds) {
+      round.removeIf(write -> sessionOf(write).chargedBytes == 0 && small.add(onRemoved(write)));
+    }
+    dueRounds.removeIf(ArrayDeque::isEmpty);
+    small.stream()
+        .map(this::sessionOf)
+        .filter(session -> session.count == 0)
+        .forEach(session -> session.nextRound = nextRound);
+    requeue(small);
   }
 
   /** Returns previously taken writes to the head of the queue. */

@@ -32,9 +32,28 @@ class FairWriteQueueTest {
     assertThat(queue.takeAll()).isEqualTo(List.of(next));
   }
 
+  @Test
+  void smallWritesAlternateWithARoundOfLargeOnes() {
+    for (int i = 0; i < 16; i++) {
+      queue.add(write("large" + i, Long.MAX_VALUE, 900_000));
+    }
+    queue.add(write("small", Long.MAX_VALUE));
+    assertThat(queue.take(10, Batcher.MAX_BYTES)).hasSize(1);
+
+    for (int i = 1; i < 16; i++) {
+      assertThat(queue.take(10, Batcher.MAX_BYTES).getFirst().bytes().length).isEqualTo(10);
+      queue.add(write("small", Long.MAX_VALUE));
+      assertThat(queue.take(10, Batcher.MAX_BYTES).getFirst().bytes().length).isEqualTo(900_000);
+    }
+  }
+
   private static PendingWrite write(String connection, long deadlineMs) {
+    return write(connection, deadlineMs, 10);
+  }
+
+  private static PendingWrite write(String connection, long deadlineMs, int bytes) {
     return new PendingWrite(
-        new byte[10],
+        new byte[bytes],
         0,
         SubmitOptions.ETCD.withConnection(connection),
         deadlineMs,

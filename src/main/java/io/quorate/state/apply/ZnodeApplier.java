@@ -68,18 +68,19 @@ final class ZnodeApplier {
   }
 
   private Outcome create(Command.Create create, int version) {
-    if (create.path().equals(MirroredTree.MIRROR)
+    ZPath requested = create.path();
+    if (requested.equals(MirroredTree.MIRROR)
         && context.level() >= FormatLevel.MIRROR
         && !context.author().identities().contains(Identity.SUPER)) {
-      return Rejections.noAuth(create.path(), "create");
+      return Rejections.noAuth(requested, "create");
     }
-    Rejected rejection = validateNew(create.path(), create.data(), create.lifetime());
+    Rejected rejection = validateNew(requested, create.data(), create.lifetime());
     if (rejection != null) {
       return rejection;
     }
     List<Acl.Entry> acl = context.resolveAcl(create.acl());
     if (acl.isEmpty()) {
-      return Rejections.invalidAcl(create.path());
+      return Rejections.invalidAcl(requested);
     }
     ZPath parentPath = create.parent();
     if (create.parents() != Command.Parents.REQUIRED) {
