@@ -81,8 +81,8 @@ final class BoundBean {
     }
   }
 
-  void onInitialized() {
-    derivedValues.afterInitialization();
+  void onInitialized(boolean succeeded) {
+    derivedValues.afterInitialization(succeeded);
     properties.values().forEach(BoundProperty::onInitialized);
   }
 
@@ -134,6 +134,10 @@ final class BoundBean {
   synchronized void rebind(boolean isPrefixUnchanged) {
     isInUse = true;
     validateOnNewInstance();
+    derivedValues.repeat(() -> runLifecycle(isPrefixUnchanged));
+  }
+
+  private void runLifecycle(boolean isPrefixUnchanged) {
     properties.values().forEach(BoundProperty::beforeRebind);
     var factory = context.getAutowireCapableBeanFactory();
     factory.destroyBean(instance);
@@ -141,7 +145,6 @@ final class BoundBean {
     properties.keySet().stream()
         .filter(key -> properties.get(key).onDestroyed())
         .forEach(this::skip);
-    derivedValues.afterInitialization(); // in case the last one failed
     derivedValues.undo(!isPrefixUnchanged || hasOtherInputs());
     factory.autowireBean(instance);
     this.isPrefixUnchanged = isPrefixUnchanged;
@@ -181,7 +184,7 @@ final class BoundBean {
         throw e;
       }
       warn("A bean with unchanged properties failed to initialize again", e);
-      onInitialized();
+      onInitialized(false);
     }
   }
 

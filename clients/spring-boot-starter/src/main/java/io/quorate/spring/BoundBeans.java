@@ -54,7 +54,7 @@ final class BoundBeans
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
     if (byName.containsKey(name)) {
-      byName.get(name).onInitialized();
+      byName.get(name).onInitialized(true);
       initializedNames.addIfAbsent(name);
     }
     return bean;

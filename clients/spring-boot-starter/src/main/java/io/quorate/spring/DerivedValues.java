@@ -4,7 +4,9 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.ConcurrentModificationException;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
@@ -27,7 +29,20 @@ final class DerivedValues {
   private final List<Change> changes = new ArrayList<>();
   private final Predicate<Class<?>> isNeverReset;
 
+  private final List<Staged> staged = new ArrayList<>();
+
+  /** The fields that were not reset and changed again in this rebind. */
+  private final List<Field> drifts = new ArrayList<>();
+
+  private final Set<Field> nonIdempotent = new HashSet<>();
+
   private record Change(SavedField before, SavedField after) {}
+
+  private record Staged(Change change, StagedContainer container, Object proxy) {
+    boolean isInstalled() {
+      return change.before.read() == proxy;
+    }
+  }
 
   private record SavedField(Object owner, Field field, boolean hasSetter, SavedValue saved) {
     SavedField(Object owner, Field field, boolean hasSetter) {
@@ -39,18 +54,18 @@ final class DerivedValues {
     }
 
     boolean isUnchanged() {
-      return saved.matches(ReflectionUtils.getField(field, owner));
+      return saved.matches(read());
     }
 
-    SavedField reread() {
-      return new SavedField(owner, field, hasSetter);
+    Object read() {
+      return ReflectionUtils.getField(field, owner);
     }
 
-    void write(SavedValue value) {
+    void restore() {
       try {
-        value.copyInto(value.reference());
+        saved.copyInto(saved.reference());
         if (!Modifier.isFinal(field.getModifiers())) {
-          ReflectionUtils.setField(field, owner, value.reference());
+          ReflectionUtils.setField(field, owner, saved.reference());
         }
       } catch (UnsupportedOperationException e) {
         // A read-only view follows the collection behind it.
@@ -63,6 +78,10 @@ final class DerivedValues {
   }
 
   void beforeInitialization(Object bean) {
+    staged.stream()
+        .filter(each -> !each.isInstalled())
+        .forEach(each -> each.container.close(false));
+    staged.removeIf(each -> !each.isInstalled()); // a setter replaced it
     try {
       changes.removeIf(change -> !change.after().isUnchanged());
       save(bean, Collections.newSetFromMap(new IdentityHashMap<>()));
@@ -79,7 +98,20 @@ final class DerivedValues {
     }
   }
 
-  void afterInitialization() {
+  void afterInitialization(boolean succeeded) {
+    // An unfilled copy goes first, because its target may be a view of a filled one.
+    staged.sort(Comparator.comparing(s -> !s.change.before.saved.matches(s.container.copy)));
+    for (; !staged.isEmpty(); staged.removeFirst()) {
+      Staged next = staged.getFirst();
+      Object value = next.container.close(succeeded);
+      if (next.isInstalled()) {
+        ReflectionUtils.setField(next.change.before.field, next.change.before.owner, value);
+        if (!succeeded) {
+          properties.removeIf(next.change.before::isSameField);
+          changes.add(next.change);
+        }
+      }
+    }
     try {
       if (flags.stream().allMatch(SavedField::isUnchanged)) {
         properties.stream().filter(before -> !before.isUnchanged()).forEach(this::record);
@@ -93,25 +125,63 @@ final class DerivedValues {
 
   private void record(SavedField before) {
     var first = changes.stream().map(Change::before).filter(before::isSameField).findAny();
-    SavedValue current = before.reread().saved();
-    var once = first.map(start -> before.saved().withoutRepetition(start.saved(), current));
-    once.filter(value -> !value.equals(current)).ifPresent(before::write);
-    var after = before.reread();
-    if (before.hasSetter() || before.saved().reference() == after.saved().reference()) {
-      changes.removeIf(change -> before.isSameField(change.before()));
-      changes.add(new Change(first.orElse(before), after));
+    if (first.isPresent()) {
+      (drifts.contains(before.field) ? nonIdempotent : drifts).add(before.field);
+    }
+    changes.removeIf(change -> before.isSameField(change.before()));
+    var after = new SavedField(before.owner, before.field, before.hasSetter);
+    changes.add(new Change(first.orElse(before), after));
+  }
+
+  /**
+   * Runs a lifecycle that calls {@link #undo}. If a value that was not reset changes, a second run
+   * tells a new input from a value that compounds, and a third derives the latter from its default.
+   */
+  void repeat(Runnable lifecycle) {
+    drifts.clear();
+    int known;
+    do {
+      known = drifts.size() + nonIdempotent.size();
+      try {
+        lifecycle.run();
+      } finally {
+        afterInitialization(false); // has no effect after a success
+      }
+    } while (drifts.size() + nonIdempotent.size() > known);
+  }
+
+  /** Stages containers, and resets all other values or those that may compound. */
+  void undo(boolean all) {
+    changes.removeIf(change -> !change.after().isUnchanged() || stage(change));
+    changes.removeIf(c -> !c.before.hasSetter && c.before.saved.reference() != c.before.read());
+    for (Change change : List.copyOf(changes)) {
+      SavedValue initial = change.before().saved();
+      boolean hasDefault = initial.reference() != null && !initial.isContainer();
+      if (all || hasDefault || nonIdempotent.contains(change.before.field)) {
+        change.before().restore();
+        changes.remove(change);
+      }
     }
   }
 
-  /** Resets values that no other code has changed: all, or the scalars that had a default. */
-  void undo(boolean all) {
-    changes.removeIf(change -> !change.after().isUnchanged());
-    for (Change change : List.copyOf(changes)) {
-      SavedValue initial = change.before().saved();
-      if (all || (initial.reference() != null && !initial.isContainer())) {
-        change.before().write(initial);
-        changes.remove(change);
+  private boolean stage(Change change) {
+    SavedField before = change.before();
+    Object target = before.saved.reference();
+    Object live = change.after.saved.reference();
+    try {
+      Object copy = before.saved.copy(before.field.getType());
+      if (copy == target
+          || !change.after.saved.isContainer()
+          || !before.field.getType().getName().startsWith("java.util.")
+          || target.getClass().getName().matches(".*(Unmodifiable.*|Queue)")) {
+        return false;
       }
+      var container = new StagedContainer(target, copy, live);
+      Object proxy = container.proxy(before.field.getType());
+      ReflectionUtils.setField(before.field, before.owner, proxy);
+      return staged.add(new Staged(change, container, proxy));
+    } catch (RuntimeException | LinkageError e) {
+      return false; // such as an EnumSet, or the field of a record
     }
   }
 

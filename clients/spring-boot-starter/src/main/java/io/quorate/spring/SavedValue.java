@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
+import org.springframework.cglib.proxy.Factory;
 import org.springframework.core.CollectionFactory;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
@@ -31,7 +33,9 @@ import org.springframework.util.ReflectionUtils;
 record SavedValue(@Nullable Object reference, @Nullable Object contents) {
   static SavedValue of(@Nullable Object value) {
     return new SavedValue(
-        value,
+        value instanceof Factory p && p.getCallback(0) instanceof StagedContainer staged
+            ? staged.target
+            : value,
         switch (value) {
           case Map<?, ?> map -> new LinkedHashMap<>(map);
           case Collection<?> collection -> new ArrayList<>(collection);
@@ -42,24 +46,6 @@ record SavedValue(@Nullable Object reference, @Nullable Object contents) {
 
   boolean isContainer() {
     return reference instanceof Map || reference instanceof Collection;
-  }
-
-  /** Returns the later value, less what this one added to the first, if that was added again. */
-  SavedValue withoutRepetition(SavedValue first, SavedValue later) {
-    if (first.contents instanceof List<?> start
-        && contents instanceof List<?> items
-        && later.contents instanceof List<?> more
-        && more.size() > items.size()
-        && more.containsAll(items)) {
-      if (items.containsAll(more)) {
-        return this;
-      } else if (more.size() - items.size() == items.size() - start.size()) {
-        var kept = new ArrayList<Object>(more);
-        items.stream().filter(item -> !start.contains(item)).forEach(kept::remove);
-        return new SavedValue(later.reference, kept);
-      }
-    }
-    return later;
   }
 
   boolean matches(@Nullable Object value) {
@@ -114,8 +100,10 @@ record SavedValue(@Nullable Object reference, @Nullable Object contents) {
         reference instanceof Map
             ? CollectionFactory.createApproximateMap(reference, 0)
             : CollectionFactory.createApproximateCollection(reference, 0);
-    boolean isSorted = copy instanceof TreeMap || copy instanceof TreeSet;
-    if ((!isSorted || !type.isInstance(copy)) && ClassUtils.hasConstructor(reference.getClass())) {
+    if ((copy instanceof TreeMap || copy instanceof TreeSet) && reference instanceof Cloneable) {
+      var clone = ClassUtils.getMethod(reference.getClass(), "clone"); // keeps the comparator
+      copy = ReflectionUtils.invokeMethod(clone, reference);
+    } else if (ClassUtils.hasConstructor(reference.getClass())) {
       copy = BeanUtils.instantiateClass(reference.getClass());
     } else if (reference instanceof ConcurrentHashMap.KeySetView) {
       copy = ConcurrentHashMap.newKeySet();
@@ -136,10 +124,14 @@ record SavedValue(@Nullable Object reference, @Nullable Object contents) {
   /** Gives a map or collection the saved contents. Only a queue is cleared first. */
   @SuppressWarnings("unchecked") // the contents come from the same property
   void copyInto(@Nullable Object container) {
+    if (container instanceof LinkedHashMap<?, ?> map
+        && contents instanceof Map<?, ?> entries
+        && !Arrays.equals(map.keySet().toArray(), entries.keySet().toArray())) {
+      entries.forEach(((LinkedHashMap<Object, Object>) map)::putLast);
+    }
     if (matches(container)) {
       return;
-    }
-    if (container instanceof Map<?, ?> map && contents instanceof Map<?, ?> entries) {
+    } else if (container instanceof Map<?, ?> map && contents instanceof Map<?, ?> entries) {
       ((Map<Object, Object>) map).putAll(entries);
       map.keySet().retainAll(entries.keySet());
     } else if (container instanceof List<?> list && contents instanceof List<?> items) {
@@ -151,7 +143,8 @@ record SavedValue(@Nullable Object reference, @Nullable Object contents) {
       }
     } else if (container instanceof Collection<?> set && contents instanceof List<?> items) {
       set.removeIf(item -> !(set instanceof Set)); // a queue would hold each item twice
-      ((Collection<Object>) set).addAll(items);
+      var all = (Collection<Object>) set;
+      items.forEach(all instanceof LinkedHashSet<Object> ordered ? ordered::addLast : all::add);
       set.retainAll(new HashSet<>(items));
     }
   }

@@ -53,11 +53,10 @@ class DerivedValuesTest {
   }
 
   @Test
-  void concurrentListFollowsAChangeOfItsBean() {
+  void concurrentListFollowsItsInput() {
     initialize("a", "a");
     assertThat(routes.hosts).containsExactly("a");
 
-    derived.undo(true);
     initialize("b");
 
     assertThat(routes.hosts).containsExactly("b");
@@ -96,7 +95,7 @@ class DerivedValuesTest {
       routes.patterns.add(Pattern.compile(host));
       routes.hosts.add(host);
       routes.path += "/api";
-      derived.afterInitialization();
+      derived.afterInitialization(true);
     }
   }
 }

@@ -9,9 +9,13 @@ import jakarta.annotation.PostConstruct;
 import jakarta.annotation.PreDestroy;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +44,8 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 @EnabledIfSystemProperty(named = "quorate.url", matches = ".+")
 @ExtendWith(OutputCaptureExtension.class)
 class RefreshUnderRequestsTest {
+  private static volatile List<String> staticZones;
+
   private final String root = "/config-" + UUID.randomUUID();
   private final Quorate admin = Quorate.to(System.getProperty("quorate.url")).connect();
   private ConfigurableApplicationContext context;
@@ -54,6 +60,23 @@ class RefreshUnderRequestsTest {
     private volatile Runnable beforeBuild = () -> {};
     private volatile int stops;
     private volatile long timeout = 30;
+    private final ConcurrentHashMap<String, Long> limits =
+        new ConcurrentHashMap<>(Map.of("read", 2L));
+    private final Set<String> zones = new LinkedHashSet<>();
+    private Set<String> view;
+    private String zone;
+
+    public Map<String, Long> getLimits() {
+      return limits;
+    }
+
+    public Set<String> getZones() {
+      return zones;
+    }
+
+    public void setZone(String zone) {
+      this.zone = zone;
+    }
 
     public void setTimeout(long timeout) {
       this.timeout = timeout;
@@ -85,6 +108,10 @@ class RefreshUnderRequestsTest {
       index = Set.copyOf(blocked);
       sharedIndex.addAll(blocked);
       timeout *= 1000;
+      limits.replaceAll((name, seconds) -> seconds * 1000);
+      zones.addAll(staticZones);
+      zone = staticZones.getFirst();
+      view = Collections.unmodifiableSet(sharedIndex);
       if (label == null) {
         label = blocked.getLast();
       }
@@ -93,6 +120,19 @@ class RefreshUnderRequestsTest {
     @PreDestroy
     void stop() {
       stops++;
+    }
+  }
+
+  public static class Retry {
+    private Long delay;
+
+    public void setDelay(Long delay) {
+      this.delay = delay;
+    }
+
+    @PostConstruct
+    void build() {
+      delay = (delay == null ? 5 : delay) * 1000;
     }
   }
 
@@ -152,6 +192,12 @@ class RefreshUnderRequestsTest {
     private volatile String reachableHosts = "old";
 
     @Bean
+    @ConfigurationProperties("retry")
+    Retry retry() {
+      return new Retry();
+    }
+
+    @Bean
     @ConfigurationProperties("report")
     Report report(Access access) {
       return new Report(access);
@@ -201,6 +247,7 @@ class RefreshUnderRequestsTest {
 
   @BeforeEach
   void start() {
+    staticZones = List.of("a", "b");
     admin.set(root + "/host", "old");
     admin.set(root + "/access.blocked", "eve,mallory");
     admin.set(root + "/mail.thread-name-prefix", "${random.uuid}");
@@ -251,14 +298,69 @@ class RefreshUnderRequestsTest {
   }
 
   @Test
-  void replacedIndexIsNeverEmptiedAndASharedOneOnlyByAChangeOfItsBean() {
+  void derivedIndexIsNeverEmptied() {
     Supplier<Object> isBlocked =
         () -> access.index.contains("eve") && access.sharedIndex.contains("eve");
 
     assertThat(responsesDuring("greeting", "new", isBlocked)).containsOnly(true);
-    assertThat(responsesDuring("access.blocked", "eve,trudy", () -> access.index.contains("eve")))
-        .containsOnly(true);
+    assertThat(responsesDuring("access.blocked", "eve,trudy", isBlocked)).containsOnly(true);
     assertThat(access.index).containsOnly("eve", "trudy").isEqualTo(access.sharedIndex);
+  }
+
+  @Test
+  void nullDefaultIsScaledOnce() {
+    for (String greeting : List.of("new", "again")) {
+      change("greeting", greeting);
+
+      assertThat(context.getBean(Retry.class).delay).isEqualTo(5000);
+    }
+  }
+
+  @Test
+  void mapOfAConcreteTypeIsScaledOnce() {
+    var limits = access.limits;
+    Supplier<Object> read = () -> access.limits.get("read");
+
+    assertThat(responsesDuring("greeting", "new", read)).containsOnly(2000L);
+    assertThat(responsesDuring("access.limits.write", "3", read)).containsOnly(2000L);
+    assertThat(access.limits).isSameAs(limits).containsEntry("write", 3000L);
+  }
+
+  @Test
+  void valuesFollowAStaticInput() {
+    staticZones = List.of("c", "a");
+
+    assertThat(responsesDuring("greeting", "new", () -> "" + access.zone)).containsOnly("a", "c");
+    assertThat(access.zones).containsExactly("c", "a");
+  }
+
+  @Test
+  void writesDuringAndAfterARebindAreKept() {
+    access.beforeBuild =
+        () ->
+            CompletableFuture.runAsync(
+                    () -> access.sharedIndex.add("during"), Thread.ofPlatform()::start)
+                .join();
+
+    change("access.blocked", "eve");
+    access.sharedIndex.add("after");
+
+    assertThat(access.view).containsOnly("eve", "during", "after");
+  }
+
+  @Test
+  void failedInitializationKeepsTheIndex(CapturedOutput log) {
+    access.beforeBuild =
+        () -> {
+          throw new IllegalStateException("unavailable");
+        };
+    admin.set(root + "/access.blocked", "trudy");
+    awaitNextRejection(log);
+    assertThat(access.sharedIndex).containsOnly("eve", "mallory");
+
+    access.beforeBuild = () -> {};
+    change("access.blocked", "eve");
+    assertThat(access.sharedIndex).containsOnly("eve");
   }
 
   @Test
@@ -341,7 +443,10 @@ class RefreshUnderRequestsTest {
   /** Also makes the request in the middle of the rebind, which another thread may miss. */
   private Set<Object> responsesDuring(String key, String value, Supplier<Object> request) {
     Set<Object> responses = ConcurrentHashMap.newKeySet();
-    access.beforeBuild = () -> responses.add(request.get());
+    access.beforeBuild =
+        () ->
+            responses.add(
+                CompletableFuture.supplyAsync(request, Thread.ofPlatform()::start).join());
     try (var requests = new ConcurrentRequests<>(request)) {
       change(key, value);
       responses.addAll(requests.finish());
