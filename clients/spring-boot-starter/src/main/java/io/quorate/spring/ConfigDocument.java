@@ -3,9 +3,7 @@ package io.quorate.spring;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.env.OriginTrackedMapPropertySource;
 import org.springframework.core.env.MapPropertySource;
@@ -27,10 +25,8 @@ record ConfigDocument(
   }
 
   /** Returns the names that this document overrides in others. A list has one name. */
-  Set<ConfigurationPropertyName> names() {
-    return properties.stream()
-        .map(property -> nameOf(property.getKey()))
-        .collect(Collectors.toSet());
+  List<ConfigurationPropertyName> names() {
+    return properties.stream().map(property -> nameOf(property.getKey())).toList();
   }
 
   /** Returns a source with those of the {@link #names} that the filter accepts. */

@@ -157,10 +157,8 @@ final class ConfigImport extends ConfigDataResource {
    * folder.
    */
   private void requireReadAccess(Quorate client, List<Znode> znodes, Set<String> paths) {
-    Set<String> parents =
-        paths.stream()
-            .map(child -> child.substring(0, child.lastIndexOf('/')))
-            .collect(Collectors.toSet());
+    var parents = new HashSet<String>();
+    paths.forEach(child -> parents.add(child.substring(0, child.lastIndexOf('/'))));
     var expected = new TreeSet<>(accepted().paths());
     expected.add(path);
     for (Znode znode : znodes) {

@@ -48,8 +48,7 @@ final class ConfigLayout {
   /** Returns the active documents by ascending precedence, and last the one-value znodes. */
   List<ConfigDocument> parse(List<Znode> znodes) {
     var documents = new ArrayList<ConfigDocument>();
-    var files =
-        znodes.stream().filter(each -> selection.isFile(each.path()) && !isSkipped(each.path()));
+    var files = znodes.stream().filter(each -> selection.isFile(each.path()) && isContent(each));
     for (Znode file :
         files.sorted(Comparator.comparing(Znode::path, selection.precedence())).toList()) {
       ConfigParser.file(file.path(), file.data()).stream()
@@ -88,7 +87,7 @@ final class ConfigLayout {
       ConfigDocument own = files.get(i);
       for (ConfigDocument other : files.subList(i + 1, files.size())) {
         if (selection.isUnexpectedOverride(own.path(), other.path())
-            && !Collections.disjoint(own.names(), other.names())) {
+            && !Collections.disjoint(Set.copyOf(own.names()), other.names())) {
           warnings.add(
               "Another file overrides the application's own: path=%s, overridden=%s. If it belongs to another application, set quorate.config.layout=config-server."
                   .formatted(other.path(), own.path()));

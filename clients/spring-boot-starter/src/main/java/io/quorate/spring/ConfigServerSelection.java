@@ -2,9 +2,7 @@ package io.quorate.spring;
 
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.springframework.util.StringUtils;
 
 /** Selects the files that Spring Cloud Config Server would serve to the application. Immutable. */
@@ -18,7 +16,7 @@ final class ConfigServerSelection implements FileSelection {
   /** In ascending order of precedence. */
   private final List<String> files = new ArrayList<>();
 
-  private final Set<String> profileFiles = new HashSet<>();
+  private final List<String> profileFiles = new ArrayList<>();
 
   ConfigServerSelection(String root, List<String> profiles, String applicationNames) {
     this.root = root;

@@ -35,13 +35,10 @@ final class RestoringBindHandler extends AbstractBindHandler {
   public <T> @Nullable Bindable<T> onStart(
       ConfigurationPropertyName name, Bindable<T> original, BindContext context) {
     Bindable<T> target = super.onStart(name, original, context);
-    if (target == null) {
-      return null;
-    }
-    if (context.getDepth() == 0 && target.getValue() != null) {
+    if (target != null && context.getDepth() == 0 && target.getValue() != null) {
       bean = beans.findByInstance(target.getValue().get()).orElse(null);
     }
-    if (bean == null) {
+    if (target == null || bean == null) {
       return target;
     } else if (context.getDepth() == 0) {
       restoreRemoved(bean, context);
