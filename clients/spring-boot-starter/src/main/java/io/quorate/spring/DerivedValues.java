@@ -38,9 +38,13 @@ final class DerivedValues {
 
   private record Change(SavedField before, SavedField after) {}
 
-  private record Staged(Change change, StagedContainer container, Object proxy) {
+  private record Staged(Change change, StagedContainer container, boolean hasNewInputs) {
     boolean isInstalled() {
-      return change.before.read() == proxy;
+      return change.before.read() == container.proxy;
+    }
+
+    boolean isFilled() {
+      return !change.before.saved.matches(container.copy);
     }
   }
 
@@ -78,9 +82,7 @@ final class DerivedValues {
   }
 
   void beforeInitialization(Object bean) {
-    staged.stream()
-        .filter(each -> !each.isInstalled())
-        .forEach(each -> each.container.close(false));
+    staged.stream().filter(each -> !each.isInstalled()).forEach(each -> finish(each, false));
     staged.removeIf(each -> !each.isInstalled()); // a setter replaced it
     try {
       changes.removeIf(change -> !change.after().isUnchanged());
@@ -100,17 +102,9 @@ final class DerivedValues {
 
   void afterInitialization(boolean succeeded) {
     // An unfilled copy goes first, because its target may be a view of a filled one.
-    staged.sort(Comparator.comparing(s -> !s.change.before.saved.matches(s.container.copy)));
+    staged.sort(Comparator.comparing(Staged::isFilled));
     for (; !staged.isEmpty(); staged.removeFirst()) {
-      Staged next = staged.getFirst();
-      Object value = next.container.close(succeeded);
-      if (next.isInstalled()) {
-        ReflectionUtils.setField(next.change.before.field, next.change.before.owner, value);
-        if (!succeeded) {
-          properties.removeIf(next.change.before::isSameField);
-          changes.add(next.change);
-        }
-      }
+      finish(staged.getFirst(), succeeded);
     }
     try {
       if (flags.stream().allMatch(SavedField::isUnchanged)) {
@@ -121,6 +115,23 @@ final class DerivedValues {
     }
     properties.clear();
     flags.clear();
+  }
+
+  /** Requests lock the proxy. Locking the live container as well could deadlock with them. */
+  private void finish(Staged next, boolean succeeded) {
+    SavedField before = next.change.before;
+    boolean isDerived = next.container.isWritten || next.isFilled() || !next.isInstalled();
+    boolean publishes = succeeded && (isDerived || next.hasNewInputs);
+    synchronized (next.container.proxy) {
+      Object value = next.container.close(publishes);
+      if (next.isInstalled()) {
+        ReflectionUtils.setField(before.field, before.owner, value);
+        if (!publishes) {
+          properties.removeIf(before::isSameField);
+          changes.add(next.change);
+        }
+      }
+    }
   }
 
   private void record(SavedField before) {
@@ -152,7 +163,7 @@ final class DerivedValues {
 
   /** Stages containers, and resets all other values or those that may compound. */
   void undo(boolean all) {
-    changes.removeIf(change -> !change.after().isUnchanged() || stage(change));
+    changes.removeIf(change -> !change.after().isUnchanged() || stage(change, all));
     changes.removeIf(c -> !c.before.hasSetter && c.before.saved.reference() != c.before.read());
     for (Change change : List.copyOf(changes)) {
       SavedValue initial = change.before().saved();
@@ -164,7 +175,7 @@ final class DerivedValues {
     }
   }
 
-  private boolean stage(Change change) {
+  private boolean stage(Change change, boolean hasNewInputs) {
     SavedField before = change.before();
     Object target = before.saved.reference();
     Object live = change.after.saved.reference();
@@ -176,10 +187,11 @@ final class DerivedValues {
           || target.getClass().getName().matches(".*(Unmodifiable.*|Queue)")) {
         return false;
       }
-      var container = new StagedContainer(target, copy, live);
-      Object proxy = container.proxy(before.field.getType());
-      ReflectionUtils.setField(before.field, before.owner, proxy);
-      return staged.add(new Staged(change, container, proxy));
+      var container = new StagedContainer(target, copy, live, before.field.getType());
+      synchronized (live) { // waits for a request that has locked the field
+        ReflectionUtils.setField(before.field, before.owner, container.proxy);
+      }
+      return staged.add(new Staged(change, container, hasNewInputs));
     } catch (RuntimeException | LinkageError e) {
       return false; // such as an EnumSet, or the field of a record
     }

@@ -1,7 +1,9 @@
 package io.quorate.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -63,6 +65,45 @@ class DerivedValuesTest {
   }
 
   @Test
+  void oneTimeInitializationKeepsItsListUntilAnInputChanges() {
+    initialize("a");
+
+    rebind(false, () -> {});
+    rebind(false, () -> {});
+    assertThat(routes.hosts).containsExactly("a");
+
+    rebind(true, () -> {});
+    assertThat(routes.hosts).isEmpty();
+  }
+
+  @Test
+  void listFollowsAnInputThatBecameEmpty() {
+    initialize("a");
+
+    rebind(false, () -> routes.hosts.addAll(List.of()));
+
+    assertThat(routes.hosts).isEmpty();
+  }
+
+  @Test
+  void listThatInitializationLeftAloneGetsNoProxy() {
+    var patterns = routes.patterns;
+    rebind(true, () -> routes.hosts.add("a"));
+
+    rebind(true, () -> assertThat(routes.patterns).isSameAs(patterns));
+  }
+
+  @Test
+  void stagingAndPublishingWaitForARequestThatLockedTheField() throws Exception {
+    initialize("a");
+
+    assertWaitsForLock(() -> derived.undo(true));
+    assertWaitsForLock(() -> derived.afterInitialization(true));
+
+    assertThat(routes.hosts).isEmpty();
+  }
+
+  @Test
   void updatedQueueHasNoDuplicates() {
     var queue = new ArrayDeque<>(List.of("a", "b"));
 
@@ -86,6 +127,26 @@ class DerivedValuesTest {
           .isEqualTo(value)
           .isNotSameAs(value);
     }
+  }
+
+  private void assertWaitsForLock(Runnable step) throws InterruptedException {
+    var rebinder = new Thread(step);
+    var locked = routes.hosts;
+    synchronized (locked) {
+      rebinder.start();
+      await()
+          .atMost(Duration.ofMinutes(2))
+          .until(() -> rebinder.getState() == Thread.State.BLOCKED || !rebinder.isAlive());
+      assertThat(routes.hosts).isSameAs(locked).containsExactly("a");
+    }
+    assertThat(rebinder.join(Duration.ofMinutes(2))).isTrue();
+  }
+
+  private void rebind(boolean hasNewInputs, Runnable initialization) {
+    derived.undo(hasNewInputs);
+    derived.beforeInitialization(routes);
+    initialization.run();
+    derived.afterInitialization(true);
   }
 
   private void initialize(String... hosts) {
