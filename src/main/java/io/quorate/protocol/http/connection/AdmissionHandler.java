@@ -187,6 +187,9 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
     }
     if (scheduler.isCongested(connection.readyNanos)) {
       RequestClass requestClass = RequestClassifier.estimate(peek(socket), contextPath);
+      if (!connection.hasHadRequest && requestClass == RequestClass.ORDINARY) {
+        requestClass = RequestClass.WAITING; // a burst of connections must not delay those in use
+      }
       RequestScheduler.Start start = scheduler.enqueue(connection.readyNanos, requestClass).join();
       if (start != RequestScheduler.Start.PROMPT) {
         overload.get().onOverload(OverloadCause.CPU);

@@ -22,6 +22,7 @@ final class HttpConnection {
 
   volatile boolean awaitsFirstTlsRequest;
   volatile boolean hasBeenReady;
+  volatile boolean hasHadRequest;
 
   /** When the connection was accepted, or Tomcat's poller last found it ready. */
   volatile long readyNanos;
@@ -65,6 +66,7 @@ final class HttpConnection {
   /** Idempotent. */
   void endRequest() {
     if (hasRequest.getAndSet(false)) {
+      hasHadRequest = true;
       budget.removeRequest(client);
     }
   }
