@@ -16,10 +16,11 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -37,7 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class DocumentationIT {
   private static final Pattern CONSOLE_BLOCK = Pattern.compile("(?s)```console\\n(.*?)```");
-  private static final String STEP_SEPARATOR = "---end of step---";
+  private static final String INTERRUPT = "^C\n";
 
   @TempDir static Path dir;
   private static MemberProcess member;
@@ -74,46 +75,68 @@ class DocumentationIT {
   /** A shell command, possibly with indented lines or a here-document, and its expected output. */
   private record Step(String command, String expected) {}
 
+  /** Returns the pages with examples, or only those in {@code -Dquorate.pages=README,locks}. */
   static Stream<Path> pages() throws IOException {
+    String names = "(" + System.getProperty("quorate.pages", ".*").replace(',', '|') + ")[.]md";
     try (Stream<Path> guides = Files.list(Path.of("docs/using"))) {
       return Stream.concat(Stream.of(Path.of("README.md")), guides.sorted().toList().stream())
+          .filter(page -> page.getFileName().toString().matches(names))
           .filter(page -> CONSOLE_BLOCK.matcher(readFile(page)).find());
     }
   }
 
-  /** Runs a page's commands in one shell and compares their output verbatim. */
+  /**
+   * Runs a page's commands in one shell, and compares their output by {@link ExampleMatcher}. A
+   * command whose output ends with {@code ^C} keeps running, as if in another terminal, and is
+   * compared at the end of the page.
+   */
   @ParameterizedTest
   @MethodSource("pages")
   @Requires({Prerequisite.UNIX_TOOLS, Prerequisite.CURL})
   @Tag("campaign")
   void consoleExamplesPrintDocumentedOutput(Path page) throws Exception {
-    List<Step> steps = parseSteps(readFile(page));
-    var script =
-        new StringBuilder(
-            "unset JAVA_TOOL_OPTIONS; export QUORATE_SERVER=http://127.0.0.1:%s\n"
-                .formatted(member.httpPort()));
-    script.append("quorate() { %s \"$@\"; }\n".formatted(MemberProcess.program()));
-    for (Step step : steps) {
-      script.append(
-          step.command
-              .replace("localhost:8080", "127.0.0.1:" + member.httpPort())
-              .replace("localhost:2379", "127.0.0.1:" + etcdPort));
-      script.append("\necho '").append(STEP_SEPARATOR).append("'\n");
+    var matcher = new ExampleMatcher();
+    var mismatches = new ArrayList<String>();
+    var streams = new LinkedHashMap<Path, String>();
+    try (var shell = new ExampleShell(dir)) {
+      shell.run("unset JAVA_TOOL_OPTIONS; export QUORATE_SERVER=http://" + httpAddress());
+      shell.run("quorate() { %s \"$@\"; }".formatted(MemberProcess.program()));
+      shell.run("curl() { command curl -sS \"$@\"; }"); // no progress meter, as on a terminal
+      for (Step step : parseSteps(readFile(page))) {
+        String command = withRealPorts(matcher.withRealValues(step.command));
+        String expected = withRealPorts(step.expected);
+        if (expected.endsWith(INTERRUPT)) {
+          Path output = shell.run(command + " &");
+          await(command).atMost(ExampleShell.TIMEOUT).until(() -> Files.size(output) > 0);
+          streams.put(output, expected.replace(INTERRUPT, "…"));
+        } else {
+          String output = readFile(shell.run(command));
+          if (!matcher.matches(expected, output)) {
+            mismatches.add("\n$ " + command + "\n" + output + "\n--- documented:\n" + expected);
+          }
+        }
+      }
+      assertThat(mismatches).as(page.toString()).isEmpty();
+      streams.forEach((output, expected) -> awaitOutput(output, expected, matcher));
     }
-    Path file = Files.writeString(dir.resolve("session.sh"), script);
+  }
 
-    Process shell =
-        new ProcessBuilder("bash", file.toString())
-            .directory(dir.toFile())
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(shell.getInputStream().readAllBytes());
+  private static void awaitOutput(Path output, String expected, ExampleMatcher matcher) {
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .untilAsserted(
+            () ->
+                assertThat(readFile(output))
+                    .matches(text -> matcher.matches(expected, text), expected));
+  }
 
-    assertThat(shell.waitFor(60, TimeUnit.SECONDS)).isTrue();
-    String[] printed = output.split(Pattern.quote(STEP_SEPARATOR) + "\\n", -1);
-    for (int i = 0; i < steps.size(); i++) {
-      assertThat(printed[i]).as(steps.get(i).command).isEqualTo(steps.get(i).expected);
-    }
+  private static String httpAddress() {
+    return "127.0.0.1:" + member.httpPort();
+  }
+
+  private static String withRealPorts(String text) {
+    return text.replace("localhost:8080", httpAddress())
+        .replace("localhost:2379", "127.0.0.1:" + etcdPort);
   }
 
   @Test
@@ -175,7 +198,7 @@ class DocumentationIT {
             expected.setLength(0);
           }
           command = line.substring(2);
-        } else if (line.startsWith("    ") || isInHereDocument(command)) {
+        } else if ((expected.isEmpty() && line.startsWith("    ")) || isInHereDocument(command)) {
           command += "\n" + line;
         } else {
           expected.append(line).append('\n');
