@@ -47,28 +47,30 @@ not_in_nav: |
 nav:
   - Overview:
       - Quorate: README.md
+      - All pages: docs/README.md
       - Concepts: docs/concepts.md
       - Guarantees: docs/guarantees.md
       - Comparison: docs/comparison.md
       - Performance: docs/performance.md
       - Changelog: CHANGELOG.md
-  - Using:
+  - Developer guides:
       - Getting started: docs/using/first-steps.md
+      - Application configuration: docs/using/app-configuration.md
+      - Service discovery: docs/using/services.md
+      - Service discovery over DNS: docs/using/service-dns.md
+      - Rules: docs/using/rules.md
+      - Spring Cloud: docs/using/spring-cloud.md
+      - Command line: docs/using/command-line.md
+      - Console: docs/using/console.md
+      - Embedded server: docs/using/embedded.md
+  - Developer reference:
       - HTTP API: docs/using/http-api.md
       - Watches: docs/using/watches.md
       - Sessions: docs/using/sessions.md
-      - Locks and queues: docs/using/locks.md
-      - Service discovery: docs/using/services.md
-      - Service discovery over DNS: docs/using/service-dns.md
-      - Application configuration: docs/using/app-configuration.md
-      - Run and pull: docs/using/run-and-pull.md
-      - Rules: docs/using/rules.md
+      - Locks, elections, queues, counters, barriers: docs/using/locks.md
       - SQL queries: docs/using/queries.md
-      - Command line: docs/using/command-line.md
       - CLI reference: docs/using/cli-reference.md
-      - Console: docs/using/console.md
-      - Embedded server: docs/using/embedded.md
-      - Spring Cloud: docs/using/spring-cloud.md
+      - Run and pull: docs/using/run-and-pull.md
       - ZooKeeper clients: docs/using/zookeeper-clients.md
       - etcd clients: docs/using/etcd-clients.md
       - etcd keys over HTTP: docs/using/keys-over-http.md
@@ -81,24 +83,25 @@ nav:
       - ShedLock: clients/shedlock/README.md
       - Client rules: clients/RULES.md
       - Test scenarios: clients/scenarios/README.md
-  - Operating:
-      - Production checklist: docs/operating/production.md
+  - Operator guides:
       - Secure cluster: docs/operating/secure-cluster.md
-      - Revocation and CA change: docs/operating/certificates.md
-      - Connecting applications: docs/operating/programs.md
+      - Production checklist: docs/operating/production.md
       - Deploying: docs/operating/deploying.md
-      - Helm chart: deploy/helm/quorate/README.md
-      - Configuration: docs/operating/configuration.md
-      - Security: docs/operating/security.md
+      - Connecting applications: docs/operating/programs.md
+      - Revocation and CA change: docs/operating/certificates.md
       - Encryption at rest: docs/operating/encryption.md
-      - Monitoring: docs/operating/monitoring.md
-      - Limits: docs/operating/limits.md
-      - Troubleshooting: docs/operating/troubleshooting.md
-      - Recovery: docs/operating/recovery.md
+      - Backup and recovery: docs/operating/recovery.md
       - Upgrading: docs/operating/upgrading.md
       - Multiple data centres: docs/operating/data-centres.md
       - Migrating from ZooKeeper: docs/operating/from-zookeeper.md
       - Migrating from etcd: docs/operating/from-etcd.md
+  - Operator reference:
+      - Configuration: docs/operating/configuration.md
+      - Security: docs/operating/security.md
+      - Monitoring: docs/operating/monitoring.md
+      - Limits: docs/operating/limits.md
+      - Troubleshooting: docs/operating/troubleshooting.md
+      - Helm chart: deploy/helm/quorate/README.md
   - Contributing:
       - Contributing: CONTRIBUTING.md
       - Security policy: SECURITY.md
