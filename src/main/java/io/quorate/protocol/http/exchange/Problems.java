@@ -44,7 +44,10 @@ public final class Problems {
     boolean creates = command instanceof Command.Put || command instanceof Command.Create;
     String hint;
     if (creates && rejected.code() == ErrorCode.NONODE && !rejected.precondition()) {
-      hint = "; parents=true creates missing parents";
+      hint =
+          command instanceof Command.Put put && put.path().equals(rejected.path())
+              ? "; omit the version to create it"
+              : "; parents=true creates missing parents";
     } else if (command instanceof Command.Delete && rejected.code() == ErrorCode.NOTEMPTY) {
       hint = "; recursive=true deletes them too";
     } else {

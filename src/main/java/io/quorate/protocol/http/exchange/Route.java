@@ -105,6 +105,28 @@ public record Route(
             + name
             + "\"; expected one of: "
             + String.join(", ", selected.parameters.keySet())
-            + (selectors.isEmpty() ? "" : "; \"" + name + "\" requires " + selectors));
+            + (selectors.isEmpty() ? hint(name) : "; \"" + name + "\" requires " + selectors));
+  }
+
+  /** Returns the request that an unknown parameter probably stands for, or an empty string. */
+  private String hint(String name) {
+    for (Map.Entry<String, Parameter> parameter : parameters.entrySet()) {
+      if (parameter.getValue().oneOf.contains(name)) {
+        return "; use " + parameter.getKey() + "=" + name;
+      }
+    }
+    boolean readsZnode = parameters.containsKey("path") && parameters.containsKey("at");
+    boolean createsZnode = parameters.containsKey("parents");
+    return switch (name) {
+      case "watch" -> readsZnode ? "; GET /watch/PATH streams the changes of a znode" : "";
+      case "recursive", "recurse" ->
+          readsZnode ? "; GET /znodes/PATH?view=tree reads a subtree" : "";
+      case "sequential" ->
+          createsZnode ? "; POST /znodes/PARENT?sequential=true creates a sequential znode" : "";
+      case "wait" ->
+          "; an operation that can wait takes the header \"Prefer: wait=30\", and a read also needs"
+              + " If-None-Match";
+      default -> "";
+    };
   }
 }
