@@ -8,8 +8,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.StringJoiner;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
@@ -60,18 +64,22 @@ class CliReferencePageTest {
   private static String page(CommandSpec root) {
     var page = new StringBuilder(INTRODUCTION);
     List<CommandSpec> commands = descendants(root);
-    page.append("\n| command | description |\n| --- | --- |\n");
-    for (CommandSpec command : commands) {
-      String link = "[`" + command.name() + "`](#" + command.qualifiedName("-") + ")";
-      page.append(row(link, command.usageMessage().description()[0]));
-    }
+    page.append(
+        paragraph(
+            commands.stream()
+                .map(command -> "[`" + command.name() + "`](#" + command.qualifiedName("-") + ")")
+                .collect(Collectors.joining(", ", "Commands: ", "."))));
 
     page.append("\n## Global options\n\nEvery command accepts these options.\n");
-    page.append(table(List.of(), options(root, ScopeType.INHERIT)));
+    page.append(list(options(root, ScopeType.INHERIT)));
 
-    page.append(section(root));
+    List<OptionSpec> shared = sharedOptions(commands);
+    page.append("\n## Shared options\n\nA command accepts those that its section names.\n");
+    page.append(list(shared));
+
+    page.append(section(root, shared));
     for (CommandSpec command : commands) {
-      page.append(section(command));
+      page.append(section(command, shared));
     }
     return page.toString();
   }
@@ -90,13 +98,37 @@ class CliReferencePageTest {
     return commands;
   }
 
-  private static String section(CommandSpec command) {
+  /** Returns the options that several commands describe alike, and at most one of each name. */
+  private static List<OptionSpec> sharedOptions(List<CommandSpec> commands) {
+    var seen = new HashSet<String>();
+    var shared = new TreeMap<String, OptionSpec>();
+    for (CommandSpec command : commands) {
+      for (OptionSpec option : options(command, ScopeType.LOCAL)) {
+        if (!seen.add(item(option))) {
+          shared.putIfAbsent(option.longestName(), option);
+        }
+      }
+    }
+    return List.copyOf(shared.values());
+  }
+
+  private static String section(CommandSpec command, List<OptionSpec> shared) {
     var section = new StringBuilder("\n## " + command.qualifiedName(" ") + "\n");
     section.append(codeBlock(synopsis(command)));
-    for (String paragraph : command.usageMessage().description()) {
-      section.append('\n').append(LINE.matcher(markdown(paragraph)).replaceAll("$1\n"));
+    for (String text : command.usageMessage().description()) {
+      section.append(paragraph(markdown(text)));
     }
-    section.append(table(arguments(command), options(command, ScopeType.LOCAL)));
+    var own = new ArrayList<ArgSpec>(arguments(command));
+    var sharedNames =
+        new StringJoiner(", ", "\n[Shared options](#shared-options): ", ".\n").setEmptyValue("");
+    for (OptionSpec option : options(command, ScopeType.LOCAL)) {
+      if (shared.stream().anyMatch(other -> item(other).equals(item(option)))) {
+        sharedNames.add("`" + option.longestName() + "`");
+      } else {
+        own.add(option);
+      }
+    }
+    section.append(list(own)).append(sharedNames);
     String footer = String.join("\n", command.usageMessage().footer()).strip();
     if (!footer.isEmpty()) {
       section.append(codeBlock(footer));
@@ -134,38 +166,28 @@ class CliReferencePageTest {
         .toList();
   }
 
-  private static String table(List<PositionalParamSpec> arguments, List<OptionSpec> options) {
-    if (arguments.isEmpty() && options.isEmpty()) {
-      return "";
-    }
-    var table = new StringBuilder("\n| argument or option | description |\n| --- | --- |\n");
-    for (PositionalParamSpec argument : arguments) {
-      table.append(row(code(argument.paramLabel()), description(argument)));
-    }
-    for (OptionSpec option : options) {
-      String names = String.join(", ", option.names());
-      table.append(row(code(names + valueLabel(option)), description(option)));
-    }
-    return table.toString();
+  private static String list(List<? extends ArgSpec> arguments) {
+    return arguments.isEmpty()
+        ? ""
+        : arguments.stream()
+            .map(CliReferencePageTest::item)
+            .collect(Collectors.joining("\n", "\n", "\n"));
+  }
+
+  private static String item(ArgSpec argument) {
+    String label =
+        argument instanceof OptionSpec option
+            ? String.join(", ", option.names()) + valueLabel(option)
+            : argument.paramLabel();
+    return "- `" + label + "`: " + markdown(String.join(" ", argument.description()));
   }
 
   private static String valueLabel(OptionSpec option) {
     return option.arity().max() == 0 ? "" : " " + option.paramLabel();
   }
 
-  private static String description(ArgSpec argument) {
-    return String.join(" ", argument.description());
-  }
-
-  private static String row(String name, String description) {
-    return "| " + name + " | " + markdown(description) + " |\n";
-  }
-
-  /**
-   * Spells out alternatives: GitHub and MkDocs escape a pipe in a table's code span differently.
-   */
-  private static String code(String label) {
-    return "`" + label.replace("|", "` or `") + "`";
+  private static String paragraph(String text) {
+    return "\n" + LINE.matcher(text).replaceAll("$1\n");
   }
 
   private static String codeBlock(String text) {
