@@ -60,9 +60,11 @@ paths:
       tags:
       - znodes
       summary: Read the value of a znode as bytes
-      description: "The response has the stored Content-Type. ?view=node, stat, children,\
-        \ tree, acl, history or text is equivalent to the route of that name. The\
-        \ ETag \"0x0\" denotes a znode that does not exist."
+      description: "Returns the value with the Content-Type that it was stored with.\
+        \ To wait for a change, send its ETag in If-None-Match, with Prefer: wait=30.\
+        \ The ETag \"0x0\" stands for a znode that does not exist. Add ?view=children\
+        \ to list the children instead; the views node, stat, tree, acl, history and\
+        \ text likewise respond as the route of that name does."
       operationId: read
       parameters:
       - name: path
@@ -185,7 +187,9 @@ paths:
       tags:
       - znodes
       summary: Create or replace a znode with a binary value
-      description: "With ?view=acl, equivalent to PUT /acl."
+      description: "Stores the request body as the value of the znode, and creates\
+        \ the znode if it is missing. Its parent must exist unless parents is true.\
+        \ With ?view=acl, it replaces the ACL instead, like PUT /acl."
       operationId: put
       parameters:
       - name: path
@@ -251,9 +255,9 @@ paths:
           type: string
       - name: Quorate-Holding
         in: header
-        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
-          \ The write fails with 412 FENCED unless the lock is still held when the\
-          \ write is applied."
+        description: "The path and fence from POST /locks, such as /report@0x2a. The\
+          \ write fails with 412 FENCED unless the lock is still held when the write\
+          \ is applied."
         schema:
           type: string
       requestBody:
@@ -376,6 +380,9 @@ paths:
       tags:
       - znodes
       summary: Create a child of a znode
+      description: "Creates a znode below the given path, with the request body as\
+        \ its value, and never replaces one. With sequential=true, each request gets\
+        \ a new name, which the response contains."
       operationId: create
       parameters:
       - name: path
@@ -436,9 +443,9 @@ paths:
           type: string
       - name: Quorate-Holding
         in: header
-        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
-          \ The write fails with 412 FENCED unless the lock is still held when the\
-          \ write is applied."
+        description: "The path and fence from POST /locks, such as /report@0x2a. The\
+          \ write fails with 412 FENCED unless the lock is still held when the write\
+          \ is applied."
         schema:
           type: string
       requestBody:
@@ -520,6 +527,8 @@ paths:
       tags:
       - znodes
       summary: Delete a znode
+      description: Deletes the znode and its value. A znode with children gets 409
+        NOTEMPTY unless recursive is true.
       operationId: delete
       parameters:
       - name: path
@@ -552,9 +561,9 @@ paths:
           type: string
       - name: Quorate-Holding
         in: header
-        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
-          \ The write fails with 412 FENCED unless the lock is still held when the\
-          \ write is applied."
+        description: "The path and fence from POST /locks, such as /report@0x2a. The\
+          \ write fails with 412 FENCED unless the lock is still held when the write\
+          \ is applied."
         schema:
           type: string
       responses:
@@ -599,7 +608,8 @@ paths:
       tags:
       - znodes
       summary: Check whether a znode exists and read its headers
-      description: Accepts ?view= like GET.
+      description: "Responds like GET without the body: 200 if the znode exists, and\
+        \ 404 if not. It accepts the same ?view=."
       operationId: exists
       parameters:
       - name: path
@@ -850,7 +860,8 @@ paths:
       tags:
       - znodes
       summary: Read the value of a znode as text
-      description: Returns 406 if the value is not valid UTF-8.
+      description: "Returns the value as a string, for generated clients. A value\
+        \ that is not valid UTF-8 gets 406."
       operationId: readText
       parameters:
       - name: path
@@ -976,6 +987,8 @@ paths:
       tags:
       - znodes
       summary: Create or replace a znode with a text value
+      description: Stores the request body like PUT /znodes. Generated clients can
+        pass it as a string.
       operationId: putText
       parameters:
       - name: path
@@ -1041,9 +1054,9 @@ paths:
           type: string
       - name: Quorate-Holding
         in: header
-        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
-          \ The write fails with 412 FENCED unless the lock is still held when the\
-          \ write is applied."
+        description: "The path and fence from POST /locks, such as /report@0x2a. The\
+          \ write fails with 412 FENCED unless the lock is still held when the write\
+          \ is applied."
         schema:
           type: string
       requestBody:
@@ -1169,6 +1182,8 @@ paths:
       tags:
       - znodes
       summary: List the names of a znode's children
+      description: "Returns the names directly below the znode. If the response has\
+        \ a next field, pass it as page to get more."
       operationId: listChildren
       parameters:
       - name: path
@@ -1306,6 +1321,8 @@ paths:
       tags:
       - znodes
       summary: List a znode's children with their values
+      description: "Returns the znodes directly below this one, each with its value\
+        \ and metadata. If the response has a next field, pass it as page to get more."
       operationId: listChildDetails
       parameters:
       - name: path
@@ -1465,6 +1482,8 @@ paths:
       tags:
       - znodes
       summary: Read the value and the metadata of a znode
+      description: Returns one JSON document with the value and the metadata of GET
+        /stat.
       operationId: readNode
       parameters:
       - name: path
@@ -1595,6 +1614,9 @@ paths:
       tags:
       - znodes
       summary: Read the metadata of a znode
+      description: "Returns the version, the size, the number of children, and when\
+        \ the znode was created and changed. A zxid is the position of a write in\
+        \ the order of all writes."
       operationId: readStat
       parameters:
       - name: path
@@ -1715,6 +1737,8 @@ paths:
       tags:
       - znodes
       summary: Read a subtree as one JSON document
+      description: "Returns the znode and its descendants with their values, all from\
+        \ one consistent snapshot."
       operationId: readTree
       parameters:
       - name: path
@@ -1875,6 +1899,8 @@ paths:
       tags:
       - znodes
       summary: Read the ACL of a znode
+      description: "Returns the access control list: the identities that may use the\
+        \ znode, and their permissions."
       operationId: readAcl
       parameters:
       - name: path
@@ -1989,6 +2015,8 @@ paths:
       tags:
       - znodes
       summary: Replace the ACL of a znode
+      description: "Replaces the whole access control list, which needs the admin\
+        \ permission. Children do not inherit it: to protect a subtree, use PUT /policies."
       operationId: setAcl
       parameters:
       - name: path
@@ -2022,9 +2050,9 @@ paths:
           type: string
       - name: Quorate-Holding
         in: header
-        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
-          \ The write fails with 412 FENCED unless the lock is still held when the\
-          \ write is applied."
+        description: "The path and fence from POST /locks, such as /report@0x2a. The\
+          \ write fails with 412 FENCED unless the lock is still held when the write\
+          \ is applied."
         schema:
           type: string
       requestBody:
@@ -2123,9 +2151,9 @@ paths:
           type: string
       - name: Quorate-Holding
         in: header
-        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
-          \ The write fails with 412 FENCED unless the lock is still held when the\
-          \ write is applied."
+        description: "The path and fence from POST /locks, such as /report@0x2a. The\
+          \ write fails with 412 FENCED unless the lock is still held when the write\
+          \ is applied."
         schema:
           type: string
       requestBody:
@@ -2198,6 +2226,8 @@ paths:
       tags:
       - znodes
       summary: List the change history of a znode
+      description: "Returns the recent changes of the znode. To get an earlier value,\
+        \ read the znode with the zxid of a change as the parameter at."
       operationId: readHistory
       parameters:
       - name: path
@@ -2463,7 +2493,9 @@ paths:
       tags:
       - watches
       summary: Watch a path using server-sent events
-      description: "The stream stays open, so a client that buffers the whole response,\
+      description: "Sends an event whenever a watched znode is created, changed or\
+        \ deleted. To resume without missing one, pass the id of the last event as\
+        \ since. The stream stays open, so a client that buffers the whole response,\
         \ such as Swagger UI, must set duration. The same URL accepts WebSocket connections;\
         \ see openapi/websocket.yaml for the frames."
       operationId: watch
@@ -2593,9 +2625,9 @@ paths:
           type: string
       - name: Quorate-Holding
         in: header
-        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
-          \ The write fails with 412 FENCED unless the lock is still held when the\
-          \ write is applied."
+        description: "The path and fence from POST /locks, such as /report@0x2a. The\
+          \ write fails with 412 FENCED unless the lock is still held when the write\
+          \ is applied."
         schema:
           type: string
       requestBody:
@@ -2817,6 +2849,9 @@ paths:
       tags:
       - sessions
       summary: Open a session
+      description: "A session owns ephemeral znodes and locks, which are deleted if\
+        \ no heartbeat arrives within its timeout. The response has the id for the\
+        \ URL of the session, and the token for the Quorate-Session header."
       operationId: openSession
       parameters:
       - name: Idempotency-Key
@@ -2887,6 +2922,8 @@ paths:
       tags:
       - sessions
       summary: Get a session and its ephemeral znodes
+      description: Returns the timeout and the paths that the session owns. Use the
+        id and the token from POST /sessions.
       operationId: readSession
       parameters:
       - name: id
@@ -2896,7 +2933,7 @@ paths:
           type: string
       - name: Quorate-Session
         in: header
-        description: The session token.
+        description: The token from the response that opened the session.
         required: true
         schema:
           type: string
@@ -2967,6 +3004,9 @@ paths:
       tags:
       - sessions
       summary: Keep a session alive
+      description: "Sends a heartbeat, which restarts the timeout. Send 3 per timeout,\
+        \ with the id and the token from POST /sessions. After 410, the session has\
+        \ ended: open a new one."
       operationId: keepSessionAlive
       parameters:
       - name: id
@@ -2976,7 +3016,7 @@ paths:
           type: string
       - name: Quorate-Session
         in: header
-        description: The session token.
+        description: The token from the response that opened the session.
         required: true
         schema:
           type: string
@@ -3012,6 +3052,8 @@ paths:
       tags:
       - sessions
       summary: Close a session and delete its ephemeral znodes
+      description: "Ends the session without waiting for its timeout, which also releases\
+        \ its locks. Use the id and the token from POST /sessions."
       operationId: closeSession
       parameters:
       - name: id
@@ -3027,7 +3069,7 @@ paths:
           type: boolean
       - name: Quorate-Session
         in: header
-        description: The session token.
+        description: The token from the response that opened the session.
         required: true
         schema:
           type: string
@@ -3064,6 +3106,8 @@ paths:
       tags:
       - locks
       summary: List the holders and waiters of a lock
+      description: "Shows who holds the lock and who waits for it, without acquiring\
+        \ it. It needs no session."
       operationId: readLock
       parameters:
       - name: path
@@ -3071,7 +3115,7 @@ paths:
         description: Znode path of the lock.
         schema:
           type: string
-        example: /locks/report
+        example: /report
       - name: If-None-Match
         in: header
         description: ETags that the client has cached. Returns 304 if one of them
@@ -3131,7 +3175,7 @@ paths:
                 lock:
                   description: lock
                   value:
-                    path: /locks/report
+                    path: /report
                     permits: 1
                     holders:
                     - owner: report@host1
@@ -3175,6 +3219,12 @@ paths:
       tags:
       - locks
       summary: Acquire a lock or join its wait queue
+      description: "POST /locks/report and POST /locks?path=/report both acquire the\
+        \ lock /report. A lock belongs to a session: ttl opens one, and the response\
+        \ has its id and token for heartbeats and the release. If another session\
+        \ holds the lock, the request gets 409 LOCKED, or waits if it has Prefer.\
+        \ To write only while you hold the lock, send the path and fence of the response\
+        \ with the write, as in Quorate-Holding: /report@0x2a."
       operationId: lock
       parameters:
       - name: path
@@ -3182,7 +3232,7 @@ paths:
         description: Znode path of the lock.
         schema:
           type: string
-        example: /locks/report
+        example: /report
       - name: Prefer
         in: header
         description: "wait=30 blocks for up to 30 s until the lock is granted. Maximum:\
@@ -3231,7 +3281,7 @@ paths:
                 held:
                   description: held
                   value:
-                    path: /locks/report
+                    path: /report
                     owner: report@host1
                     mode: exclusive
                     place: _c_00000000-0000-0000-2001-9e2f3a400010-lock-0000000003
@@ -3294,6 +3344,8 @@ paths:
       tags:
       - locks
       summary: Release a lock or leave its wait queue
+      description: Passes the lock to the next waiter. Send session.token from the
+        response of POST /locks as Quorate-Session.
       operationId: unlock
       parameters:
       - name: path
@@ -3301,10 +3353,10 @@ paths:
         description: Znode path of the lock.
         schema:
           type: string
-        example: /locks/report
+        example: /report
       - name: Quorate-Session
         in: header
-        description: The session token.
+        description: The token from the response that opened the session.
         required: true
         schema:
           type: string
@@ -3542,7 +3594,7 @@ paths:
         example: /groups/reporters
       - name: Quorate-Session
         in: header
-        description: The session token.
+        description: The token from the response that opened the session.
         required: true
         schema:
           type: string
@@ -3739,9 +3791,9 @@ paths:
           type: string
       - name: Quorate-Holding
         in: header
-        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
-          \ The write fails with 412 FENCED unless the lock is still held when the\
-          \ write is applied."
+        description: "The path and fence from POST /locks, such as /report@0x2a. The\
+          \ write fails with 412 FENCED unless the lock is still held when the write\
+          \ is applied."
         schema:
           type: string
       requestBody:
@@ -3885,9 +3937,9 @@ paths:
           type: string
       - name: Quorate-Holding
         in: header
-        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
-          \ The write fails with 412 FENCED unless the lock is still held when the\
-          \ write is applied."
+        description: "The path and fence from POST /locks, such as /report@0x2a. The\
+          \ write fails with 412 FENCED unless the lock is still held when the write\
+          \ is applied."
         schema:
           type: string
       responses:
@@ -3969,9 +4021,9 @@ paths:
           type: string
       - name: Quorate-Holding
         in: header
-        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
-          \ The write fails with 412 FENCED unless the lock is still held when the\
-          \ write is applied."
+        description: "The path and fence from POST /locks, such as /report@0x2a. The\
+          \ write fails with 412 FENCED unless the lock is still held when the write\
+          \ is applied."
         schema:
           type: string
       requestBody:
@@ -4674,14 +4726,14 @@ paths:
           type: string
       - name: Quorate-Holding
         in: header
-        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
-          \ The write fails with 412 FENCED unless the lock is still held when the\
-          \ write is applied."
+        description: "The path and fence from POST /locks, such as /report@0x2a. The\
+          \ write fails with 412 FENCED unless the lock is still held when the write\
+          \ is applied."
         schema:
           type: string
       - name: Quorate-Session
         in: header
-        description: The session token.
+        description: The token from the response that opened the session.
         required: true
         schema:
           type: string
@@ -5577,7 +5629,7 @@ paths:
         example: /barriers/start
       - name: Quorate-Session
         in: header
-        description: The session token.
+        description: The token from the response that opened the session.
         required: true
         schema:
           type: string
@@ -5738,9 +5790,9 @@ paths:
           type: string
       - name: Quorate-Holding
         in: header
-        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
-          \ The write fails with 412 FENCED unless the lock is still held when the\
-          \ write is applied."
+        description: "The path and fence from POST /locks, such as /report@0x2a. The\
+          \ write fails with 412 FENCED unless the lock is still held when the write\
+          \ is applied."
         schema:
           type: string
       requestBody:
@@ -5828,9 +5880,9 @@ paths:
           type: string
       - name: Quorate-Holding
         in: header
-        description: "A lock path and its fencing token, such as /locks/report@0x2a.\
-          \ The write fails with 412 FENCED unless the lock is still held when the\
-          \ write is applied."
+        description: "The path and fence from POST /locks, such as /report@0x2a. The\
+          \ write fails with 412 FENCED unless the lock is still held when the write\
+          \ is applied."
         schema:
           type: string
       requestBody:

@@ -1,6 +1,7 @@
 /**
- * Arranges the OpenAPI document as a tour that a new user executes from the top. Only Swagger UI shows the result: generated
- * clients need the published document, with `?path=`, one media type per body, and every error on every operation.
+ * Arranges the OpenAPI document as a tour that a new user executes from the top. Swagger UI shows the result, and
+ * openapi/swagger-ui.yaml is generated from it. Generated clients need the published document, with `?path=`, one media type per body,
+ * and every error on every operation.
  *
  * A route is a method and a path of the published document, such as `PUT /znodes`.
  */
@@ -19,11 +20,15 @@ const EXAMPLES = {
   'PUT /znodes': { path: 'app/config', parents: true },
   'GET /znodes': { path: 'app/config' },
   'DELETE /znodes': { path: 'app/config' },
-  'POST /znodes': { path: 'app', sequential: true },
+  'POST /znodes': { path: 'app', name: 'job-', sequential: true },
   'HEAD /znodes': { path: 'app' },
+  'GET /watch': { depth: '*', include: 'data', initial: 'snapshot' },
   'GET /keys/entry': { key: 'app/config' },
   'GET /keys/history': { key: 'app/config' },
 };
+
+/** The field of a body that sets the timeout of a new session. A person sends no heartbeats, and needs time to copy the token. */
+const TIMEOUT_FIELDS = { 'POST /sessions': 'timeout', 'POST /locks': 'ttl', 'POST /groups': 'ttl' };
 
 /** What a route needs that an empty cluster lacks. Its body is not prefilled. */
 const PREREQUISITES = {
@@ -74,6 +79,9 @@ export function asTour(published) {
     omitCommonResponses(operation, commonErrors);
     offerText(operation);
     adaptParameters(operation, EXAMPLES[route] ?? {});
+    if (route in TIMEOUT_FIELDS) {
+      extendTimeout(operation, TIMEOUT_FIELDS[route]);
+    }
     if (route in PREREQUISITES) {
       statePrerequisite(operation, PREREQUISITES[route]);
     }
@@ -128,6 +136,16 @@ function adaptParameters({ parameters = [] }, examples) {
     // Markdown would turn the wildcard of a header into a list item.
     parameter.description &&= parameter.description.replaceAll('*', '\\*');
   }
+}
+
+/**
+ * @param {object} operation
+ * @param {string} field of the body
+ */
+function extendTimeout({ requestBody }, field) {
+  const content = requestBody.content['application/json'];
+  const [{ value }] = Object.values(content.examples);
+  content.examples = { '5-minute session': { value: { ...value, [field]: '5m' } } };
 }
 
 /**

@@ -23,7 +23,7 @@ final class HoldingOption {
     }
     if (!value.matches("/.+@(0x\\p{XDigit}+|\\d+)")) {
       throw CliException.failed(
-          "--holding must be a lock path and a fencing token, such as /locks/report@0x2a, not \"%s\""
+          "--holding must be a lock path and a fencing token, such as /report@0x2a, not \"%s\""
               .formatted(value));
     }
     int at = value.lastIndexOf('@');

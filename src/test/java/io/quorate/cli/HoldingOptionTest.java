@@ -69,7 +69,7 @@ class HoldingOptionTest extends RecipeTestBase {
   @ParameterizedTest
   @ValueSource(strings = {"", "/team", "/team@", "team@0x1", "0x1"})
   void malformedValueWritesNothing(String value) {
-    assertThat(runFailing("set", "/shop", "x", "--holding", value)).contains("/locks/report@0x2a");
+    assertThat(runFailing("set", "/shop", "x", "--holding", value)).contains("/report@0x2a");
     assertThat(exists("/shop")).isFalse();
   }
 }

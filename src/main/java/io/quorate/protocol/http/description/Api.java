@@ -271,7 +271,7 @@ public final class Api {
       name = "Quorate-Holding",
       in = ParameterIn.HEADER,
       description =
-          "A lock path and its fencing token, such as /locks/report@0x2a. The write fails with 412"
+          "The path and fence from POST /locks, such as /report@0x2a. The write fails with 412"
               + " FENCED unless the lock is still held when the write is applied.")
   @Retention(RetentionPolicy.RUNTIME)
   public @interface FencingToken {}
@@ -280,7 +280,7 @@ public final class Api {
   @Param(
       name = "Quorate-Session",
       in = ParameterIn.HEADER,
-      description = "The session token.",
+      description = "The token from the response that opened the session.",
       required = true)
   @Retention(RetentionPolicy.RUNTIME)
   public @interface SessionToken {}

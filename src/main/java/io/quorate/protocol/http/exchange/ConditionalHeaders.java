@@ -121,7 +121,7 @@ public final class ConditionalHeaders {
               if (at < 1) {
                 throw Problem.badArguments(
                     "Quorate-Holding must be a lock path and a fencing token, such as"
-                        + " /locks/report@0x2a");
+                        + " /report@0x2a");
               }
               conditions.add(
                   new Command.Condition(

@@ -14,7 +14,16 @@ import org.springframework.web.bind.annotation.PostMapping;
 @Tag(name = "locks")
 interface LockApi {
   @PostMapping({"/locks", "/locks/**"})
-  @Operation(operationId = "lock", summary = "Acquire a lock or join its wait queue")
+  @Operation(
+      operationId = "lock",
+      summary = "Acquire a lock or join its wait queue",
+      description =
+          "POST /locks/report and POST /locks?path=/report both acquire the lock /report."
+              + " A lock belongs to a session: ttl opens one, and the response has its id and"
+              + " token for heartbeats and the release. If another session holds the lock, the"
+              + " request gets 409 LOCKED, or waits if it has Prefer. To write only while you"
+              + " hold the lock, send the path and fence of the response with the write, as in"
+              + " Quorate-Holding: /report@0x2a.")
   @Api.Param(
       name = "Prefer",
       in = ParameterIn.HEADER,
@@ -39,7 +48,12 @@ interface LockApi {
   Response lock(HttpServletRequest request);
 
   @GetMapping({"/locks", "/locks/**"})
-  @Operation(operationId = "readLock", summary = "List the holders and waiters of a lock")
+  @Operation(
+      operationId = "readLock",
+      summary = "List the holders and waiters of a lock",
+      description =
+          "Shows who holds the lock and who waits for it, without acquiring it. It needs"
+              + " no session.")
   @RecipeOptions.LockPath
   @Api.LongPollParams
   @Api.ConsistencyParams
@@ -49,7 +63,12 @@ interface LockApi {
   Response read(HttpServletRequest request);
 
   @DeleteMapping({"/locks", "/locks/**"})
-  @Operation(operationId = "unlock", summary = "Release a lock or leave its wait queue")
+  @Operation(
+      operationId = "unlock",
+      summary = "Release a lock or leave its wait queue",
+      description =
+          "Passes the lock to the next waiter. Send session.token from the response of"
+              + " POST /locks as Quorate-Session.")
   @RecipeOptions.LockPath
   @Api.SessionToken
   @Api.Returns(

@@ -12,7 +12,7 @@ final class RecipeOptions {
   private RecipeOptions() {}
 
   /** {@code ?path=} of a lock. */
-  @Api.Param(name = "path", description = "Znode path of the lock.", example = "/locks/report")
+  @Api.Param(name = "path", description = "Znode path of the lock.", example = "/report")
   @Retention(RetentionPolicy.RUNTIME)
   @interface LockPath {}
 

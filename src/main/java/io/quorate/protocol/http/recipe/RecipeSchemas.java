@@ -65,7 +65,7 @@ final class RecipeSchemas {
   @Api.Sample(
       name = "held",
       value =
-          "{\"path\":\"/locks/report\",\"owner\":\"report@host1\",\"mode\":\"exclusive\",\"place\":"
+          "{\"path\":\"/report\",\"owner\":\"report@host1\",\"mode\":\"exclusive\",\"place\":"
               + LOCK_NODE_EXAMPLE
               + ",\"fence\":\"0x2a\",\"timeoutMs\":15000,\"session\":"
               + ApiSchemas.OPENED_SESSION_EXAMPLE
@@ -107,7 +107,7 @@ final class RecipeSchemas {
   @Api.Sample(
       name = "lock",
       value =
-          "{\"path\":\"/locks/report\",\"permits\":1,\"holders\":[{\"owner\":\"report@host1\","
+          "{\"path\":\"/report\",\"permits\":1,\"holders\":[{\"owner\":\"report@host1\","
               + "\"mode\":\"exclusive\",\"place\":"
               + LOCK_NODE_EXAMPLE
               + ",\"fence\":\"0x2a\",\"sinceMs\":1767225600000,\"session\":\"0x100012ab\"}],\"waiting\":[],\"mayRelease\":true}")

@@ -17,7 +17,13 @@ import org.springframework.web.bind.annotation.PutMapping;
 @Tag(name = "sessions")
 interface SessionApi {
   @PostMapping("/sessions")
-  @Operation(operationId = "openSession", summary = "Open a session")
+  @Operation(
+      operationId = "openSession",
+      summary = "Open a session",
+      description =
+          "A session owns ephemeral znodes and locks, which are deleted if no heartbeat"
+              + " arrives within its timeout. The response has the id for the URL of the"
+              + " session, and the token for the Quorate-Session header.")
   @Api.IdempotencyKey
   @Api.Accepts(json = SessionSchemas.SessionRequest.class)
   @Api.Returns(
@@ -28,7 +34,13 @@ interface SessionApi {
 
   @PutMapping("/sessions/{id}")
   @Api.Ignores(Route.ANY_NAME)
-  @Operation(operationId = "keepSessionAlive", summary = "Keep a session alive")
+  @Operation(
+      operationId = "keepSessionAlive",
+      summary = "Keep a session alive",
+      description =
+          "Sends a heartbeat, which restarts the timeout. Send 3 per timeout, with the id"
+              + " and the token from POST /sessions. After 410, the session has ended: open a"
+              + " new one.")
   @Api.SessionToken
   @Api.Returns(
       status = 204,
@@ -36,7 +48,12 @@ interface SessionApi {
   Response keepAlive(HttpServletRequest request, @PathVariable String id);
 
   @GetMapping("/sessions/{id}")
-  @Operation(operationId = "readSession", summary = "Get a session and its ephemeral znodes")
+  @Operation(
+      operationId = "readSession",
+      summary = "Get a session and its ephemeral znodes",
+      description =
+          "Returns the timeout and the paths that the session owns. Use the id and the"
+              + " token from POST /sessions.")
   @Api.SessionToken
   @Api.ConsistencyParams
   @Api.Returns(description = "The session.", json = SessionSchemas.SessionDocument.class)
@@ -46,7 +63,10 @@ interface SessionApi {
   @Api.Ignores(Route.ANY_NAME)
   @Operation(
       operationId = "closeSession",
-      summary = "Close a session and delete its ephemeral znodes")
+      summary = "Close a session and delete its ephemeral znodes",
+      description =
+          "Ends the session without waiting for its timeout, which also releases its"
+              + " locks. Use the id and the token from POST /sessions.")
   @Api.Param(
       name = "force",
       description = "Closes another client's session without its token. Operators only.",

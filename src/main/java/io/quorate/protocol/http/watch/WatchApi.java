@@ -24,7 +24,9 @@ interface WatchApi {
       operationId = "watch",
       summary = "Watch a path using server-sent events",
       description =
-          "The stream stays open, so a client that buffers the whole response, such as Swagger UI,"
+          "Sends an event whenever a watched znode is created, changed or deleted. To"
+              + " resume without missing one, pass the id of the last event as since. The stream"
+              + " stays open, so a client that buffers the whole response, such as Swagger UI,"
               + " must set duration. The same URL accepts WebSocket connections; see"
               + " openapi/websocket.yaml for the frames.")
   @Api.Param(

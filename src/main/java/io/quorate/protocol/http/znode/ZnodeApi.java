@@ -103,9 +103,11 @@ interface ZnodeApi {
       operationId = "read",
       summary = "Read the value of a znode as bytes",
       description =
-          "The response has the stored Content-Type. ?view=node, stat, children, tree, acl, history"
-              + " or text is equivalent to the route of that name. The ETag \"0x0\" denotes a znode"
-              + " that does not exist.")
+          "Returns the value with the Content-Type that it was stored with. To wait for a"
+              + " change, send its ETag in If-None-Match, with Prefer: wait=30. The ETag \"0x0\""
+              + " stands for a znode that does not exist. Add ?view=children to list the"
+              + " children instead; the views node, stat, tree, acl, history and text likewise"
+              + " respond as the route of that name does.")
   @Api.LongPollParams
   @Read
   @RevealValue
@@ -122,7 +124,9 @@ interface ZnodeApi {
   @Operation(
       operationId = "exists",
       summary = "Check whether a znode exists and read its headers",
-      description = "Accepts ?view= like GET.")
+      description =
+          "Responds like GET without the body: 200 if the znode exists, and 404 if not."
+              + " It accepts the same ?view=.")
   @Api.LongPollParams
   @Read
   @RevealValue
@@ -134,7 +138,10 @@ interface ZnodeApi {
   @Operation(
       operationId = "put",
       summary = "Create or replace a znode with a binary value",
-      description = "With ?view=acl, equivalent to PUT /acl.")
+      description =
+          "Stores the request body as the value of the znode, and creates the znode if it"
+              + " is missing. Its parent must exist unless parents is true. With ?view=acl, it"
+              + " replaces the ACL instead, like PUT /acl.")
   @Api.Variant(name = "view", value = "data")
   @Api.Variant(name = "view", value = "acl", of = "setAcl")
   @Api.Ignores({"parents", "acl", "mode=persistent", "allow-lockout"})
@@ -143,7 +150,13 @@ interface ZnodeApi {
   Response put(HttpServletRequest request);
 
   @PostMapping({"/znodes", "/znodes/**"})
-  @Operation(operationId = "create", summary = "Create a child of a znode")
+  @Operation(
+      operationId = "create",
+      summary = "Create a child of a znode",
+      description =
+          "Creates a znode below the given path, with the request body as its value, and"
+              + " never replaces one. With sequential=true, each request gets a new name, which"
+              + " the response contains.")
   @Api.CreateOnly
   @Api.Param(
       name = "name",
@@ -165,7 +178,12 @@ interface ZnodeApi {
   Response post(HttpServletRequest request);
 
   @DeleteMapping({"/znodes", "/znodes/**"})
-  @Operation(operationId = "delete", summary = "Delete a znode")
+  @Operation(
+      operationId = "delete",
+      summary = "Delete a znode",
+      description =
+          "Deletes the znode and its value. A znode with children gets 409 NOTEMPTY"
+              + " unless recursive is true.")
   @Api.Param(
       name = "recursive",
       description = "Deletes the whole subtree atomically, at one zxid.",
@@ -181,7 +199,9 @@ interface ZnodeApi {
   @Operation(
       operationId = "readText",
       summary = "Read the value of a znode as text",
-      description = "Returns 406 if the value is not valid UTF-8.")
+      description =
+          "Returns the value as a string, for generated clients. A value that is not"
+              + " valid UTF-8 gets 406.")
   @Api.LongPollParams
   @Read
   @RevealValue
@@ -195,7 +215,12 @@ interface ZnodeApi {
   Response getText(HttpServletRequest request);
 
   @PutMapping("/text")
-  @Operation(operationId = "putText", summary = "Create or replace a znode with a text value")
+  @Operation(
+      operationId = "putText",
+      summary = "Create or replace a znode with a text value",
+      description =
+          "Stores the request body like PUT /znodes. Generated clients can pass it as a"
+              + " string.")
   @Put
   @Api.Accepts(
       content =
@@ -206,7 +231,12 @@ interface ZnodeApi {
   Response putText(HttpServletRequest request);
 
   @GetMapping("/children")
-  @Operation(operationId = "listChildren", summary = "List the names of a znode's children")
+  @Operation(
+      operationId = "listChildren",
+      summary = "List the names of a znode's children",
+      description =
+          "Returns the names directly below the znode. If the response has a next field,"
+              + " pass it as page to get more.")
   @Page
   @Api.LongPollParams
   @Read
@@ -218,7 +248,10 @@ interface ZnodeApi {
   @GetMapping("/children/details")
   @Operation(
       operationId = "listChildDetails",
-      summary = "List a znode's children with their values")
+      summary = "List a znode's children with their values",
+      description =
+          "Returns the znodes directly below this one, each with its value and metadata."
+              + " If the response has a next field, pass it as page to get more.")
   @Api.Param(
       name = "include",
       description = "Comma-separated list of stat, data and acl. Default: stat,data.")
@@ -232,7 +265,10 @@ interface ZnodeApi {
   Response childDetails(HttpServletRequest request);
 
   @GetMapping("/node")
-  @Operation(operationId = "readNode", summary = "Read the value and the metadata of a znode")
+  @Operation(
+      operationId = "readNode",
+      summary = "Read the value and the metadata of a znode",
+      description = "Returns one JSON document with the value and the metadata of GET /stat.")
   @Api.Param(
       name = "reveal",
       description =
@@ -245,14 +281,25 @@ interface ZnodeApi {
   Response node(HttpServletRequest request);
 
   @GetMapping("/stat")
-  @Operation(operationId = "readStat", summary = "Read the metadata of a znode")
+  @Operation(
+      operationId = "readStat",
+      summary = "Read the metadata of a znode",
+      description =
+          "Returns the version, the size, the number of children, and when the znode was"
+              + " created and changed. A zxid is the position of a write in the order of all"
+              + " writes.")
   @Api.LongPollParams
   @Read
   @Api.Returns(description = "The metadata.", json = ZnodeSchemas.StatDocument.class)
   Response stat(HttpServletRequest request);
 
   @GetMapping("/tree")
-  @Operation(operationId = "readTree", summary = "Read a subtree as one JSON document")
+  @Operation(
+      operationId = "readTree",
+      summary = "Read a subtree as one JSON document",
+      description =
+          "Returns the znode and its descendants with their values, all from one"
+              + " consistent snapshot.")
   @Api.Param(
       name = "depth",
       description = "Maximum number of levels below the znode. Default: unlimited.",
@@ -268,14 +315,24 @@ interface ZnodeApi {
   Response tree(HttpServletRequest request);
 
   @GetMapping("/acl")
-  @Operation(operationId = "readAcl", summary = "Read the ACL of a znode")
+  @Operation(
+      operationId = "readAcl",
+      summary = "Read the ACL of a znode",
+      description =
+          "Returns the access control list: the identities that may use the znode, and"
+              + " their permissions.")
   @Api.LongPollParams
   @Read
   @Api.Returns(description = "The ACL.", json = ZnodeSchemas.AclDocument.class)
   Response acl(HttpServletRequest request);
 
   @PutMapping("/acl")
-  @Operation(operationId = "setAcl", summary = "Replace the ACL of a znode")
+  @Operation(
+      operationId = "setAcl",
+      summary = "Replace the ACL of a znode",
+      description =
+          "Replaces the whole access control list, which needs the admin permission."
+              + " Children do not inherit it: to protect a subtree, use PUT /policies.")
   @Api.ZnodePath
   @Api.ExpectedVersion
   @Api.AllowLockout
@@ -286,7 +343,12 @@ interface ZnodeApi {
   Response putAcl(HttpServletRequest request);
 
   @GetMapping("/history")
-  @Operation(operationId = "readHistory", summary = "List the change history of a znode")
+  @Operation(
+      operationId = "readHistory",
+      summary = "List the change history of a znode",
+      description =
+          "Returns the recent changes of the znode. To get an earlier value, read the"
+              + " znode with the zxid of a change as the parameter at.")
   @Api.Param(
       name = "limit",
       description = "Maximum number of changes, 1 to 10000. Default: 1000.",
