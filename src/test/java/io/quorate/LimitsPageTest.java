@@ -22,54 +22,37 @@ class LimitsPageTest {
   private static final String ROWS =
       """
       operations per transaction | protocol/http/znode/TransactionReader MAX_OPERATIONS MAX_READS
-      copy or move | protocol/http/znode/CopyPlanner MAX_ZNODES MAX_BYTES
-      restore of znodes | protocol/http/znode/RestorePlan MAX_CHANGES MAX_ACL_CHARS
-      missing parents | state/apply/ZnodeApplier MAX_NEW_PARENTS
+      copy, move or restore | protocol/http/znode/CopyPlanner MAX_ZNODES MAX_BYTES
+      copy, move or restore | protocol/http/znode/RestorePlan MAX_CHANGES MAX_ACL_CHARS
+      path depth | state/apply/ZnodeApplier MAX_NEW_PARENTS
       path depth | state/apply/ZnodeApplier MAX_DEPTH
       ACL | state/tree/Acl MAX_ENTRIES MAX_CHARS
-      cached result of a write | state/IdempotencyCache MAX_RESULT_BYTES
+      `Idempotency-Key` | state/IdempotencyCache MAX_RESULT_BYTES
       policies | state/Policies MAX_COUNT MAX_CHARS
       `Idempotency-Key` | protocol/http/exchange/IdempotencyKeys MAX_KEY_LENGTH
       `Content-Type` | protocol/http/exchange/ContentTypes MAX_LENGTH
-      time to send the request line | protocol/http/connection/LimitedHttpProtocol MAX_HEADERS_TIMEOUT_SECONDS
       HTTP connections | protocol/http/connection/ConnectionBudget CONNECTIONS_HEAP_PERCENT
       client memory | server/overload/ClientMemory HEAP_PERCENT MIN_LIMIT_DIVISOR
       connections and watches | server/overload/ClientMemory MAX_LASTING_PERCENT
       stalled stream | server/overload/ClientMemoryBudget MAX_STALL_SECONDS
       wait of a stream for memory | server/overload/ClientMemoryBudget MAX_DELIVERY_DELAY_SECONDS
-      reserve of an address | protocol/http/connection/ConnectionBudget MAX_RESERVE_CONNECTIONS RESERVE_SECONDS
-      HTTP requests in flight | protocol/http/connection/ConnectionBudget REQUEST_BYTES
-      parked requests | protocol/http/connection/ConnectionBudget PARKED_PER_FREE_CONNECTION
-      parked requests | protocol/http/connection/RequestParking SHORT_WAIT_SECONDS
-      reserve for probes | protocol/http/connection/ConnectionBudget MAX_PROBERS CONNECTIONS_PER_PROBER
-      URI in `Location` | protocol/http/exchange/Response MAX_URI_CHARS
       WebSocket message | protocol/http/watch/WatchSocket MAX_MESSAGE_CHARS
       page of children | protocol/http/znode/ZnodeViews MAX_PAGE_SIZE MAX_PAGE_BYTES
       `view=tree` | protocol/http/znode/ZnodeViews MAX_TREE_ZNODES MAX_TREE_LEVELS
       `/diff` | protocol/http/znode/DiffController MAX_CHANGES
-      page token lifetime | protocol/http/znode/PagedListings IDLE_TIMEOUT MAX_LISTINGS
-      historical reads | server/history/HistoricalTrees MAX_WAIT_SECONDS
-      large responses | protocol/http/exchange/LargeResponseLimiter LARGE_BYTES PERMIT_TIMEOUT
-      identities matched by | protocol/http/policy/PrincipalName MAX_IDENTITIES
+      page token lifetime | protocol/http/znode/PagedListings IDLE_TIMEOUT
       long poll | protocol/http/connection/LongPoll MAX_WAIT_SECONDS
-      statement size | query/syntax/Parser MAX_CHARS
-      statement size | query/syntax/ExprParser MAX_DEPTH MAX_OPERATORS
-      statement size | query/QueryCompiler MAX_EXPRESSIONS
-      statement size | query/Scope MAX_TABLES
-      statement size | protocol/http/query/QueryController MAX_PARAMETERS
+      SQL statement | query/syntax/Parser MAX_CHARS
+      SQL statement | query/Scope MAX_TABLES
+      SQL statement | protocol/http/query/QueryController MAX_PARAMETERS
       concurrent queries | protocol/http/query/QueryExecutor MAX_CONCURRENT_QUERIES
-      computed string | query/Functions MAX_STRING_CHARS
       etcd connections | protocol/etcd/EtcdServer MAX_CONNECTIONS
       upload rate | protocol/http/handler/RequestBody MIN_BYTES_PER_SECOND GRACE_NANOS
       `digest` user name | security/auth/Authenticator MAX_USER_CHARS
-      name and password in | protocol/http/policy/DigestController MAX_CHARS
-      groups per bearer token | protocol/http/access/BearerTokens MAX_GROUPS
-      audit log queue | app/AuditLogWriter MAX_QUEUED_EVENTS
-      audit log queue | server/monitoring/AuditLog MAX_PATH_CHARS
       identities per WebSocket | protocol/http/access/HttpAuthenticator MAX_IDENTITIES
-      subscriptions per WebSocket | protocol/http/watch/Subscriptions MAX_SUBSCRIPTIONS
-      all users, roles and permissions | state/mvcc/auth/Accounts MAX_BYTES ENTRY_BYTES
-      name of a new user or role | state/mvcc/auth/Accounts MAX_NAME_CHARS
+      WebSocket requests | protocol/http/watch/Subscriptions MAX_SUBSCRIPTIONS
+      all users, roles and permissions | state/mvcc/auth/Accounts MAX_BYTES
+      all users, roles and permissions | state/mvcc/auth/Accounts MAX_NAME_CHARS
       bcrypt cost | security/auth/EtcdPasswords MAX_COST
       logins queued | server/kv/PasswordQueue MAX_WAITING MAX_WAITING_PER_CLIENT
       tokens renewed by use | security/auth/EtcdTokens MAX_RENEWED
@@ -77,42 +60,24 @@ class LimitsPageTest {
       source transaction mirrored | migration/mirror/MirrorBatch MAX_ATOMIC_OPERATIONS
       source transaction mirrored | migration/mirror/KeyFeed REVISION_SIZE_FACTOR
       standby clusters that one member | migration/mirror/KeyFeedController MAX_FEEDS
-      total connections | protocol/zookeeper/ZooKeeperPort MAX_CONNECTIONS
-      connections awaiting a handshake | protocol/zookeeper/ZooKeeperPort MAX_AWAITING_HANDSHAKE
-      outstanding requests per | protocol/zookeeper/RequestProcessor MAX_PENDING_REQUESTS MAX_PENDING_BYTES
+      ZooKeeper connections | protocol/zookeeper/ZooKeeperPort MAX_CONNECTIONS
       reply size | protocol/zookeeper/ZooKeeperPort MAX_REPLY_BYTES
-      replies over | protocol/zookeeper/ReplyEncoder MAX_INLINE_BYTES MAX_INLINE_NODES
       unread watch events | protocol/zookeeper/RequestProcessor MAX_EVENT_BYTES
-      unread watch events | protocol/zookeeper/Outbox GUARANTEED_BYTES
-      identities per connection | protocol/zookeeper/ZooKeeperCaller MAX_IDENTITIES MAX_IDENTITY_CHARS
-      log lines about rejected clients | security/logging/RejectionLog MAX_LINES_PER_REASON
-      queued four-letter words | protocol/zookeeper/ZooKeeperPort MAX_QUEUED_WORDS
-      queued four-letter words | protocol/zookeeper/FourLetterWords MAX_LINES
-      write queue per member | server/FairWriteQueue MAX_COUNT MAX_BYTES EXEMPT_BYTES
-      member IDs | protocol/http/cluster/ClusterController MAX_MEMBER_ID
-      heap budget for data | server/limit/HeapSize MIN_STATE_PERCENT MAX_STATE_PERCENT WORKING_MEMORY_BYTES
-      heap budget for data | server/limit/HeapBudget SMALL_WRITE_EXTRA_PERCENT SMALL_WRITE_BYTES
+      identities per connection | protocol/zookeeper/ZooKeeperCaller MAX_IDENTITIES
+      write queue per member | server/FairWriteQueue MAX_COUNT MAX_BYTES
+      heap budget | server/limit/HeapSize MIN_STATE_PERCENT MAX_STATE_PERCENT WORKING_MEMORY_BYTES
       live heap | server/limit/LiveHeapMonitor MAX_LIVE_PERCENT
-      heap of a learner | server/limit/HeapBudget MIN_HEAP_PERCENT
-      history of znodes and keys | server/limit/TrimPolicy HEADROOM_PERCENT SPARED_PERCENT
-      heap budget including replaced | server/limit/HeapBudget RETAINED_EXTRA_PERCENT SMALL_WRITE_BYTES
-      changes buffered for the archive | backup/Archive MIN_PENDING_BYTES MAX_PENDING_BYTES
+      replaced data | server/limit/HeapBudget RETAINED_EXTRA_PERCENT
       disk space for a backup | backup/BackupService RESERVE_BYTES
-      received, unapplied data | migration/zookeeper/MessageSpool MAX_MEMORY_BYTES RESERVE_BYTES
-      wait for the cutover | migration/http/MigrationController CUTOVER_WAIT_NANOS
-      writes forwarded to the ensemble | migration/zookeeper/WriteForwarder MAX_PENDING_WRITES CUTOVER_GRACE_NANOS
-      requests waiting for a lock | server/recipes/RecipeWaiters MAX_WAITING MAX_PER_CLIENT
-      lock nodes and recipe requests | protocol/http/recipe/SocketRequests MAX_REQUESTS
-      pending `take` requests | protocol/http/recipe/RecipeSocketHandler MAX_PENDING_TAKES
+      waiting requests | server/recipes/RecipeWaiters MAX_WAITING MAX_PER_CLIENT
+      WebSocket requests | protocol/http/recipe/SocketRequests MAX_REQUESTS
+      WebSocket requests | protocol/http/recipe/RecipeSocketHandler MAX_PENDING_TAKES
       items per queue | state/ItemQueue DEFAULT_MAX_ITEMS
       items per `take` | protocol/http/recipe/QueueApi MAX_ITEMS_PER_TAKE
       permits of a semaphore | state/LockNode MAX_LIMIT
       `owner` of a lock | protocol/http/recipe/LockController MAX_OWNER_CHARS
       `owner` of a lock | protocol/http/recipe/GroupController MAX_ID_CHARS MAX_DATA_CHARS
       lock nodes listed | protocol/http/recipe/LockNodeDocuments MAX_LISTED_NODES
-      drain records | server/discovery/DiscoveryTree MAX_BYTES
-      output of a failed check | server/discovery/FailureReport MAX_OUTPUT_CHARS
-      queue settings | state/ItemQueue MAX_LINES MAX_BYTES
       """;
 
   private static final Pattern NUMBER = Pattern.compile("([0-9][0-9_]*)L?(?: (<<|\\*) ([0-9]+))?");

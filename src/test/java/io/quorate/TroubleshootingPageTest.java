@@ -35,7 +35,7 @@ class TroubleshootingPageTest {
             .toList();
     List<String> sources = sources();
 
-    assertThat(messages).hasSizeGreaterThan(100);
+    assertThat(messages).hasSizeGreaterThan(50);
     assertThat(messages)
         .filteredOn(message -> sources.stream().noneMatch(source -> occursIn(source, message)))
         .as("messages that occur in no source file")

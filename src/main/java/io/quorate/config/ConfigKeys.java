@@ -395,7 +395,8 @@ public final class ConfigKeys {
           "",
           HttpConfiguration.HOSTS_FORMAT,
           "Host names accepted in the `Host` header. IP addresses, `localhost`, this machine's host"
-              + " name, and the names in `quorate.members` and in this member's certificate are always accepted");
+              + " name, and the names in `quorate.members`, `quorate.advertise` and this member's"
+              + " certificate are always accepted");
 
   static final ConfigKey<Duration> WARM_UP =
       define(
