@@ -91,7 +91,15 @@ nav:
       - Revocation and CA change: docs/operating/certificates.md
       - Encryption at rest: docs/operating/encryption.md
       - Backup and recovery: docs/operating/recovery.md
-      - Upgrading: docs/operating/upgrading.md
+      - Upgrading:
+          - Procedure: docs/operating/upgrading.md
+          - From 04f29699: docs/operating/upgrading-from-04f29699.md
+          - From 5c19e24a: docs/operating/upgrading-from-5c19e24a.md
+          - From eaeeaab6: docs/operating/upgrading-from-eaeeaab6.md
+          - From d09f558d: docs/operating/upgrading-from-d09f558d.md
+          - From 8cef8fb: docs/operating/upgrading-from-8cef8fb.md
+          - From 87b010b: docs/operating/upgrading-from-87b010b.md
+          - From b1337a1: docs/operating/upgrading-from-b1337a1.md
       - Multiple data centres: docs/operating/data-centres.md
       - Migrating from ZooKeeper: docs/operating/from-zookeeper.md
       - Migrating from etcd: docs/operating/from-etcd.md
