@@ -55,6 +55,8 @@ nav:
       - Changelog: CHANGELOG.md
   - Developer guides:
       - Getting started: docs/using/first-steps.md
+      - Fenced lock and leader election: docs/using/fenced-lock.md
+      - Work queue: docs/using/work-queue.md
       - Application configuration: docs/using/app-configuration.md
       - Service discovery: docs/using/services.md
       - Service discovery over DNS: docs/using/service-dns.md

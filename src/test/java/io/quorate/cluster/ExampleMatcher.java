@@ -27,7 +27,8 @@ final class ExampleMatcher {
 
   private static final List<Varying> VARYING =
       List.of(
-          new Varying("\"(?:token|receipt|cursor|next)\": ?\"|Quorate-Receipt: ", "[^\"\\s]+"),
+          new Varying("\"(?:token|next)\": ?\"", "[^\"\\s]+"),
+          new Varying("\\b\\d-", "[0-9a-f]{16}"), // a queue item
           new Varying("\\b", "0x[0-9a-f]+"),
           new Varying("\\b", "\\d{4}-\\d\\d-\\d\\d[T ]\\d\\d:\\d\\d:\\d\\d(?:\\.\\d+)?"),
           new Varying("\\b", "\\w{3}, \\d\\d? \\w{3} \\d{4} [\\d:]{8} GMT"),
