@@ -58,7 +58,6 @@ nav:
       - Fenced lock and leader election: docs/using/fenced-lock.md
       - Work queue: docs/using/work-queue.md
       - Application configuration: docs/using/app-configuration.md
-      - Service discovery: docs/using/services.md
       - Service discovery over DNS: docs/using/service-dns.md
       - Rules: docs/using/rules.md
       - Spring Cloud: docs/using/spring-cloud.md
@@ -73,6 +72,8 @@ nav:
       - SQL queries: docs/using/queries.md
       - CLI reference: docs/using/cli-reference.md
       - Run and pull: docs/using/run-and-pull.md
+      - Service discovery: docs/using/services.md
+      - Rules reference: docs/using/rules-reference.md
       - ZooKeeper clients: docs/using/zookeeper-clients.md
       - etcd clients: docs/using/etcd-clients.md
       - etcd keys over HTTP: docs/using/keys-over-http.md
