@@ -46,7 +46,7 @@ def add_cluster_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--heap", default="614m")
     parser.add_argument("--jar", default=str(HOME / "target/quorate.jar"))
     parser.add_argument("--java-options", default="", help="for Quorate's JVMs")
-    parser.add_argument("--cpus", help="QUORATE_CPUS; default: an equal share for each member and for the clients")
+    parser.add_argument("--cpus", help="QUORATE_CPUS; below 1, the members use only C1")
     parser.add_argument("--java-jar", action="store_true", help="instead of the package's launcher")
     parser.add_argument("--plaintext", action="store_true", help="an open cluster without TLS")
 
@@ -89,9 +89,9 @@ class Cluster:
             (folder / "application.yaml").write_text(f"quorate.id: {n}\n")
         variable = "JDK_JAVA_OPTIONS" if self.options.java_jar else "QUORATE_JAVA_OPTIONS"
         zookeeper_key = "port" if self.options.plaintext else "secure-port"
-        cpus = self.options.cpus or len(os.sched_getaffinity(0)) / (len(self.ids) + 1)
+        cpus = [f"QUORATE_CPUS={self.options.cpus}"] if self.options.cpus else []
         return [
-            "env", f"QUORATE_CPUS={cpus}", f"{variable}=-Xmx{self.options.heap} {self.options.java_options}",
+            "env", *cpus, f"{variable}=-Xmx{self.options.heap} {self.options.java_options}",
             *self.launcher, "server",
             f"--config={folder}", f"--server.port={PORTS['http'] + n}", f"--quorate.etcd.port={PORTS['etcd'] + n}",
             f"--quorate.zookeeper.{zookeeper_key}={PORTS['zookeeper'] + n}",

@@ -2,399 +2,237 @@ package io.quorate.bench;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.quorate.bench.BenchOptions.Candidate;
+import io.quorate.bench.Report.ColdStart;
+import io.quorate.bench.Report.Sample;
+import io.quorate.bench.Workload.Row;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.time.LocalDate;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
-import org.apache.zookeeper.CreateMode;
-import org.apache.zookeeper.Op;
-import org.apache.zookeeper.ZooDefs;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares Quorate's throughput, latency and resource usage with ZooKeeper's and etcd's, on one
- * machine in one run. Started by {@code tools/bench}, which locates the other systems.
+ * Runs {@code tools/bench}.
+ *
+ * <p>A cluster keeps running while the others are measured: stopping its processes would cause an
+ * election. The systems run each round back to back, in reverse order in every other round. A
+ * system that fails a row has no result in it, and the run continues.
  */
 final class Bench {
-  private static final Duration IDLE_TIME = Duration.ofSeconds(30);
-
-  private static final int ZNODES_PER_TRANSACTION = 100;
-  private static final int ZNODES_PER_PARENT = 1_000;
-  private static final int DATA_BYTES = 100;
+  private static final Duration LEAD_IN = Duration.ofMillis(300);
 
   private final BenchOptions options;
   private final Report report = new Report();
+  private final List<ClusterDriver> drivers = new ArrayList<>();
+  private final @Nullable SlowNetwork network;
+  private final long startNanos = System.nanoTime();
+  private boolean hasFailed;
 
-  private Bench(BenchOptions options) {
+  private interface Step {
+    void run() throws Exception;
+  }
+
+  private Bench(BenchOptions options) throws IOException, InterruptedException {
     this.options = options;
+    network =
+        options.profiles.stream().allMatch(profile -> profile.roundTrip.isZero())
+            ? null
+            : new SlowNetwork(options.home);
   }
 
   public static void main(String[] arguments) throws Exception {
     ((Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)).setLevel(Level.OFF);
+    if (List.of(arguments).contains("--help")) {
+      System.out.print(BenchOptions.HELP);
+      return;
+    }
     BenchOptions options;
     try {
-      options = BenchOptions.parse(arguments);
+      options = new BenchOptions(arguments);
     } catch (IllegalArgumentException e) {
-      System.err.println(e.getMessage() + "\n\n" + BenchOptions.HELP);
+      System.err.println(e.getMessage() + "\ntools/bench --help lists the options.");
       System.exit(2);
       return;
     }
     var bench = new Bench(options);
-    int failures = 0;
+    bench.attempt("the run", bench::run);
+    System.out.println("\n" + bench.report.markdown() + "\nResults are in " + options.outDir);
+    System.exit(bench.hasFailed ? 1 : 0); // shutdown hooks kill the members
+  }
+
+  private void run() throws Exception {
+    report.describe(options);
+    for (Candidate candidate : options.candidates.reversed()) {
+      if (options.isMeasured(candidate)) {
+        attempt("the start of " + candidate.label(), () -> start(candidate));
+        report.write(options.outDir);
+      }
+    }
+    for (Profile profile : options.profiles) {
+      for (Row row : profile == Profile.COLD ? List.<Row>of() : options.rows(profile)) {
+        attempt(profile.label(row), () -> compare(profile, row));
+        System.out.print(report.lines(profile, row));
+        report.write(options.outDir);
+      }
+    }
+  }
+
+  private void start(Candidate candidate) throws Exception {
+    Optional<Row> cold =
+        options.rows(Profile.COLD).stream()
+            .filter(
+                row ->
+                    options.profiles.contains(Profile.COLD)
+                        && row.workload().isSupportedBy(candidate.system()))
+            .findFirst();
+    for (int round = 1; round <= (cold.isPresent() ? options.coldRounds : 1); round++) {
+      if (round > 1) {
+        drivers.removeFirst().close();
+      }
+      var driver = new ClusterDriver(candidate, options);
+      drivers.addFirst(driver);
+      print(driver.describe());
+      if (cold.isPresent()) {
+        ColdStart start = driver.measureCold(cold.get());
+        report.add(start);
+        print(start.line());
+        driver.verifyNoFailures();
+      }
+    }
+  }
+
+  private void compare(Profile profile, Row row) throws Exception {
+    var active = new ArrayList<>(drivers);
+    active.removeIf(driver -> !row.workload().isSupportedBy(driver.candidate.system()));
+    String prefix = profile.label(row) + ", ";
+    var busyProcesses = new ArrayList<ServerProcess>();
     try {
-      failures = bench.run();
+      if (row.workload() != Workload.LEADER_KILL) {
+        active.removeIf(driver -> !attempt(prefix + driver.label(), () -> warmUp(driver, row)));
+      }
+      setDelays(profile);
+      while (busyProcesses.size() < profile.busyProcesses) {
+        busyProcesses.add(
+            ServerProcess.start(
+                List.of("sh", "-c", "while :; do :; done"),
+                Map.of(),
+                options.workDir.resolve("busy"),
+                options.workDir.resolve("pids")));
+      }
+      for (int round = 0; round < options.rounds; round++) {
+        for (ClusterDriver driver : List.copyOf(round % 2 == 0 ? active.reversed() : active)) {
+          if (!attempt(prefix + driver.label(), () -> measure(profile, row, driver))) {
+            active.remove(driver);
+            report.discard(profile, row, driver.label());
+          }
+        }
+      }
+      verify(busyProcesses.stream().allMatch(ServerProcess::isAlive), "a busy process has exited");
     } finally {
-      bench.report.write(options.outDir());
-      System.out.println("\n" + bench.report.markdown());
-      System.out.println(
-          "Results written to " + options.outDir() + ": report.md, report.svg, results.csv");
-    }
-    System.exit(failures == 0 ? 0 : 1);
-  }
-
-  /** Runs the selected workloads and returns the number of cluster runs that failed. */
-  private int run() throws Exception {
-    describeEnvironment(options).forEach(report::note);
-    report.note(
-        "rounds: %d; each workload measured for %d s after %d s of warm-up; %d sessions"
-            .formatted(
-                options.rounds(),
-                options.measurementTime().toSeconds(),
-                options.warmUp().toSeconds(),
-                options.sessions()));
-    int failures = 0;
-    for (int members : options.memberCounts()) {
-      for (int round = 1; round <= options.rounds(); round++) {
-        for (SystemUnderTest system : options.systems()) {
-          var workloads = applicableWorkloads(system, members, round);
-          if (!workloads.isEmpty()) {
-            printProgress("%s, members %d, round %d".formatted(system.label(), members, round));
-            failures +=
-                runCountingFailure(system, new ClusterRound(system, members, round, workloads));
-          }
-        }
+      for (ServerProcess process : busyProcesses) {
+        process.kill();
       }
-    }
-    if (options.workloads().stream().map(Workload::fromLabel).anyMatch(Workload::isRestart)) {
-      for (int round = 1; round <= options.rounds(); round++) {
-        int currentRound = round;
-        for (SystemUnderTest system : options.systems()) {
-          if (system.supportsZooKeeperProtocol()) {
-            printProgress("%s, restart, round %d".formatted(system.label(), round));
-            failures += runCountingFailure(system, () -> measureRestarts(system, currentRound));
-          }
-        }
-      }
-    }
-    if (options.isSelected(Workload.HEAP)) {
-      measureHeap();
-    }
-    return failures + runGrowthWorkloads();
-  }
-
-  /** Runs each growth workload on a fresh cluster, because the workload fills it. */
-  private int runGrowthWorkloads() throws InterruptedException {
-    int failures = 0;
-    for (Workload workload : List.of(Workload.GROW_SMALL, Workload.GROW_LARGE)) {
-      for (int members :
-          options.isSelected(workload) ? options.memberCounts() : List.<Integer>of()) {
-        for (SystemUnderTest system : options.systems()) {
-          boolean applicable =
-              workload == Workload.GROW_SMALL
-                  ? system.supportsZooKeeperProtocol()
-                  : system == SystemUnderTest.QUORATE;
-          if (applicable) {
-            printProgress(
-                "%s, %s, members %d".formatted(system.label(), workload.label(), members));
-            failures += runCountingFailure(system, () -> measureGrowth(system, workload, members));
-          }
-        }
-      }
-    }
-    return failures;
-  }
-
-  /** Returns the selected workloads that apply to this system, cluster size and round. */
-  private List<Workload> applicableWorkloads(SystemUnderTest system, int members, int round) {
-    boolean firstCluster = round == 1 && members == options.memberCounts().getFirst();
-    var workloads = new ArrayList<Workload>();
-    for (String label : options.workloads()) {
-      var workload = Workload.fromLabel(label);
-      boolean applicable =
-          switch (workload) {
-            case ZK_SET, ZK_SET_1K, ZK_CREATE, ZK_GET, ZK_EXISTS, ZK_MIX, WATCH_ZK ->
-                system.supportsZooKeeperProtocol();
-            case HTTP_PUT, HTTP_GET, WATCH_HTTP -> system.supportsHttp();
-            case START -> true;
-            case LEADER_KILL -> members >= 3;
-            case IDLE, STEADY -> firstCluster && system.supportsZooKeeperProtocol();
-            case FIRST_WRITE -> system.supportsZooKeeperProtocol();
-            case RESTART, RESTART_AT_REST, RESTART_KILLED, HEAP, GROW_SMALL, GROW_LARGE -> false;
-          };
-      boolean reduced = options.quick() && members == 1 && options.memberCounts().size() > 1;
-      if (applicable && (!reduced || workload == Workload.ZK_SET || workload == Workload.START)) {
-        workloads.add(workload);
-      }
-    }
-    return workloads;
-  }
-
-  private final class ClusterRound implements Task {
-    private final SystemUnderTest system;
-    private final int members;
-    private final int round;
-    private final List<Workload> wanted;
-
-    ClusterRound(SystemUnderTest system, int members, int round, List<Workload> workloads) {
-      this.system = system;
-      this.members = members;
-      this.round = round;
-      this.wanted = workloads;
-    }
-
-    @Override
-    public void run() throws Exception {
-      try (var cluster = BenchCluster.start(system, members, options)) {
-        new WorkloadRunner(cluster, options, round, Bench.this::add).run(wanted);
+      setDelays(Profile.IDLE);
+      for (ClusterDriver driver : drivers) {
+        attempt(prefix + driver.label(), driver::closeLoad);
+        attempt(prefix + driver.label(), driver::verifyNoFailures);
       }
     }
   }
 
-  private interface Task {
-    void run() throws Exception;
+  private void warmUp(ClusterDriver driver, Row row) throws Exception {
+    long limit = options.warmUpLimit(row.workload(), driver.isNew()).toSeconds();
+    String name = row.label() + ", " + driver.label();
+    driver.openLoad(row);
+    var warmUp = new WarmUp();
+    long step = WarmUp.WINDOW.toSeconds();
+    for (long seconds = step; seconds < limit + step; seconds += step) {
+      Sample sample = driver.measure(Duration.ZERO, WarmUp.WINDOW);
+      print("%s, warm-up: %s".formatted(name, sample.describe()));
+      if (warmUp.isOverAfter(sample.rate(), sample.compilerCores())) {
+        break;
+      } else if (seconds >= limit) {
+        report.note(
+            "%s: the warm-up hit its limit of %d s, with the JIT at %s cores"
+                .formatted(name, limit, Report.format(sample.compilerCores(), 2)));
+      }
+    }
+    if (limit == 0) {
+      report.note("**measured without a warm-up**");
+    }
+    driver.load().endWarmUp();
   }
 
-  /**
-   * Runs one benchmark and returns the number of failures, 0 or 1. A failure is noted in the
-   * report, and the other systems are still measured.
-   */
-  private int runCountingFailure(SystemUnderTest system, Task task) throws InterruptedException {
+  private void measure(Profile profile, Row row, ClusterDriver driver) throws Exception {
+    String name = profile.label(row) + ", " + driver.label();
+    if (row.workload() == Workload.LEADER_KILL) {
+      double ms = LeaderKillWorkload.measureFailoverMs(driver.cluster);
+      report.addDowntime(name, ms);
+      print("%s: %.0f ms".formatted(name, ms));
+      return;
+    }
+    int leader = driver.cluster.leader();
+    List<Long> syncsBefore = driver.disk.delayedSyncs();
+    Sample sample =
+        profile == Profile.RESTART
+            ? driver.restartNextMember(row.clients())
+            : driver.measure(LEAD_IN, options.roundTime);
+    print(name + ": " + sample.describe());
+    if (sample.rate() == 0) {
+      throw new IllegalStateException("no operation completed in a round; raise --seconds");
+    }
+    if (!row.workload().isRead()) {
+      // A write needs at least one round trip to a follower and one sync. 1 % covers rounding.
+      verify(
+          sample.p50Ms() >= 0.99 * profile.roundTrip.plus(profile.syncDelay).toMillis(),
+          "a write takes only " + sample.p50Ms() + " ms");
+      List<Long> syncs = driver.disk.delayedSyncs();
+      for (int i = 0; i < syncs.size() && !profile.syncDelay.isZero(); i++) {
+        verify(syncs.get(i) > syncsBefore.get(i), "member " + (i + 1) + " had no delayed sync");
+      }
+    }
+    if (profile != Profile.RESTART && driver.cluster.leader() != leader) {
+      report.note(name + ": **the leader changed**");
+    }
+    report.add(profile, row, driver.label(), sample);
+  }
+
+  private void setDelays(Profile profile) throws IOException, InterruptedException {
+    for (ClusterDriver driver : drivers) {
+      driver.disk.setDelay(profile.syncDelay);
+    }
+    if (network != null) {
+      network.setRoundTrip(profile.roundTrip);
+      double ms = network.measureRoundTripMs();
+      verify(ms >= profile.roundTrip.toMillis(), "a round trip takes only " + ms + " ms");
+    }
+  }
+
+  private static void verify(boolean condition, String finding) {
+    if (!condition) {
+      throw new IllegalStateException("the profile is not in effect: " + finding);
+    }
+  }
+
+  /** Returns whether the step succeeded. A failure goes into the report. */
+  private boolean attempt(String name, Step step) {
     try {
-      task.run();
-      return 0;
-    } catch (InterruptedException e) {
-      throw e;
-    } catch (Exception e) {
-      report.note("**%s failed**: %s".formatted(system.label(), e));
-      System.err.println(system.label() + " failed:");
+      step.run();
+      return true;
+    } catch (Exception | AssertionError e) {
+      hasFailed = true;
+      report.note("**%s failed**: %s".formatted(name, e));
+      print(name + " failed:");
       e.printStackTrace();
-      return 1;
+      return false;
     }
   }
 
-  private void add(Measurement measurement) {
-    report.add(measurement);
-    var summary = new StringBuilder();
-    for (Metric metric :
-        List.of(
-            Metric.THROUGHPUT,
-            Metric.ELAPSED_MS,
-            Metric.MAX_LATENCY_MS,
-            Metric.LOST_WRITES,
-            Metric.P50_MS,
-            Metric.P99_MS,
-            Metric.FAILURES,
-            Metric.CPU_SECONDS,
-            Metric.CLIENT_CPU)) {
-      Double value = measurement.values().get(metric);
-      if (value != null) {
-        summary.append(
-            "  %s %s".formatted(metric.label(), Report.formatNumber(value, metric.decimals())));
-      }
-    }
-    printProgress(
-        "  %-12s %6s%s"
-            .formatted(
-                measurement.workload().label(),
-                measurement.concurrency() == 0 ? "" : measurement.concurrency(),
-                summary));
-  }
-
-  /**
-   * Measures the restart of a single member with many znodes, until it serves requests. There are 3
-   * cases: a clean stop right after loading the znodes, a clean stop after an idle period, and
-   * SIGKILL right after loading.
-   */
-  private void measureRestarts(SystemUnderTest system, int round) throws Exception {
-    if (options.isSelected(Workload.RESTART) || options.isSelected(Workload.RESTART_AT_REST)) {
-      measureCleanRestarts(system, round);
-    }
-    if (options.isSelected(Workload.RESTART_KILLED)) {
-      try (var cluster = BenchCluster.start(system, 1, options)) {
-        fill(cluster);
-        cluster.kill(0);
-        add(restartMeasurement(system, Workload.RESTART_KILLED, round, measureStart(cluster)));
-      }
-    }
-  }
-
-  private void measureCleanRestarts(SystemUnderTest system, int round) throws Exception {
-    try (var cluster = BenchCluster.start(system, 1, options)) {
-      double emptyHeapBytes = liveHeapBytes(cluster);
-      fill(cluster);
-      if (options.isSelected(Workload.RESTART)) {
-        Map<Metric, Double> values = measureStopAndStart(cluster);
-        values.put(
-            Metric.LIVE_HEAP_BYTES,
-            (liveHeapBytes(cluster) - emptyHeapBytes) / options.znodes() - DATA_BYTES);
-        add(restartMeasurement(system, Workload.RESTART, round, values));
-      }
-      if (options.isSelected(Workload.RESTART_AT_REST)) {
-        Thread.sleep(IDLE_TIME);
-        Map<Metric, Double> values = measureStopAndStart(cluster);
-        add(restartMeasurement(system, Workload.RESTART_AT_REST, round, values));
-      }
-    }
-  }
-
-  private void measureGrowth(SystemUnderTest system, Workload workload, int members)
-      throws Exception {
-    int count = workload == Workload.GROW_SMALL ? options.growSmall() : options.growLarge();
-    try (var cluster = BenchCluster.start(system, members, options)) {
-      Map<Metric, Double> values = new GrowthWorkload(cluster, workload, count).run();
-      add(new Measurement(system, members, workload, count, 1, values, List.of()));
-    }
-  }
-
-  private static Map<Metric, Double> measureStopAndStart(BenchCluster cluster) throws Exception {
-    long startNanos = System.nanoTime();
-    cluster.stopAll();
-    double stopMs = (System.nanoTime() - startNanos) / 1e6;
-    Map<Metric, Double> values = measureStart(cluster);
-    values.put(Metric.STOP_MS, stopMs);
-    return values;
-  }
-
-  private static Map<Metric, Double> measureStart(BenchCluster cluster) throws Exception {
-    cluster.startAll();
-    Map<Metric, Double> values = new EnumMap<>(Metric.class);
-    values.put(Metric.ELAPSED_MS, cluster.readyMs());
-    return values;
-  }
-
-  private Measurement restartMeasurement(
-      SystemUnderTest system, Workload workload, int round, Map<Metric, Double> values) {
-    return new Measurement(system, 1, workload, options.znodes(), round, values, List.of());
-  }
-
-  private void fill(BenchCluster cluster) throws Exception {
-    try (var client = ZooKeeperLoadDriver.connect(cluster.client(), cluster.connectString())) {
-      var operations = new ArrayList<Op>();
-      for (int i = 0; i < options.znodes(); i++) {
-        String parent = "/p%06d".formatted(i / ZNODES_PER_PARENT);
-        if (i % ZNODES_PER_PARENT == 0) {
-          operations.add(create(parent, 0));
-        }
-        operations.add(create(parent + "/node-%07d".formatted(i), DATA_BYTES));
-        if (operations.size() >= ZNODES_PER_TRANSACTION || i == options.znodes() - 1) {
-          client.multi(operations);
-          operations.clear();
-        }
-      }
-    }
-  }
-
-  private static Op create(String path, int dataBytes) {
-    return Op.create(path, new byte[dataBytes], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
-  }
-
-  /** Returns the live heap after a full GC, as reported by the server's JVM. */
-  private double liveHeapBytes(BenchCluster cluster) throws Exception {
-    String histogram =
-        output(
-            List.of(
-                options.javaHome().resolve("bin/jcmd").toString(),
-                Long.toString(cluster.processes().getFirst().pid()),
-                "GC.class_histogram"));
-    var total = Pattern.compile("(?m)^Total\\s+\\d+\\s+(\\d+)").matcher(histogram);
-    if (!total.find()) {
-      throw new IllegalStateException("jcmd returned no class histogram: " + histogram);
-    }
-    return Long.parseLong(total.group(1));
-  }
-
-  /**
-   * Measures the heap per znode of ZooKeeper's and Quorate's trees, both in one separate process.
-   */
-  private void measureHeap() throws Exception {
-    String output =
-        output(
-            List.of(
-                options.javaHome().resolve("bin/java").toString(),
-                "-Xmx3g",
-                "-cp",
-                System.getProperty("java.class.path"),
-                "io.quorate.state.tree.HeapPerZnode",
-                Integer.toString(options.znodes())));
-    var matcher = Pattern.compile("DataTree (-?\\d+), Quorate (-?\\d+)").matcher(output);
-    for (int round = 1; matcher.find(); round++) {
-      addHeap(SystemUnderTest.ZOOKEEPER, round, matcher.group(1));
-      addHeap(SystemUnderTest.QUORATE, round, matcher.group(2));
-    }
-  }
-
-  private void addHeap(SystemUnderTest system, int round, String bytes) {
-    add(
-        new Measurement(
-            system,
-            1,
-            Workload.HEAP,
-            options.znodes(),
-            round,
-            Map.of(Metric.HEAP_BYTES, Double.valueOf(bytes)),
-            List.of()));
-  }
-
-  private static String output(List<String> command) throws IOException, InterruptedException {
-    var process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    process.waitFor();
-    return output;
-  }
-
-  /** Returns one line each on the hardware, the software versions and the deployment. */
-  static List<String> describeEnvironment(BenchOptions options)
-      throws IOException, InterruptedException {
-    String model =
-        Files.readAllLines(Path.of("/proc/cpuinfo")).stream()
-            .filter(line -> line.startsWith("model name"))
-            .map(line -> line.substring(line.indexOf(':') + 1).trim())
-            .findFirst()
-            .orElse("unknown CPU");
-    return List.of(
-        "%s, %d × %s, %s, initial load average %s"
-            .formatted(
-                LocalDate.now(),
-                Runtime.getRuntime().availableProcessors(),
-                model,
-                Files.getFileStore(options.workDir()).type(),
-                Files.readString(Path.of("/proc/loadavg")).split(" ")[0]),
-        "%s %s for ZooKeeper and Quorate, both with `-Xmx%s`; ZooKeeper %s%s"
-            .formatted(
-                System.getProperty("java.vendor.version", "Java"),
-                Runtime.version(),
-                options.heap(),
-                System.getProperty("bench.zookeeper.version", "not used"),
-                options.systems().contains(SystemUnderTest.ETCD)
-                    ? ", " + output(List.of("etcd", "--version")).lines().findFirst().orElse("etcd")
-                    : ""),
-        (options.javaJar()
-                ? "Quorate started with `java -jar`; "
-                : "Quorate started by the package's launcher; ")
-            + (options.plaintext()
-                ? "all systems in plaintext"
-                : "mTLS for the clients and members of all systems; only Quorate checks grants and"
-                    + " writes an audit log"));
-  }
-
-  private static void printProgress(String line) {
-    System.out.println(line);
+  private void print(String line) {
+    System.out.printf("%4.0f s  %s%n", (System.nanoTime() - startNanos) / 1e9, line);
   }
 }

@@ -2,11 +2,11 @@ package io.quorate.bench;
 
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.bench.BenchOptions.Candidate;
 import io.quorate.bench.SystemUnderTest.Launch;
 import io.quorate.bench.SystemUnderTest.Member;
 import io.quorate.testing.InitDirectory;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -20,9 +20,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -61,8 +59,7 @@ final class BenchCluster implements AutoCloseable {
   private final List<Launch> launches = new ArrayList<>();
   private final @Nullable InitDirectory init;
   private long launchNanos;
-  private double readyMs;
-  private double allPortsReadySeconds;
+  private double readySeconds;
   private boolean hasEtcdRole;
 
   private BenchCluster(
@@ -78,21 +75,17 @@ final class BenchCluster implements AutoCloseable {
     this.init = init;
   }
 
-  /** Starts all members and waits until each one serves requests. */
-  static BenchCluster start(SystemUnderTest system, int count, BenchOptions options)
-      throws Exception {
-    return start(system, count, options, member -> List.of());
-  }
-
-  /** Starts each member through a wrapper command, which must keep its process ID. */
+  /**
+   * Starts all members and waits until each one serves requests. A command prefix must keep the
+   * process ID.
+   */
   static BenchCluster start(
-      SystemUnderTest system,
-      int count,
-      BenchOptions options,
-      Function<Member, List<String>> commandPrefix)
+      Candidate candidate, BenchOptions options, Function<Member, List<String>> commandPrefix)
       throws Exception {
-    Path directory = Files.createTempDirectory(options.workDir(), system.fileName() + "-");
-    InitDirectory init = options.plaintext() ? null : initDirectory(count, options);
+    SystemUnderTest system = candidate.system();
+    int count = options.members;
+    Path directory = Files.createTempDirectory(options.workDir, system.fileName() + "-");
+    InitDirectory init = options.plaintext ? null : initDirectory(candidate, options);
     var cluster = new BenchCluster(system, options, directory, init, commandPrefix);
     var ports = freePorts(3 * count, MIN_CLIENT_PORT, MIN_PEER_PORT - 1);
     var peerPorts = freePorts(2 * count, MIN_PEER_PORT, MAX_PEER_PORT);
@@ -109,7 +102,7 @@ final class BenchCluster implements AutoCloseable {
               peerPorts.get(2 * i + 1)));
     }
     try {
-      cluster.bootstrap();
+      cluster.bootstrap(candidate);
       return cluster;
     } catch (Exception e) {
       cluster.close();
@@ -117,24 +110,24 @@ final class BenchCluster implements AutoCloseable {
     }
   }
 
-  private static InitDirectory initDirectory(int count, BenchOptions options) {
-    System.setProperty("quorate.jar", options.jar().toString()); // the build that runs init
+  private static InitDirectory initDirectory(Candidate candidate, BenchOptions options) {
+    System.setProperty("quorate.jar", candidate.jar().toString()); // the build that runs init
     return INIT_DIRECTORIES.computeIfAbsent(
-        count,
+        options.members,
         size ->
             InitDirectory.create(
-                options.workDir().resolve("size" + size),
+                options.workDir.resolve("size" + size),
                 Collections.nCopies(size, "127.0.0.1"),
                 CLIENT));
   }
 
-  private void bootstrap() throws Exception {
+  private void bootstrap(Candidate candidate) throws Exception {
     for (Member member : members) {
-      launches.add(system.launch(member, members, options));
+      launches.add(system.launch(member, members, candidate, options));
     }
     startAll();
     members.forEach(this::awaitReadinessProbe);
-    allPortsReadySeconds = secondsSinceLaunch();
+    readySeconds = secondsSinceLaunch();
     if (init != null && system == SystemUnderTest.QUORATE) {
       init.grant(
           operator().uri(httpPorts().getFirst()), CLIENT, "/", "create", "read", "write", "delete");
@@ -162,26 +155,13 @@ final class BenchCluster implements AutoCloseable {
     return (System.nanoTime() - launchNanos) / 1e9;
   }
 
-  /**
-   * Returns the time of the first start. Unlike {@link #readyMs}, it includes Quorate's HTTP port.
-   */
-  double allPortsReadySeconds() {
-    return allPortsReadySeconds;
+  /** Returns the time from the launch until all members served all ports. */
+  double readySeconds() {
+    return readySeconds;
   }
 
   SystemUnderTest system() {
     return system;
-  }
-
-  int size() {
-    return members.size();
-  }
-
-  /**
-   * Returns the time from launching the first member until all were ready, for the latest start.
-   */
-  double readyMs() {
-    return readyMs;
   }
 
   List<Integer> zooKeeperPorts() {
@@ -192,10 +172,13 @@ final class BenchCluster implements AutoCloseable {
     return members.stream().map(Member::httpPort).toList();
   }
 
-  /** Returns the ports of the etcd API. etcd serves gRPC and HTTP on one port. */
+  /** Returns the ports of the etcd API. By default, etcd serves gRPC and HTTP on one port. */
   List<Integer> grpcPorts() {
     return members.stream()
-        .map(system == SystemUnderTest.ETCD ? Member::httpPort : Member::grpcPort)
+        .map(
+            system == SystemUnderTest.ETCD && !options.etcdHttpPort
+                ? Member::httpPort
+                : Member::grpcPort)
         .toList();
   }
 
@@ -203,20 +186,13 @@ final class BenchCluster implements AutoCloseable {
     return String.join(",", zooKeeperPorts().stream().map(port -> "127.0.0.1:" + port).toList());
   }
 
-  void startAll() throws Exception {
+  private void startAll() throws Exception {
     launchNanos = System.nanoTime();
     for (int i = 0; i < members.size(); i++) {
       start(i);
     }
     for (int i = 0; i < members.size(); i++) {
       awaitReady(i, launchNanos);
-    }
-    readyMs = secondsSinceLaunch() * 1e3;
-  }
-
-  void stopAll() throws InterruptedException {
-    for (ServerProcess process : processes) {
-      process.stop();
     }
   }
 
@@ -225,57 +201,16 @@ final class BenchCluster implements AutoCloseable {
     processes.get(index).kill();
   }
 
-  /**
-   * Kills and restarts all members. Returns the time from the restart to the first acknowledged
-   * write.
-   */
-  double measureFirstWriteAfterKillMs() throws Exception {
-    for (int i = 0; i < members.size(); i++) {
-      kill(i);
-    }
-    long startNanos = System.nanoTime();
-    for (int i = 0; i < members.size(); i++) {
-      start(i);
-    }
-    var firstWriteNanos = new CompletableFuture<Long>();
-    for (Member member : members) {
-      Thread.ofVirtual().start(() -> retryUntilFirstWrite(member.zooKeeperPort(), firstWriteNanos));
-    }
-    double elapsedMs =
-        (firstWriteNanos.get(START_TIMEOUT_NANOS, TimeUnit.NANOSECONDS) - startNanos) / 1e6;
-    for (int i = 0; i < members.size(); i++) {
-      awaitReady(i, startNanos);
-    }
-    // Let startup finish, so it takes no CPU from the next workload.
-    members.forEach(this::awaitReadinessProbe);
-    return elapsedMs;
-  }
-
-  private void retryUntilFirstWrite(int port, CompletableFuture<Long> firstWriteNanos) {
-    while (!firstWriteNanos.isDone()) {
-      try {
-        if (RawSessions.canWrite(client(), port)) {
-          firstWriteNanos.complete(System.nanoTime());
-        }
-        Thread.sleep(5);
-      } catch (IOException e) {
-        // Retry immediately: a back-off would inflate the measured time.
-      } catch (InterruptedException e) {
-        return;
-      }
-    }
-  }
-
   void restart(int index) throws Exception {
     start(index);
     awaitReady(index, System.nanoTime());
+    awaitReadinessProbe(members.get(index));
   }
 
   /** Restarts a member after SIGTERM, and waits until a load balancer would send it requests. */
   void restartGracefully(int index) throws Exception {
     processes.get(index).stop();
     restart(index);
-    awaitReadinessProbe(members.get(index));
   }
 
   /** Quorate serves ZooKeeper clients before HTTP. */
@@ -299,7 +234,7 @@ final class BenchCluster implements AutoCloseable {
     command.addAll(launch.command());
     var process =
         ServerProcess.start(
-            command, launch.environment(), member.directory(), options.workDir().resolve("pids"));
+            command, launch.environment(), member.directory(), options.workDir.resolve("pids"));
     if (index < processes.size()) {
       processes.set(index, process);
     } else {
@@ -328,7 +263,7 @@ final class BenchCluster implements AutoCloseable {
   private boolean isServing(Member member) throws InterruptedException {
     try {
       return system.supportsZooKeeperProtocol()
-          ? RawSessions.canRead(operator(), member.zooKeeperPort())
+          ? ZooKeeperFrames.canRead(operator(), member.zooKeeperPort())
           : operator()
               .send(member.httpPort(), "GET", "/health", new byte[0])
               .body()
@@ -343,7 +278,7 @@ final class BenchCluster implements AutoCloseable {
     long startNanos = System.nanoTime();
     while (System.nanoTime() - startNanos < START_TIMEOUT_NANOS) {
       for (int i = 0; i < members.size(); i++) {
-        if (processes.get(i).isAlive() && isLeader(members.get(i))) {
+        if (processes.get(i).isAlive() && (members.size() == 1 || isLeader(members.get(i)))) {
           return i;
         }
       }
@@ -351,6 +286,13 @@ final class BenchCluster implements AutoCloseable {
     }
     throw new IllegalStateException(
         "no member of the " + system.label() + " cluster reports being the leader");
+  }
+
+  /** Rotates a list with one element per member, so that it starts with a follower's. */
+  <T> List<T> leaderLast(List<T> byMember) throws Exception {
+    var rotated = new ArrayList<>(byMember);
+    Collections.rotate(rotated, -1 - leader());
+    return rotated;
   }
 
   private boolean isLeader(Member member) throws InterruptedException {
@@ -365,18 +307,13 @@ final class BenchCluster implements AutoCloseable {
     }
   }
 
-  private static String field(String json, String name) {
+  static String field(String json, String name) {
     int index = json.indexOf("\"" + name + "\":\"");
     if (index < 0) {
       return "no " + name;
     }
     int from = index + name.length() + 4;
     return json.substring(from, json.indexOf('"', from));
-  }
-
-  /** Returns the first member's etcd revision, which each put increments. */
-  long etcdRevision() throws IOException, InterruptedException {
-    return Long.parseLong(field(etcdStatus(grpcPorts().getFirst()), "revision"));
   }
 
   private String etcdStatus(int port) throws IOException, InterruptedException {
@@ -397,35 +334,31 @@ final class BenchCluster implements AutoCloseable {
     return List.copyOf(processes);
   }
 
-  List<ServerProcess.Usage> usages() throws IOException {
-    var usages = new ArrayList<ServerProcess.Usage>();
+  /** Returns the CPU time of all members, and the RSS of the largest. */
+  ServerProcess.Usage usage() throws IOException {
+    double cpuSeconds = 0;
+    double rssMb = 0;
     for (ServerProcess process : processes) {
-      usages.add(process.usage());
+      var usage = process.usage();
+      cpuSeconds += usage.cpuSeconds();
+      rssMb = Math.max(rssMb, usage.rssMb());
     }
-    return usages;
+    return new ServerProcess.Usage(cpuSeconds, rssMb);
   }
 
-  /** Returns the total size of all members' directories, in MiB. */
-  double diskMb() {
-    try (Stream<Path> files = Files.walk(directory)) {
-      return files.filter(Files::isRegularFile).mapToLong(BenchCluster::sizeOrZero).sum()
-          / 1048576.0;
-    } catch (IOException | UncheckedIOException e) {
-      return Double.NaN;
+  double compilerSeconds() throws IOException {
+    double seconds = 0;
+    for (ServerProcess process : processes) {
+      seconds += process.compilerSeconds();
     }
-  }
-
-  private static long sizeOrZero(Path file) {
-    try {
-      return Files.size(file);
-    } catch (IOException e) {
-      return 0;
-    }
+    return seconds;
   }
 
   @Override
   public void close() throws InterruptedException, IOException {
-    stopAll();
+    for (ServerProcess process : processes) {
+      process.kill();
+    }
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.deleteIfExists(file);

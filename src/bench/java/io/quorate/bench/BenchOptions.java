@@ -1,215 +1,282 @@
 package io.quorate.bench;
 
+import io.quorate.bench.Workload.Row;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import java.util.zip.ZipFile;
 
-/**
- * The command-line options of {@code tools/bench}. See {@link #HELP}.
- *
- * @param home the project's root directory
- * @param workDir the parent of the servers' directories
- * @param outDir the directory for the report
- * @param javaJar whether {@code java -jar} starts Quorate, instead of the package's launcher
- * @param jar the build of Quorate
- * @param concurrencyLevels the numbers of in-flight operations, connections or watchers; empty to
- *     use each workload's defaults
- */
-record BenchOptions(
-    Path home,
-    Path workDir,
-    Path outDir,
-    Path javaHome,
-    String zooKeeperClasspath,
-    boolean quick,
-    List<String> workloads,
-    List<SystemUnderTest> systems,
-    List<Integer> memberCounts,
-    List<Integer> concurrencyLevels,
-    int rounds,
-    Duration warmUp,
-    Duration measurementTime,
-    Duration firstWarmUp,
-    Duration steadyTime,
-    int sessions,
-    int kills,
-    int znodes,
-    int idleSessions,
-    int growSmall,
-    int growLarge,
-    boolean plaintext,
-    boolean javaJar,
-    Path jar,
-    String heap,
-    String quorateJavaOptions,
-    String zooKeeperJavaOptions,
-    List<String> quorateArguments) {
-
-  /** The options without a value that also apply to the profiles. */
-  static final Set<String> DEPLOYMENT_FLAGS = Set.of("--plaintext", "--java-jar", "--plain");
-
+/** The command-line options of {@code tools/bench}. See {@link #HELP}. */
+final class BenchOptions {
   static final String HELP =
       """
-      Compares the throughput, latency and resource usage of Quorate, ZooKeeper and etcd.
-      The systems run the same workloads on this machine, one after another, with mTLS for clients and between members.
-      Quorate runs as deployed: configured by quorate init, and started by the Debian package's launcher.
+      Compares Quorate with ZooKeeper and etcd on this machine, with mTLS for clients and between members. Quorate is configured by
+      quorate init, and started by the Debian package's launcher. Each system is warmed up per workload; then they take turns.
 
-        tools/bench             all workloads
-        tools/bench --quick     shorter runs of the main workloads, about 6 minutes
-        tools/bench --profiles all
-                                the profiles, described below
+        tools/bench             the first 2 minutes, then writes, reads, locks and watches; about 22 minutes
+        tools/bench --quick     the same workloads on JVMs that are not yet warm; about 6 minutes
+
+      Workloads:
+        rest-put, rest-get      REST on a follower, beside etcd's JSON gateway; reads are linearizable
+        put, range              etcd's gRPC API, over 3 connections per member
+        set, set-1k, create, get, exists, mix
+                                ZooKeeper's Java client
+        watch                   from sending a write to its event: WebSocket, etcd's gRPC watch, ZooKeeper's persistent watch
+        lock                    one lock: HTTP with a session per acquisition, as in the libraries; etcd's Lock service; Curator
+        lock-session            the same, but Quorate's clients keep their sessions, as the others do
+        watch-zk, watch-grpc, lock-curator
+                                Quorate through the other system's protocol
+        leader-kill             write downtime, with one kill per round
+
+      Profiles; cloud and regions require Linux 5.19, a C compiler, iproute2, /dev/net/tun, and root or user namespaces:
+        cold      each new cluster's time until it is ready, and its first workload's throughput in successive windows
+        idle      no other load, no added latency
+        busy      2 processes spin beside the members
+        cloud     1 ms round trip between members, 3 ms more per fsync
+        regions   30 ms round trip between members
+        restart   a rolling restart under rest-put: each round measures the next member as soon as it is ready
 
       Options, with defaults in brackets:
-        --only LIST             workloads: %s
-        --systems LIST          systems to measure [zookeeper,quorate,etcd]
-        --members LIST          cluster sizes [3,1]
-        --rounds N              runs per system, each on a fresh cluster [3; quick: 1]
-        --seconds N             measurement time per workload [10; quick: 4]
-        --warm-up N             warm-up seconds before each measurement [3; quick: 1]
-        --first-warm-up N       JIT warm-up seconds after each cluster start and before zk-set-1k [30; quick: 20]
-        --outstanding LIST      concurrency: in-flight operations, connections or watchers [per workload]
-        --sessions N            ZooKeeper sessions that share the in-flight operations [12]
-        --steady-seconds N      duration of the steady workload [600]
-        --kills N               kills per round for leader-kill and first-write [5; quick: 2]
-        --znodes N              znodes for the restart and heap workloads [1000000]
-        --idle-sessions N       sessions for the idle workload [10000]
-        --grow-small N          100-byte znodes to create; the default needs --heap 6g [10000000]
-        --grow-large N          500 KB values to write [enough to fill 2/3 of the heap]
+        --profiles LIST         or all [cold,idle; with --only or --quick: idle]
+        --only LIST             workloads [per profile]
+        --outstanding LIST      requests in flight, watchers or contenders [per workload]
+        --systems LIST          any of quorate, zookeeper, etcd, and baseline, a second Quorate [quorate,zookeeper,etcd]
+        --members N             [3]
+        --rounds N              [3; quick: 2]
+        --seconds N             per round [10; quick: 2]
+        --warm-up N             limit in seconds per workload and system; 0 for none [120; default run: 15 to 60; quick: 6]
+        --first-warm-up N       the limit for a cluster's first workload [as --warm-up; quick: 21]
+        --cold-rounds N         new clusters per system [1]
+        --cold-windows N        [12]
+        --cold-seconds N        per window [as --seconds]
+        --sessions N            ZooKeeper sessions that share the requests in flight [12]
         --plaintext             no TLS in any system; Quorate is open to all clients and writes no audit log
-        --java-jar, --plain     start Quorate with java -jar
+        --java-jar              start Quorate with java -jar
         --jar FILE              the build of Quorate [target/quorate.jar]
-        --classes               build with tools/test instead of Maven, and start those classes with java -jar
-        --heap SIZE             -Xmx for ZooKeeper and Quorate [1g]
-        --quorate-java OPTIONS  extra JVM options for Quorate
-        --zookeeper-java OPTIONS
-                                extra JVM options for ZooKeeper
-        --quorate ARGUMENTS     extra arguments for Quorate, such as "--quorate.tick-time=1s"
-        --zookeeper-version V   ZooKeeper release to compare with [3.9.5]
-        --out DIR               directory for report.md, report.svg and results.csv [target/bench]
-      """
-          .formatted(String.join(",", Workload.names()));
+        --classes               build with tools/test instead of Maven; without --jar, start those classes with java -jar
+        --heap SIZE             -Xmx for Quorate and ZooKeeper, or default for none [614m, as in the Helm chart]
+        --quorate ARGUMENTS, --quorate-java OPTIONS
+                                extra arguments and JVM options for Quorate, but not for the baseline
+        --baseline FILE         adds the baseline, with this jar [as --jar]
+        --baseline-quorate ARGUMENTS, --baseline-java OPTIONS, --zookeeper-java OPTIONS
+        --zookeeper-version V   [3.9.5]
+        --etcd-http-port        etcd serves HTTP and gRPC on separate ports, which is not its default
+        --out DIR               directory for report.md and first-minutes.svg [target/bench]
+      """;
 
-  public static void main(String[] arguments) {
-    System.out.print(HELP + "\n" + ProfileOptions.HELP);
-  }
+  private static final Set<String> FLAGS =
+      Set.of("--quick", "--plaintext", "--java-jar", "--etcd-http-port");
 
-  static BenchOptions parse(String[] arguments) {
-    Map<String, String> rawOptions = new LinkedHashMap<>();
-    boolean quick = false;
-    var flags = new HashSet<String>();
+  /** A system with its settings. {@code jar} is the build of Quorate, which also runs init. */
+  record Candidate(
+      String label,
+      SystemUnderTest system,
+      Path jar,
+      List<String> javaOptions,
+      List<String> arguments) {}
+
+  final Path home = Path.of(System.getProperty("bench.home", ".")).toAbsolutePath();
+  final Path workDir = Path.of(System.getProperty("bench.work", "target"));
+  final Path javaHome = Path.of(System.getProperty("java.home"));
+  final Path outDir;
+  final List<Profile> profiles;
+  final List<Candidate> candidates;
+  final int members;
+  final int rounds;
+  final int coldRounds;
+  final int coldWindows;
+  final int sessions;
+  final Duration roundTime;
+  final Duration coldWindow;
+  final boolean plaintext;
+  final boolean javaJar;
+  final boolean etcdHttpPort;
+
+  /** Each option is removed as it is read, so that only unknown ones remain. */
+  private final Map<String, String> unread = new LinkedHashMap<>();
+
+  private final List<Workload> only;
+  private final List<Integer> clients;
+  private final boolean hasShortWarmUps;
+  private final int warmUpSeconds;
+  private final int firstWarmUpSeconds;
+
+  BenchOptions(String... arguments) {
     for (int i = 0; i < arguments.length; i++) {
       String name = arguments[i];
-      if (name.equals("--quick")) {
-        quick = true;
-      } else if (DEPLOYMENT_FLAGS.contains(name)) {
-        flags.add(name);
-      } else if (name.startsWith("--") && i + 1 < arguments.length) {
-        rawOptions.put(name.substring(2), arguments[++i]);
-      } else {
-        throw new IllegalArgumentException(name + " is not an option or is missing its value");
-      }
+      require(
+          FLAGS.contains(name) || (name.startsWith("--") && i + 1 < arguments.length),
+          name + " is not an option or is missing its value");
+      unread.put(name, FLAGS.contains(name) ? "" : arguments[++i]);
     }
-    var reader = new OptionReader(rawOptions);
-    String heap = reader.getString("heap", "1g");
-    Path home = Path.of(System.getProperty("bench.home", ".")).toAbsolutePath().normalize();
-    String jar = reader.getString("jar", "");
-    var options =
-        new BenchOptions(
-            home,
-            Path.of(System.getProperty("bench.work", System.getProperty("java.io.tmpdir"))),
-            Path.of(reader.getString("out", "target/bench")),
-            Path.of(System.getProperty("java.home")),
-            System.getProperty("bench.zookeeper.classpath", ""),
-            quick,
-            reader.getList("only", quick ? Workload.quickNames() : Workload.names()),
-            reader.getList("systems", List.of("zookeeper", "quorate", "etcd")).stream()
-                .map(name -> SystemUnderTest.valueOf(name.toUpperCase(Locale.ROOT)))
-                .toList(),
-            reader.getIntList("members", List.of(3, 1)),
-            reader.getIntList("outstanding", List.of()),
-            reader.getInt("rounds", quick ? 1 : 3),
-            Duration.ofSeconds(reader.getInt("warm-up", quick ? 1 : 3)),
-            Duration.ofSeconds(reader.getInt("seconds", quick ? 4 : 10)),
-            Duration.ofSeconds(reader.getInt("first-warm-up", quick ? 20 : 30)),
-            Duration.ofSeconds(reader.getInt("steady-seconds", 600)),
-            reader.getInt("sessions", 12),
-            reader.getInt("kills", quick ? 2 : 5),
-            reader.getInt("znodes", 1_000_000),
-            reader.getInt("idle-sessions", 10_000),
-            reader.getInt("grow-small", 10_000_000),
-            reader.getInt("grow-large", GrowthWorkload.largeValueCount(heap)),
-            flags.contains("--plaintext"),
-            flags.contains("--java-jar")
-                || flags.contains("--plain")
-                || (!jar.isEmpty() && !isPackaged(jar)),
-            jar.isEmpty() ? home.resolve("target/quorate.jar") : Path.of(jar).toAbsolutePath(),
-            heap,
-            reader.getString("quorate-java", ""),
-            reader.getString("zookeeper-java", ""),
-            splitWords(reader.getString("quorate", "")));
-    if (!rawOptions.isEmpty()) {
-      throw new IllegalArgumentException(
-          "unknown options: --" + String.join(" --", rawOptions.keySet()));
+    boolean quick = flag("--quick");
+    only =
+        list("--only", "").stream()
+            .map(name -> name.replaceFirst("^zk-", "").replaceFirst("^http-", "rest-")) // aliases
+            .map(name -> constant(Workload.class, name))
+            .toList();
+    boolean isDefaultRun = only.isEmpty() && !quick && !unread.containsKey("--profiles");
+    List<String> names = list("--profiles", isDefaultRun ? "cold,idle" : "idle");
+    profiles =
+        names.equals(List.of("all"))
+            ? List.of(Profile.values())
+            : names.stream().map(name -> constant(Profile.class, name)).sorted().toList();
+    clients =
+        list("--outstanding", "").stream().map(count -> parse("--outstanding", count, 1)).toList();
+    boolean hasLimit = unread.containsKey("--warm-up");
+    hasShortWarmUps = isDefaultRun && !hasLimit;
+    warmUpSeconds = number("--warm-up", quick ? 6 : 120, 0);
+    firstWarmUpSeconds = number("--first-warm-up", quick && !hasLimit ? 21 : warmUpSeconds, 0);
+    members = number("--members", 3, 1);
+    rounds = number("--rounds", quick ? 2 : 3, 1);
+    roundTime = Duration.ofSeconds(number("--seconds", quick ? 2 : 10, 1));
+    coldRounds = number("--cold-rounds", 1, 1);
+    coldWindows = number("--cold-windows", 12, 1);
+    coldWindow = Duration.ofSeconds(number("--cold-seconds", roundTime.toSeconds(), 1));
+    sessions = number("--sessions", 12, 1);
+    outDir = Path.of(text("--out", "target/bench"));
+    plaintext = flag("--plaintext");
+    etcdHttpPort = flag("--etcd-http-port");
+    candidates = readCandidates();
+    javaJar =
+        flag("--java-jar")
+            || !candidates.stream().allMatch(candidate -> isPackaged(candidate.jar()));
+    require(unread.isEmpty(), "unknown options: " + String.join(" ", unread.keySet()));
+    require(
+        candidates.stream().anyMatch(this::isMeasured),
+        "these systems and profiles have none of the workloads");
+    require(
+        members >= 3
+            || !(only.contains(Workload.LEADER_KILL) || profiles.contains(Profile.RESTART)),
+        "leader-kill and restart require at least 3 members");
+  }
+
+  private List<Candidate> readCandidates() {
+    var names = new ArrayList<>(list("--systems", "quorate,zookeeper,etcd"));
+    if (unread.containsKey("--baseline")) {
+      names.add("baseline");
     }
-    options.workloads().forEach(Workload::fromLabel);
-    return options;
+    String size = text("--heap", "614m");
+    String heap = size.equals("default") ? "" : "-Xmx" + size + " ";
+    Path jar = Path.of(text("--jar", home + "/target/quorate.jar")).toAbsolutePath();
+    Path baseline = Path.of(text("--baseline", jar.toString())).toAbsolutePath();
+    var all = new LinkedHashMap<String, Candidate>();
+    all.put(
+        "quorate",
+        new Candidate(
+            "Quorate",
+            SystemUnderTest.QUORATE,
+            jar,
+            words(heap + text("--quorate-java", "")),
+            words(text("--quorate", ""))));
+    all.put(
+        "baseline",
+        new Candidate(
+            "baseline",
+            SystemUnderTest.QUORATE,
+            baseline,
+            words(heap + text("--baseline-java", "")),
+            words(text("--baseline-quorate", ""))));
+    all.put(
+        "zookeeper",
+        new Candidate(
+            "ZooKeeper",
+            SystemUnderTest.ZOOKEEPER,
+            jar,
+            words(heap + text("--zookeeper-java", "")),
+            List.of()));
+    all.put("etcd", new Candidate("etcd", SystemUnderTest.ETCD, jar, List.of(), List.of()));
+    require(all.keySet().containsAll(names), "--systems takes any of " + all.keySet());
+    all.keySet().retainAll(names);
+    return List.copyOf(all.values());
+  }
+
+  List<Row> rows(Profile profile) {
+    Stream<Row> rows =
+        only.isEmpty()
+            ? profile.rows.stream()
+            : only.stream()
+                .flatMap(workload -> workload.defaultClients().stream().map(workload::at));
+    return rows.flatMap(
+            row ->
+                clients.isEmpty() || row.workload() == Workload.LEADER_KILL
+                    ? Stream.of(row)
+                    : clients.stream().map(row.workload()::at))
+        .filter(row -> profile != Profile.RESTART || row.workload() == Workload.REST_PUT)
+        .filter(row -> profile != Profile.COLD || row.workload() != Workload.LEADER_KILL)
+        .distinct()
+        .toList();
+  }
+
+  boolean isMeasured(Candidate candidate) {
+    return profiles.stream()
+        .flatMap(profile -> rows(profile).stream())
+        .anyMatch(row -> row.workload().isSupportedBy(candidate.system()));
+  }
+
+  Duration warmUpLimit(Workload workload, boolean isFirst) {
+    return hasShortWarmUps
+        ? workload.shortWarmUp()
+        : Duration.ofSeconds(isFirst ? firstWarmUpSeconds : warmUpSeconds);
   }
 
   /** The jar of {@code tools/test} only refers to its classes, so the launcher cannot start it. */
-  private static boolean isPackaged(String jar) {
-    try (var zip = new ZipFile(jar)) {
+  private static boolean isPackaged(Path jar) {
+    try (var zip = new ZipFile(jar.toFile())) {
       return zip.getEntry("BOOT-INF/") != null;
     } catch (IOException e) {
-      throw new IllegalArgumentException("cannot read " + jar + ": " + e, e);
+      throw new IllegalArgumentException("cannot read the jar " + jar + ": " + e, e);
     }
   }
 
-  boolean isSelected(Workload workload) {
-    return workloads.contains(workload.label());
+  private boolean flag(String name) {
+    return unread.remove(name) != null;
   }
 
-  List<Integer> concurrencyLevels(Workload workload) {
-    return concurrencyLevels.isEmpty() ? workload.concurrencyLevels(quick) : concurrencyLevels;
+  private String text(String name, String defaultValue) {
+    String value = unread.remove(name);
+    return value == null ? defaultValue : value;
   }
 
-  private static List<String> splitWords(String text) {
+  private List<String> list(String name, String defaultValue) {
+    return words(text(name, defaultValue).replace(',', ' '));
+  }
+
+  private int number(String name, long defaultValue, int min) {
+    return parse(name, text(name, Long.toString(defaultValue)), min);
+  }
+
+  private static int parse(String name, String value, int min) {
+    require(
+        value.matches("\\d{1,9}") && Integer.parseInt(value) >= min,
+        name + " takes a whole number of at least " + min);
+    return Integer.parseInt(value);
+  }
+
+  private static List<String> words(String text) {
     return text.isBlank() ? List.of() : List.of(text.trim().split("\\s+"));
   }
 
-  /** Removes each option as it is read, so that only unknown options remain. */
-  record OptionReader(Map<String, String> options) {
-    String getString(String name, String defaultValue) {
-      String value = options.remove(name);
-      return value == null ? defaultValue : value;
-    }
+  private static <E extends Enum<E>> E constant(Class<E> type, String name) {
+    List<String> known = Stream.of(type.getEnumConstants()).map(BenchOptions::nameOf).toList();
+    require(known.contains(name), "unknown name " + name + "; expected one of " + known);
+    return type.getEnumConstants()[known.indexOf(name)];
+  }
 
-    int getInt(String name, int defaultValue) {
-      return Integer.parseInt(getString(name, Integer.toString(defaultValue)));
-    }
+  static String nameOf(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
 
-    List<String> getList(String name, List<String> defaultValue) {
-      return Arrays.asList(getString(name, String.join(",", defaultValue)).split(","));
-    }
-
-    List<Integer> getIntList(String name, List<Integer> defaultValue) {
-      var numbers = new ArrayList<Integer>();
-      String value = options.remove(name);
-      if (value == null) {
-        return defaultValue;
-      }
-      for (String number : value.split(",")) {
-        numbers.add(Integer.valueOf(number));
-      }
-      return numbers;
+  private static void require(boolean condition, String message) {
+    if (!condition) {
+      throw new IllegalArgumentException(message);
     }
   }
 }

@@ -2,13 +2,14 @@ package io.quorate.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.bench.Report.Sample;
+import io.quorate.bench.Workload.Row;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class BenchStatisticsTest {
@@ -60,17 +61,18 @@ class BenchStatisticsTest {
 
     assertThat(summary.p50Ms()).isBetween(499.0, 501.0);
     assertThat(summary.p99Ms()).isBetween(989.0, 991.0);
-    assertThat(summary.p999Ms()).isBetween(998.0, 1_000.0);
   }
 
   @Test
-  void worstSecondIgnoresPartialSecondAndPauseSpansEmptySlices() {
-    var slices = new int[250];
-    Arrays.fill(slices, 2);
-    Arrays.fill(slices, 130, 160, 0);
+  void warmUpOutlastsPlateauOfBusyCompilerAndRisingRate() {
+    var warmUp = new WarmUp();
 
-    assertThat(LatencyRecorder.worstSecond(slices)).isEqualTo(140);
-    assertThat(LatencyRecorder.longestEmptyRun(slices)).isEqualTo(30);
+    for (int window = 0; window < 5; window++) {
+      assertThat(warmUp.isOverAfter(3_000, 0.8)).isFalse();
+    }
+    assertThat(warmUp.isOverAfter(3_000, 0)).isFalse();
+    assertThat(warmUp.isOverAfter(9_000, 0)).isFalse();
+    assertThat(warmUp.isOverAfter(9_100, 0)).isTrue();
   }
 
   @Test
@@ -85,22 +87,24 @@ class BenchStatisticsTest {
     double[] quorateThroughput = {3_000, 1_000, 8_000};
     double[] zooKeeperThroughput = {1_000, 1_000, 2_000};
     for (int round = 0; round < 3; round++) {
-      report.add(set64(SystemUnderTest.ZOOKEEPER, round, zooKeeperThroughput[round]));
-      report.add(set64(SystemUnderTest.QUORATE, round, quorateThroughput[round]));
+      for (Row row : List.of(Workload.SET.at(64), Workload.WATCH.at(1))) {
+        report.add(
+            Profile.IDLE,
+            row,
+            "ZooKeeper",
+            new Sample(zooKeeperThroughput[round], 1, 8, 90, 200, 0));
+        report.add(
+            Profile.IDLE,
+            row,
+            "Quorate",
+            new Sample(quorateThroughput[round], 1, 4, 50, 300 + round, 0));
+      }
     }
 
-    var comparison = report.comparisons().getFirst();
-
-    assertThat(comparison.ratio()).isEqualTo(3);
-    assertThat(comparison.quorateValue()).isEqualTo(3_000);
-    assertThat(comparison.baselineValue()).isEqualTo(1_000);
-    assertThat(comparison.verdict()).isEqualTo("met");
-    assertThat(report.markdown()).contains("| zk-set 64, 3 members | 3\u202f000 |");
-  }
-
-  private static Measurement set64(SystemUnderTest system, int round, double throughput) {
-    return new Measurement(
-        system, 3, Workload.ZK_SET, 64, round, Map.of(Metric.THROUGHPUT, throughput), List.of());
+    assertThat(report.markdown())
+        .contains(
+            "| 3,000 / 1,000 | 4.0 / 8.0 | 50 / 90 | 302 / 200 | 3.00 (1.00 to 4.00) |",
+            "| p99: 2.00 (2.00 to 2.00) |");
   }
 
   @Test

@@ -1,103 +1,110 @@
 package io.quorate.bench;
 
+import io.quorate.bench.Report.ColdStart;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 
-/** Renders the ratios as an SVG bar chart on a logarithmic scale, with a marker at each target. */
+/** Draws the throughput of new clusters as SVG, in mid-tones that suit light and dark pages. */
 final class Chart {
-  private static final int ROW_HEIGHT = 24;
-  private static final int LEFT_MARGIN = 330;
-  private static final int WIDTH = 980;
-  private static final int TOP_MARGIN = 54;
-  private static final double MIN_RATIO = 1 / 16.0;
-  private static final double MAX_RATIO = 16;
+  private static final int LEFT = 60;
+  private static final int TOP = 60;
+  private static final int WIDTH = 680;
+  private static final int HEIGHT = 240;
+  private static final int MAX_TICKS = 7;
+  private static final List<String> COLOURS = List.of("#2f81f7", "#d1701a", "#2a9d6f", "#b065d6");
+  private static final List<String> DASHES = List.of("none", "8 4", "2 3", "8 3 2 3");
+
+  private final StringBuilder svg = new StringBuilder();
+  private double maxSeconds = 1;
+  private double maxRate = 1;
 
   private Chart() {}
 
-  static String svg(List<Report.Comparison> rows) {
-    int height = TOP_MARGIN + ROW_HEIGHT * rows.size() + 20;
-    var svg = new StringBuilder();
-    add(
-        svg,
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 %d %d\" font-family=\"sans-serif\""
-            + " font-size=\"12\">",
-        WIDTH,
-        height);
-    add(svg, "<rect width=\"%d\" height=\"%d\" fill=\"white\"/>", WIDTH, height);
-    add(
-        svg,
-        "<text x=\"10\" y=\"20\" font-size=\"15\">Ratio of Quorate to the compared system; the dark"
-            + " marker is the target</text>");
-    for (double ratio : new double[] {0.125, 0.25, 0.5, 1, 2, 4, 8}) {
-      add(
-          svg,
-          "<line x1=\"%.1f\" x2=\"%.1f\" y1=\"%d\" y2=\"%d\" stroke=\"%s\"/>",
-          x(ratio),
-          x(ratio),
-          TOP_MARGIN - 6,
-          height - 14,
-          ratio == 1 ? "#666" : "#ddd");
-      add(
-          svg,
-          "<text x=\"%.1f\" y=\"%d\" text-anchor=\"middle\" fill=\"#555\">%s ×</text>",
-          x(ratio),
-          TOP_MARGIN - 12,
-          ratio < 1 ? "1/" + Math.round(1 / ratio) : Long.toString(Math.round(ratio)));
+  static String svg(List<ColdStart> starts) {
+    return new Chart().draw(starts);
+  }
+
+  private String draw(List<ColdStart> starts) {
+    for (ColdStart start : starts) {
+      List<Double> rates = rates(start);
+      maxSeconds = Math.max(maxSeconds, seconds(start, rates.size()));
+      maxRate = Math.max(maxRate, 1.05 * Collections.max(rates));
     }
-    int y = TOP_MARGIN;
-    for (Report.Comparison row : rows) {
-      double from = Math.min(x(1), x(row.ratio()));
-      double to = Math.max(x(1), x(row.ratio()));
-      String colour =
-          row.target()
-              .map(target -> target.isMet(row.ratio()) ? "#3a8f5c" : "#c2543d")
-              .orElse("#7a93b0");
+    add("<svg xmlns='http://www.w3.org/2000/svg' width='760' height='350' viewBox='0 0 760 350'");
+    add("  font-family='sans-serif' font-size='13' fill='#767e89' role='img'>");
+    add("<title>Throughput of new clusters over time</title>");
+    text(
+        LEFT,
+        18,
+        "start",
+        "requests per second, with " + starts.getFirst().row().clients() + " in flight");
+    text(LEFT + WIDTH / 2.0, y(0) + 42, "middle", "seconds since the members were launched");
+    for (double rate = 0; rate <= maxRate; rate += tick(maxRate)) {
+      add("<path d='M%d %.1fh%d' stroke='#767e89' stroke-opacity='0.3'/>", LEFT, y(rate), WIDTH);
+      text(LEFT - 8, y(rate) + 4, "end", Report.format(rate, 0));
+    }
+    for (double second = 0; second <= maxSeconds; second += tick(maxSeconds)) {
+      text(x(second), y(0) + 20, "middle", Report.format(second, 0));
+    }
+    List<String> names = starts.stream().map(Chart::name).distinct().toList();
+    for (ColdStart start : starts) {
+      int index = names.indexOf(name(start));
+      int legendX = LEFT + index * WIDTH / names.size();
+      text(legendX + 34, 44, "start", name(start));
       add(
-          svg,
-          "<text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text>",
-          LEFT_MARGIN - 8,
-          y + 15,
-          row.name());
+          "<path fill='none' stroke='%s' stroke-dasharray='%s' stroke-width='2.5'",
+          COLOURS.get(index), DASHES.get(index));
       add(
-          svg,
-          "<rect x=\"%.1f\" y=\"%d\" width=\"%.1f\" height=\"%d\" fill=\"%s\"/>",
-          from,
-          y + 3,
-          Math.max(1, to - from),
-          ROW_HEIGHT - 8,
-          colour);
-      if (row.target().isPresent()) {
-        double targetX = x(row.target().get().threshold());
-        add(
-            svg,
-            "<line x1=\"%.1f\" x2=\"%.1f\" y1=\"%d\" y2=\"%d\" stroke=\"#222\""
-                + " stroke-width=\"3\"/>",
-            targetX,
-            targetX,
-            y,
-            y + ROW_HEIGHT - 2);
+          "  stroke-linejoin='round' d='M%d 40h28M%.1f %.1f",
+          legendX, x(start.loadSeconds()), y(0));
+      List<Double> rates = rates(start);
+      for (int i = 0; i < rates.size(); i++) {
+        svg.append(
+            String.format(Locale.ROOT, " L%.1f %.1f", x(seconds(start, i + 0.5)), y(rates.get(i))));
       }
-      add(
-          svg,
-          "<text x=\"%d\" y=\"%d\" fill=\"#333\">%s × %s (%s / %s)</text>",
-          WIDTH - 215,
-          y + 15,
-          Report.formatNumber(row.ratio(), 2),
-          row.baseline().label(),
-          Report.formatNumber(row.quorateValue(), row.metric().decimals()),
-          Report.formatNumber(row.baselineValue(), row.metric().decimals()));
-      y += ROW_HEIGHT;
+      add("'/>");
     }
-    return svg.append("</svg>\n").toString();
+    return svg + "</svg>\n";
   }
 
-  private static double x(double ratio) {
-    double clamped = Math.clamp(ratio, MIN_RATIO, MAX_RATIO);
-    double fraction = Math.log(clamped / MIN_RATIO) / Math.log(MAX_RATIO / MIN_RATIO);
-    return LEFT_MARGIN + fraction * (WIDTH - 225 - LEFT_MARGIN);
+  private static String name(ColdStart start) {
+    return start.system() + ", " + start.row().workload().title.replace("`", "");
   }
 
-  private static void add(StringBuilder svg, String format, Object... values) {
+  /** Returns 2 points per window. */
+  private static List<Double> rates(ColdStart start) {
+    return start.summary().rates(start.window().dividedBy(2));
+  }
+
+  private static double seconds(ColdStart start, double point) {
+    return start.loadSeconds() + point * start.window().toSeconds() / 2;
+  }
+
+  /** Returns 1, 2 or 5 times a power of 10. */
+  private static double tick(double max) {
+    for (double power = 1; ; power *= 10) {
+      for (int factor : new int[] {1, 2, 5}) {
+        if (max / (factor * power) < MAX_TICKS + 1) {
+          return factor * power;
+        }
+      }
+    }
+  }
+
+  private double x(double seconds) {
+    return LEFT + WIDTH * seconds / maxSeconds;
+  }
+
+  private double y(double rate) {
+    return TOP + HEIGHT * (1 - rate / maxRate);
+  }
+
+  private void text(double x, double y, String anchor, String text) {
+    add("<text x='%.1f' y='%.1f' text-anchor='%s'>%s</text>", x, y, anchor, text);
+  }
+
+  private void add(String format, Object... values) {
     svg.append(String.format(Locale.ROOT, format, values)).append('\n');
   }
 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientChannel implements Closeable {
   private static final int MAX_RECORD_BYTES = 17 * 1024;
-  private static final int HANDSHAKE_TIMEOUT_MS = 60_000;
+  private static final int READ_TIMEOUT_MS = 60_000;
   private static final ThreadLocal<ByteBuffer> OUTBOUND =
       ThreadLocal.withInitial(() -> ByteBuffer.allocate(2 * MAX_RECORD_BYTES));
 
@@ -34,6 +34,7 @@ final class ClientChannel implements Closeable {
     channel = SocketChannel.open(new InetSocketAddress(host, port));
     try {
       channel.socket().setTcpNoDelay(true);
+      channel.socket().setSoTimeout(READ_TIMEOUT_MS);
       if (engine != null) {
         handshake(engine);
       }
@@ -44,9 +45,6 @@ final class ClientChannel implements Closeable {
   }
 
   private void handshake(SSLEngine engine) throws IOException {
-    channel.socket().setSoTimeout(HANDSHAKE_TIMEOUT_MS);
-    var in = channel.socket().getInputStream(); // unlike the channel, it applies the timeout
-    engine.setUseClientMode(true);
     engine.beginHandshake();
     while (engine.getHandshakeStatus() != HandshakeStatus.NOT_HANDSHAKING) {
       if (engine.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
@@ -54,12 +52,22 @@ final class ClientChannel implements Closeable {
       } else if (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {
         write(ByteBuffer.allocate(0));
       } else if (!decryptRecord(engine, OUTBOUND.get().clear())) {
-        int count = in.read(inbound.array(), inbound.position(), inbound.remaining());
-        if (count < 0) {
-          throw new EOFException("the server closed the connection during the TLS handshake");
-        }
-        inbound.position(inbound.position() + count);
+        fill(inbound);
       }
+    }
+  }
+
+  private void fill(ByteBuffer buffer) throws IOException {
+    int count;
+    if (channel.isBlocking()) {
+      var in = channel.socket().getInputStream(); // unlike the channel, it applies the timeout
+      count = in.read(buffer.array(), buffer.position(), buffer.remaining());
+      buffer.position(buffer.position() + Math.max(0, count));
+    } else {
+      count = channel.read(buffer);
+    }
+    if (count < 0) {
+      throw new EOFException("the server closed the connection");
     }
   }
 
@@ -87,9 +95,7 @@ final class ClientChannel implements Closeable {
 
   /** Appends the bytes that have arrived, if any. With TLS, all of them must fit. */
   void read(ByteBuffer target) throws IOException {
-    if (channel.read(engine == null ? target : inbound) < 0) {
-      throw new EOFException("the server closed the connection");
-    }
+    fill(engine == null ? target : inbound);
     while (engine != null && inbound.position() > 0 && decryptRecord(engine, target)) {
       // The selector does not report records that are already buffered.
     }
@@ -103,10 +109,6 @@ final class ClientChannel implements Closeable {
       throw new IOException("TLS read failed: " + result.getStatus());
     }
     return result.bytesConsumed() > 0;
-  }
-
-  boolean isOpen() {
-    return channel.isOpen();
   }
 
   @Override

@@ -8,14 +8,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Generates HTTP load on many keep-alive connections from a single thread, with one request in
  * flight per connection. Requests are pre-encoded and responses are parsed only for status and
  * length, which leaves the CPU to the servers.
  */
-final class HttpLoadGenerator implements LoadGenerator {
+final class HttpLoadGenerator extends ThreadedLoad {
   private static final long GRACE_NANOS = 10_000_000_000L;
 
   private final Transport transport;
@@ -23,16 +22,13 @@ final class HttpLoadGenerator implements LoadGenerator {
   private final int connections;
   private final List<ByteBuffer> requests;
   private final List<Connection> opened = new ArrayList<>();
-  private @Nullable Thread thread;
-  private @Nullable MeasurementWindow window;
-  private @Nullable LatencyRecorder recorder;
-  private volatile @Nullable Exception failure;
 
   /**
    * Assigns connections to the ports round-robin. Each request is picked at random from the list.
    */
   HttpLoadGenerator(
       Transport transport, List<Integer> ports, int connections, List<ByteBuffer> requests) {
+    super(1);
     this.transport = transport;
     this.ports = ports;
     this.connections = connections;
@@ -55,36 +51,7 @@ final class HttpLoadGenerator implements LoadGenerator {
   }
 
   @Override
-  public void start(MeasurementWindow window) {
-    this.window = window;
-    recorder = new LatencyRecorder(window);
-    var recorder = this.recorder;
-    thread =
-        Thread.ofPlatform()
-            .name("http-load")
-            .start(
-                () -> {
-                  try {
-                    run(window, recorder);
-                  } catch (IOException | RuntimeException e) {
-                    failure = e;
-                  }
-                });
-  }
-
-  @Override
-  public LatencyRecorder.Summary finish() throws InterruptedException {
-    if (thread == null || window == null || recorder == null) {
-      throw new IllegalStateException("not started");
-    }
-    thread.join();
-    if (failure != null) {
-      throw new IllegalStateException("HTTP load generator failed: " + failure, failure);
-    }
-    return LatencyRecorder.summarize(List.of(recorder), window);
-  }
-
-  private void run(MeasurementWindow window, LatencyRecorder recorder) throws IOException {
+  void run(int thread, MeasurementWindow window, LatencyRecorder recorder) throws IOException {
     var random = new SplittableRandom(connections);
     int openConnections = connections;
     try (var selector = Selector.open()) {
@@ -136,6 +103,7 @@ final class HttpLoadGenerator implements LoadGenerator {
         }
       } finally {
         opened.forEach(connection -> connection.channel.close());
+        opened.clear();
       }
     }
   }

@@ -23,7 +23,10 @@ final class HttpResponseParser {
     boolean complete =
         length >= 0
             ? count >= bodyOffset + length
-            : status == 204 || status == 304 || endsWithLastChunk(bytes, bodyOffset, count);
+            : status == 101
+                || status == 204
+                || status == 304
+                || endsWithLastChunk(bytes, bodyOffset, count);
     if (!complete && count == bytes.length) {
       throw new IOException("response exceeds " + count + " bytes");
     }

@@ -55,38 +55,8 @@ final class LatencyRecorder {
         latencyMicros.getTotalCount() * 1e9 / window.lengthNanos(),
         latencyMicros.getValueAtPercentile(50) / 1e3,
         latencyMicros.getValueAtPercentile(99) / 1e3,
-        latencyMicros.getValueAtPercentile(99.9) / 1e3,
-        worstSecond(slices),
-        longestEmptyRun(slices) * SLICE_MS,
         failures,
         Arrays.stream(slices).boxed().toList());
-  }
-
-  /**
-   * Returns the fewest completions in any full second, aligned to the start of the window. Returns
-   * the total if the window is shorter than 1 s.
-   */
-  static long worstSecond(int[] slices) {
-    int slicesPerSecond = 1_000 / SLICE_MS;
-    if (slices.length < slicesPerSecond) {
-      return Arrays.stream(slices).asLongStream().sum();
-    }
-    long worst = Long.MAX_VALUE;
-    for (int from = 0; from + slicesPerSecond <= slices.length; from += slicesPerSecond) {
-      long sum = Arrays.stream(slices, from, from + slicesPerSecond).asLongStream().sum();
-      worst = Math.min(worst, sum);
-    }
-    return worst;
-  }
-
-  static int longestEmptyRun(int[] slices) {
-    int longest = 0;
-    int run = 0;
-    for (int slice : slices) {
-      run = slice == 0 ? run + 1 : 0;
-      longest = Math.max(longest, run);
-    }
-    return longest;
   }
 
   /**
@@ -94,19 +64,9 @@ final class LatencyRecorder {
    *
    * @param throughput successful operations per second
    * @param p50Ms the median latency in milliseconds, the unit of all percentiles
-   * @param worstSecond the fewest completions in any full second of the window
-   * @param pauseMs the longest interval without a completion, at a resolution of {@value #SLICE_MS}
-   *     ms
    */
   record Summary(
-      double throughput,
-      double p50Ms,
-      double p99Ms,
-      double p999Ms,
-      long worstSecond,
-      long pauseMs,
-      long failures,
-      List<Integer> slices) {
+      double throughput, double p50Ms, double p99Ms, long failures, List<Integer> slices) {
 
     /** Returns the throughput in each successive full interval of this length. */
     List<Double> rates(Duration length) {

@@ -16,7 +16,7 @@ import org.apache.zookeeper.ZooKeeper;
  * all members or, for etcd, sends HTTP requests to one member.
  */
 final class LeaderKillWorkload {
-  private static final int WRITERS = 3;
+  static final int WRITERS = 3;
   private static final long RETRY_MS = 2;
   private static final long SETTLE_MS = 2_000;
 

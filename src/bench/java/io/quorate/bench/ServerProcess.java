@@ -61,14 +61,30 @@ final class ServerProcess {
 
   Usage usage() throws IOException {
     Path proc = Path.of("/proc", Long.toString(process.pid()));
-    String stat = Files.readString(proc.resolve("stat"));
-    String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-    double cpuSeconds =
-        (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / TICKS_PER_SECOND;
     return new Usage(
-        cpuSeconds,
-        readField(proc.resolve("status"), "VmRSS:") / 1024.0,
-        readField(proc.resolve("io"), "write_bytes:") / 1024.0 / 1024.0);
+        cpuSeconds(Files.readString(proc.resolve("stat"))),
+        readField(proc.resolve("status"), "VmRSS:") / 1024.0);
+  }
+
+  /** Returns the CPU time of the JIT compiler's threads, if the process is a JVM. */
+  double compilerSeconds() throws IOException {
+    double seconds = 0;
+    try (var threads = Files.newDirectoryStream(Path.of("/proc/" + process.pid() + "/task"))) {
+      for (Path thread : threads) {
+        try {
+          String stat = Files.readString(thread.resolve("stat"));
+          seconds += stat.contains(" CompilerThre") ? cpuSeconds(stat) : 0;
+        } catch (IOException e) {
+          // The thread has exited.
+        }
+      }
+    }
+    return seconds;
+  }
+
+  private static double cpuSeconds(String stat) {
+    String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+    return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / TICKS_PER_SECOND;
   }
 
   private static long readField(Path file, String name) throws IOException {
@@ -80,6 +96,6 @@ final class ServerProcess {
     throw new NoSuchFileException(file + " has no " + name);
   }
 
-  /** CPU time and bytes written since the process started, and its current RSS. */
-  record Usage(double cpuSeconds, double rssMb, double writtenMb) {}
+  /** CPU time since the process started, and its current RSS. */
+  record Usage(double cpuSeconds, double rssMb) {}
 }

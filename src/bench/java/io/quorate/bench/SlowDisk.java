@@ -18,9 +18,6 @@ final class SlowDisk {
   private final Path program;
   private final List<Path> stateFiles = new ArrayList<>();
 
-  /** A member's delayed syncs since it started, and their total delay. */
-  record Counters(long syncs, long waitedMicros) {}
-
   SlowDisk(Path home) {
     this.program = home.resolve("target/native/slow-disk");
   }
@@ -42,12 +39,12 @@ final class SlowDisk {
     }
   }
 
-  /** Returns the counters of each member. */
-  List<Counters> counters() throws IOException {
-    var counters = new ArrayList<Counters>();
+  /** Returns each member's number of delayed syncs. */
+  List<Long> delayedSyncs() throws IOException {
+    var counters = new ArrayList<Long>();
     for (Path file : stateFiles) {
       var state = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.nativeOrder());
-      counters.add(new Counters(state.getLong(Long.BYTES), state.getLong(2 * Long.BYTES)));
+      counters.add(state.getLong(Long.BYTES));
     }
     return counters;
   }

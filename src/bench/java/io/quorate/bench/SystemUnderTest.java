@@ -1,5 +1,6 @@
 package io.quorate.bench;
 
+import io.quorate.bench.BenchOptions.Candidate;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -19,15 +20,15 @@ import org.jspecify.annotations.Nullable;
 enum SystemUnderTest {
   QUORATE {
     @Override
-    Launch launch(Member member, List<Member> members, BenchOptions options) throws IOException {
-      String javaOptions = "-Xmx" + options.heap() + " " + options.quorateJavaOptions();
+    Launch launch(Member member, List<Member> members, Candidate candidate, BenchOptions options)
+        throws IOException {
       var command = new ArrayList<String>();
-      if (options.javaJar()) {
-        command.add(options.javaHome().resolve("bin/java").toString());
-        command.addAll(List.of(javaOptions.strip().split("\\s+")));
-        command.addAll(List.of("-jar", options.jar().toString()));
+      if (options.javaJar) {
+        command.add(options.javaHome.resolve("bin/java").toString());
+        command.addAll(candidate.javaOptions());
+        command.addAll(List.of("-jar", candidate.jar().toString()));
       } else {
-        command.add(launcher(options));
+        command.add(launcher(candidate, options));
       }
       Path config = member.config();
       if (config != null) {
@@ -49,21 +50,14 @@ enum SystemUnderTest {
             "--quorate.members="
                 + join(members, other -> other.id() + "@127.0.0.1:" + other.peerPort()));
       }
-      command.addAll(options.quorateArguments());
+      command.addAll(candidate.arguments());
       return new Launch(
           command,
           Map.of(
               "JAVA_HOME",
-              options.javaHome().toString(),
-              // an equal share for each member and for the clients
-              "QUORATE_CPUS",
-              System.getenv()
-                  .getOrDefault(
-                      "QUORATE_CPUS",
-                      1_000 * Runtime.getRuntime().availableProcessors() / (members.size() + 1)
-                          + "m"),
+              options.javaHome.toString(),
               "QUORATE_JAVA_OPTIONS",
-              javaOptions,
+              String.join(" ", candidate.javaOptions()),
               // a variable, which builds without an etcd port ignore
               "QUORATE_ETCD_PORT",
               Integer.toString(member.grpcPort())));
@@ -72,7 +66,8 @@ enum SystemUnderTest {
 
   ZOOKEEPER {
     @Override
-    Launch launch(Member member, List<Member> members, BenchOptions options) throws IOException {
+    Launch launch(Member member, List<Member> members, Candidate candidate, BenchOptions options)
+        throws IOException {
       Path directory = member.directory();
       var lines =
           new ArrayList<>(
@@ -125,17 +120,13 @@ enum SystemUnderTest {
             <root level="INFO"><appender-ref ref="out"/></root>
           </configuration>
           """);
-      var command =
-          new ArrayList<>(
-              List.of(options.javaHome().resolve("bin/java").toString(), "-Xmx" + options.heap()));
-      if (!options.zooKeeperJavaOptions().isEmpty()) {
-        command.addAll(List.of(options.zooKeeperJavaOptions().split(" ")));
-      }
+      var command = new ArrayList<>(List.of(options.javaHome.resolve("bin/java").toString()));
+      command.addAll(candidate.javaOptions());
       command.addAll(
           List.of(
               "-Dlogback.configurationFile=" + directory.resolve("logback.xml"),
               "-cp",
-              options.zooKeeperClasspath(),
+              System.getProperty("bench.zookeeper.classpath", ""),
               "org.apache.zookeeper.server.quorum.QuorumPeerMain",
               directory.resolve("zoo.cfg").toString()));
       return new Launch(command, Map.of());
@@ -144,10 +135,10 @@ enum SystemUnderTest {
 
   ETCD {
     @Override
-    Launch launch(Member member, List<Member> members, BenchOptions options) {
+    Launch launch(Member member, List<Member> members, Candidate candidate, BenchOptions options) {
       Path config = member.config();
       String host = (config == null ? "http" : "https") + "://127.0.0.1:";
-      String client = host + member.httpPort();
+      String client = host + (options.etcdHttpPort ? member.grpcPort() : member.httpPort());
       String peer = host + member.peerPort();
       var command =
           new ArrayList<>(
@@ -162,6 +153,9 @@ enum SystemUnderTest {
                   "--initial-cluster-state=new",
                   "--initial-cluster="
                       + join(members, other -> "m" + other.id() + "=" + host + other.peerPort())));
+      if (options.etcdHttpPort) {
+        command.add("--listen-client-http-urls=" + host + member.httpPort());
+      }
       if (config != null) {
         // No roles: with them, the JSON gateway rejects certificates that have a common name.
         for (String prefix : List.of("--", "--peer-")) {
@@ -178,7 +172,8 @@ enum SystemUnderTest {
   private static final Map<Path, String> LAUNCHERS = new HashMap<>();
 
   /** Writes the files that a member needs, and returns its command. */
-  abstract Launch launch(Member member, List<Member> members, BenchOptions options)
+  abstract Launch launch(
+      Member member, List<Member> members, Candidate candidate, BenchOptions options)
       throws IOException;
 
   boolean supportsZooKeeperProtocol() {
@@ -201,18 +196,18 @@ enum SystemUnderTest {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  private static String launcher(BenchOptions options) throws IOException {
-    String launcher = LAUNCHERS.get(options.jar());
+  private static String launcher(Candidate candidate, BenchOptions options) throws IOException {
+    String launcher = LAUNCHERS.get(candidate.jar());
     if (launcher == null) {
       var builder =
           new ProcessBuilder(
-              options.home().resolve("tools/lib/packaged").toString(), options.jar().toString());
+              options.home.resolve("tools/lib/packaged").toString(), candidate.jar().toString());
       Process script = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
       launcher = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
       if (launcher.isEmpty()) {
-        throw new IOException("cannot package " + options.jar() + "; start it with --java-jar");
+        throw new IOException("cannot package " + candidate.jar() + "; start it with --java-jar");
       }
-      LAUNCHERS.put(options.jar(), launcher);
+      LAUNCHERS.put(candidate.jar(), launcher);
     }
     return launcher;
   }

@@ -8,7 +8,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import org.apache.zookeeper.ClientCnxnSocketNetty;
 import org.apache.zookeeper.client.ZKClientConfig;
@@ -51,9 +50,16 @@ public record Transport(@Nullable ClientIdentity identity) {
         : identity.sslContext().getSocketFactory().createSocket(socket, HOST, port, true);
   }
 
-  ClientChannel channel(int port) throws IOException {
-    return new ClientChannel(
-        HOST, port, identity == null ? null : identity.sslContext().createSSLEngine(HOST, port));
+  ClientChannel channel(int port, String... alpnProtocols) throws IOException {
+    if (identity == null) {
+      return new ClientChannel(HOST, port, null);
+    }
+    var engine = identity.sslContext().createSSLEngine(HOST, port);
+    engine.setUseClientMode(true);
+    var parameters = engine.getSSLParameters();
+    parameters.setApplicationProtocols(alpnProtocols);
+    engine.setSSLParameters(parameters);
+    return new ClientChannel(HOST, port, engine);
   }
 
   ZKClientConfig zooKeeperConfig() {
@@ -75,20 +81,5 @@ public record Transport(@Nullable ClientIdentity identity) {
           .forEach((key, value) -> config.setProperty("zookeeper." + key, value));
     }
     return config;
-  }
-
-  /** Returns the TLS options of etcd's command-line tools. */
-  List<String> etcdOptions() {
-    return identity == null
-        ? List.of()
-        : List.of(
-            "--cacert=" + identity.authority(),
-            "--cert=" + identity.certificate(),
-            "--key=" + identity.key());
-  }
-
-  /** Returns the TLS variables of Quorate's CLI. */
-  Map<String, String> environment() throws IOException {
-    return identity == null ? Map.of() : identity.environment();
   }
 }

@@ -1,77 +1,99 @@
 package io.quorate.bench;
 
-import java.util.Arrays;
+import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The workloads of {@code tools/bench}, with their default concurrency levels for a full and a
- * quick run. A workload's command-line name is derived from the name of its constant.
- */
+/** What {@code tools/bench} can measure. The command line uses the constants' names. */
 enum Workload {
-  ZK_SET(List.of(1, 16, 64, 256, 1024), List.of(1, 64, 256)),
-  ZK_SET_1K(List.of(64, 256), List.of(256)),
-  ZK_CREATE(List.of(1, 64, 256), List.of(1, 64, 256)),
-  ZK_GET(List.of(1, 64, 256), List.of(64)),
-  ZK_EXISTS(List.of(1, 64, 256), List.of(64)),
-  ZK_MIX(List.of(1, 64, 256), List.of(64)),
-  HTTP_PUT(List.of(1, 16, 64, 256), List.of(64, 256)),
-  HTTP_GET(List.of(1, 16, 64, 256), List.of(64)),
-  WATCH_ZK(List.of(1_000, 10_000), List.of(1_000)),
-  WATCH_HTTP(List.of(1_000, 10_000), null),
-  START(List.of(), List.of()),
-  /** Time until a ZooKeeper client's first write after all members are killed and restarted. */
-  FIRST_WRITE(List.of(), null),
-  LEADER_KILL(List.of(), List.of()),
-  IDLE(List.of(), null),
-  RESTART(List.of(), null),
-  RESTART_AT_REST(List.of(), null),
-  RESTART_KILLED(List.of(), null),
-  HEAP(List.of(), null),
-  GROW_SMALL(List.of(), null),
-  GROW_LARGE(List.of(), null),
-  STEADY(List.of(64), null);
+  REST_PUT("REST `PUT`", Protocol.HTTP),
+  REST_GET("REST `GET`", Protocol.HTTP),
+  PUT("gRPC put", Protocol.GRPC),
+  RANGE("gRPC range", Protocol.GRPC),
+  SET("`setData`", Protocol.ZOOKEEPER),
+  SET_1K("`setData` of 1 KB", Protocol.ZOOKEEPER),
+  CREATE("`create`", Protocol.ZOOKEEPER),
+  GET("`getData`", Protocol.ZOOKEEPER),
+  EXISTS("`exists`", Protocol.ZOOKEEPER),
+  MIX("90 % `getData`, 10 % `setData`", Protocol.ZOOKEEPER),
+  WATCH("watch events", null),
+  WATCH_ZK("ZooKeeper watch events", Protocol.ZOOKEEPER),
+  WATCH_GRPC("gRPC watch events", Protocol.GRPC),
+  LOCK("lock hand-overs", null),
+  LOCK_SESSION("lock hand-overs in lasting sessions", null),
+  LOCK_CURATOR("Curator lock hand-overs", Protocol.ZOOKEEPER),
+  LEADER_KILL("write downtime after the leader's kill", null);
 
-  private final List<Integer> concurrencyLevels;
-  private final @Nullable List<Integer> quickConcurrencyLevels;
-
-  Workload(List<Integer> concurrencyLevels, @Nullable List<Integer> quickConcurrencyLevels) {
-    this.concurrencyLevels = concurrencyLevels;
-    this.quickConcurrencyLevels = quickConcurrencyLevels;
+  enum Protocol {
+    HTTP,
+    GRPC,
+    ZOOKEEPER
   }
 
-  boolean isRestart() {
-    return this == RESTART || this == RESTART_AT_REST || this == RESTART_KILLED;
-  }
-
-  String label() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
-  }
-
-  List<Integer> concurrencyLevels(boolean quick) {
-    return quick && quickConcurrencyLevels != null ? quickConcurrencyLevels : concurrencyLevels;
-  }
-
-  static List<String> names() {
-    return Arrays.stream(values()).map(Workload::label).toList();
-  }
-
-  /** Returns the names of the workloads that are short enough for {@code --quick}. */
-  static List<String> quickNames() {
-    return Arrays.stream(values())
-        .filter(workload -> workload.quickConcurrencyLevels != null)
-        .map(Workload::label)
-        .toList();
-  }
-
-  static Workload fromLabel(String label) {
-    for (Workload workload : values()) {
-      if (workload.label().equals(label)) {
-        return workload;
-      }
+  /** A workload with its number of requests in flight, watchers or contenders. */
+  record Row(Workload workload, int clients) {
+    String label() {
+      String unit =
+          workload.isWatch()
+              ? (clients == 1 ? "watcher" : "watchers")
+              : workload.isLock() ? "contenders" : "in flight";
+      return "%s, %s %s".formatted(workload.title, Report.format(clients, 0), unit);
     }
-    throw new IllegalArgumentException(
-        "unknown workload " + label + "; expected one of " + names());
+  }
+
+  final String title;
+
+  /** Null if each system uses its own. */
+  private final @Nullable Protocol protocol;
+
+  Workload(String title, @Nullable Protocol protocol) {
+    this.title = title;
+    this.protocol = protocol;
+  }
+
+  Row at(int clients) {
+    return new Row(this, clients);
+  }
+
+  Protocol protocolOn(SystemUnderTest system) {
+    return protocol != null
+        ? protocol
+        : switch (system) {
+          case QUORATE -> Protocol.HTTP;
+          case ETCD -> Protocol.GRPC;
+          case ZOOKEEPER -> Protocol.ZOOKEEPER;
+        };
+  }
+
+  boolean isSupportedBy(SystemUnderTest system) {
+    return protocolOn(system) == Protocol.ZOOKEEPER
+        ? system.supportsZooKeeperProtocol()
+        : system.supportsHttp();
+  }
+
+  boolean isRead() {
+    return EnumSet.of(REST_GET, RANGE, GET, EXISTS, MIX).contains(this);
+  }
+
+  boolean isWatch() {
+    return this == WATCH || this == WATCH_ZK || this == WATCH_GRPC;
+  }
+
+  boolean isLock() {
+    return this == LOCK || this == LOCK_SESSION || this == LOCK_CURATOR;
+  }
+
+  List<Integer> defaultClients() {
+    return isWatch()
+        ? List.of(1, 1_000)
+        : List.of(isLock() ? 16 : this == LEADER_KILL ? LeaderKillWorkload.WRITERS : 64);
+  }
+
+  /**
+   * Returns the warm-up limit in the default run, where earlier rows have warmed the shared code.
+   */
+  Duration shortWarmUp() {
+    return Duration.ofSeconds(this == PUT ? 60 : this == SET || this == LOCK ? 30 : 15);
   }
 }

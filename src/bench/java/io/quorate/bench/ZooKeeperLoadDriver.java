@@ -2,6 +2,7 @@ package io.quorate.bench;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -34,10 +35,6 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
   enum Operation {
     SET,
     CREATE,
-    /**
-     * Creates and then deletes a znode. At most one znode per in-flight slot remains at the end.
-     */
-    CREATE_AND_DELETE,
     GET,
     EXISTS,
     /** A mix of 90 % reads and 10 % writes. */
@@ -93,7 +90,7 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
 
   LoadGenerator generator(Operation operation, int inFlight, byte[] data) throws Exception {
     String runPath = ROOT + "/run" + RUNS.incrementAndGet() + "-" + System.nanoTime();
-    if (operation == Operation.CREATE || operation == Operation.CREATE_AND_DELETE) {
+    if (operation == Operation.CREATE) {
       createIfAbsent(sessions.getFirst(), runPath);
       for (int i = 0; i < PARENTS; i++) {
         createIfAbsent(sessions.getFirst(), runPath + "/" + i);
@@ -103,6 +100,10 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
       }
     }
     return new Run(operation, inFlight, data, runPath);
+  }
+
+  void create(String path) throws Exception {
+    createIfAbsent(sessions.getFirst(), path);
   }
 
   /** Creates a znode unless it exists. */
@@ -139,7 +140,7 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
     private final byte[] data;
     private final String runPath;
     private final AtomicLong created = new AtomicLong();
-    private final CountDownLatch activeSlots;
+    private CountDownLatch activeSlots = new CountDownLatch(0);
     private final List<LatencyRecorder> recorders = new ArrayList<>();
     private @Nullable MeasurementWindow window;
 
@@ -148,12 +149,13 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
       this.inFlight = inFlight;
       this.data = data;
       this.runPath = runPath;
-      this.activeSlots = new CountDownLatch(inFlight);
     }
 
     @Override
     public void start(MeasurementWindow window) {
       this.window = window;
+      activeSlots = new CountDownLatch(inFlight);
+      recorders.clear();
       sessions.forEach(session -> recorders.add(new LatencyRecorder(window)));
       for (int i = 0; i < inFlight; i++) {
         new Slot(i, window).sendNext();
@@ -162,7 +164,9 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
 
     @Override
     public LatencyRecorder.Summary finish() throws InterruptedException {
-      if (window == null || !activeSlots.await(60, TimeUnit.SECONDS)) {
+      MeasurementWindow window = Objects.requireNonNull(this.window);
+      MeasurementWindow.sleepUntil(window.endNanos());
+      if (!activeSlots.await(60, TimeUnit.SECONDS)) {
         throw new IllegalStateException(
             activeSlots.getCount() + " operations had no reply 60 s after the measurement ended");
       }
@@ -176,12 +180,10 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
     private final class Slot
         implements AsyncCallback.StatCallback,
             AsyncCallback.DataCallback,
-            AsyncCallback.StringCallback,
-            AsyncCallback.VoidCallback {
+            AsyncCallback.StringCallback {
       private final MeasurementWindow window;
       private final SplittableRandom random;
       private int sessionIndex;
-      private @Nullable String toDelete;
       private long sentNanos;
 
       Slot(int number, MeasurementWindow window) {
@@ -199,15 +201,6 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
           case GET -> client.getData(key, false, this, null);
           case EXISTS -> client.exists(key, false, this, null);
           case CREATE -> create(client, nextPath());
-          case CREATE_AND_DELETE -> {
-            if (toDelete == null) {
-              toDelete = nextPath();
-              create(client, toDelete);
-            } else {
-              client.delete(toDelete, -1, this, null);
-              toDelete = null;
-            }
-          }
           case MIX -> {
             if (random.nextInt(10) == 0) {
               client.setData(key, data, -1, this, null);
@@ -243,11 +236,6 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
           sessionIndex = (sessionIndex + 1) % sessions.size();
         }
         sendNext();
-      }
-
-      @Override
-      public void processResult(int code, String path, Object context) {
-        onCompletion(code);
       }
 
       @Override

@@ -13,8 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Measures the live heap per znode, excluding its data, in Quorate's tree and in ZooKeeper's {@code
- * DataTree}. Started by {@code tools/measure heap}, and by {@code tools/bench}, which parses the
- * output.
+ * DataTree}. Started by {@code tools/measure heap}.
  */
 final class HeapPerZnode {
   private static final int DATA_BYTES = 100;
