@@ -68,7 +68,6 @@ spec:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
             - {name: QUORATE_DATA_DIR, value: /data}
-            - {name: QUORATE_CPUS, value: 500m} # the CPU request, which selects the JIT compiler
             - name: QUORATE_MEMBERS
               value: "1@quorate-1.quorate-members:9641,2@quorate-2.quorate-members:9641,3@quorate-3.quorate-members:9641"
             - name: QUORATE_MEMBERS_SECRET

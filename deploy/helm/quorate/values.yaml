@@ -40,8 +40,7 @@ allowedHosts: []
 # and the collector is G1 whatever the limits.
 javaOptions: ""
 
-# With less than 1 CPU, by the limit or else the request, members use only the C1 compiler. They then warm up sooner, to a
-# lower peak throughput.
+# With a CPU limit below 1, members use only the C1 compiler. They then warm up sooner, to a lower peak throughput.
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 1Gi}

@@ -140,10 +140,6 @@ spec:
             - name: QUORATE_ARCHIVE_KEEP
               value: {{ .Values.archive.keep | quote }}
             {{- end }}
-            {{- with ((.Values.resources).limits).cpu | default ((.Values.resources).requests).cpu }}
-            - name: QUORATE_CPUS # selects the JIT compiler
-              value: {{ . | quote }}
-            {{- end }}
             {{- with .Values.javaOptions }}
             - name: JDK_JAVA_OPTIONS
               value: {{ . | quote }}

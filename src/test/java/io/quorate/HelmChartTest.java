@@ -74,10 +74,8 @@ class HelmChartTest {
             .collect(Collectors.toMap(ConfigKey::environmentVariable, ConfigKey::name));
     var chartManaged = new TreeSet<>(List.of("server.port", "quorate.members-listen"));
     for (String variable : findInTemplates(VARIABLE, 0)) {
-      if (!variable.equals("QUORATE_CPUS")) { // the launcher's
-        assertThat(names).containsKey(variable);
-        chartManaged.add(names.get(variable));
-      }
+      assertThat(names).containsKey(variable);
+      chartManaged.add(names.get(variable));
     }
 
     chartManaged.remove("quorate.bootstrap"); // only a default
