@@ -51,7 +51,7 @@ systemctl() {
   : >"$root/log"
   flock --no-fork "$root/running" env -i "PATH=$PATH" "${enter[@]}" bash "$root/launcher" >"$root/log" 2>&1 &
   echo $! >"$root/pid"
-  until grep -q 'is listening on' "$root/log"; do
+  until grep -q 'is open on' "$root/log"; do
     kill -0 $! || exit 1
     command sleep 0.2
   done

@@ -26,7 +26,7 @@ import org.springframework.stereotype.Component;
 
 /**
  * Logs the client addresses once the ports are bound, and announces the ports to the cluster.
- * Scripts wait for the words "is listening on" in the log line.
+ * Scripts wait for the words "is open on" in the log line.
  */
 @Component
 final class StartupBanner {
@@ -66,8 +66,8 @@ final class StartupBanner {
     CollectorCheck.logWarning();
     String port = environment.getRequiredProperty("local.server.port");
     LOG.info(
-        "Quorate {} member {} is listening on {}: url={}://{}:{}, swaggerUi=/swagger-ui.html,"
-            + " {}, dataDir={}",
+        "Quorate {} member {} has started, and its HTTP port is open on {}: url={}://{}:{},"
+            + " swaggerUi=/swagger-ui.html, {}, dataDir={}",
         build.map(BuildProperties::getVersion).orElse("(unpackaged)"),
         configuration.id(),
         configuration.listen().isAnyLocalAddress()

@@ -37,7 +37,7 @@ class JsonLogsIT {
       assertThat(lines)
           .extracting(line -> line.get("message").getAsString())
           .anyMatch(message -> message.startsWith("Starting Raft node: member=1"))
-          .anyMatch(message -> message.contains("is listening on"));
+          .anyMatch(message -> message.contains("port is open on"));
     }
   }
 
