@@ -117,6 +117,7 @@ final class AccessCost {
             List.of(member.httpPort()),
             CONNECTIONS,
             List.of(HttpLoadGenerator.request(method, "/znodes/a", "text/plain", body)));
+    load.connect();
     var window = MeasurementWindow.after(WARM_UP, MEASUREMENT_TIME);
     load.start(window);
     MeasurementWindow.sleepUntil(window.startNanos());
@@ -124,6 +125,7 @@ final class AccessCost {
     MeasurementWindow.sleepUntil(window.endNanos());
     long cpuAfter = cpuNanos(member);
     double throughput = load.finish().throughput();
+    load.close();
     return new Sample(
         throughput,
         (cpuAfter - cpuBefore) / 1e3 / (throughput * MEASUREMENT_TIME.toMillis() / 1e3));

@@ -145,7 +145,7 @@ final class Bench {
   }
 
   private void warmUp(ClusterDriver driver, Row row) throws Exception {
-    long limit = options.warmUpLimit(row.workload(), driver.isNew()).toSeconds();
+    long limit = options.warmUpLimit(driver.isNew()).toSeconds();
     String name = row.label() + ", " + driver.label();
     driver.openLoad(row);
     var warmUp = new WarmUp();

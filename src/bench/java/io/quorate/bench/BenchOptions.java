@@ -20,7 +20,7 @@ final class BenchOptions {
       Compares Quorate with ZooKeeper and etcd on this machine, with mTLS for clients and between members. Quorate is configured by
       quorate init, and started by the Debian package's launcher. Each system is warmed up per workload; then they take turns.
 
-        tools/bench             the first 2 minutes, then writes, reads, locks and watches; about 22 minutes
+        tools/bench             the first 2 minutes, then writes, reads, locks and watches; about 35 minutes
         tools/bench --quick     the same workloads on JVMs that are not yet warm; about 6 minutes
 
       Workloads:
@@ -51,7 +51,7 @@ final class BenchOptions {
         --members N             [3]
         --rounds N              [3; quick: 2]
         --seconds N             per round [10; quick: 2]
-        --warm-up N             limit in seconds per workload and system; 0 for none [120; default run: 15 to 60; quick: 6]
+        --warm-up N             limit in seconds per workload and system; 0 for none [150; quick: 6]
         --first-warm-up N       the limit for a cluster's first workload [as --warm-up; quick: 21]
         --cold-rounds N         new clusters per system [1]
         --cold-windows N        [12]
@@ -67,12 +67,12 @@ final class BenchOptions {
         --baseline FILE         adds the baseline, with this jar [as --jar]
         --baseline-quorate ARGUMENTS, --baseline-java OPTIONS, --zookeeper-java OPTIONS
         --zookeeper-version V   [3.9.5]
-        --etcd-http-port        etcd serves HTTP and gRPC on separate ports, which is not its default
+        --etcd-single-port      etcd serves HTTP and gRPC on one port: its default, which it does not recommend
         --out DIR               directory for report.md and first-minutes.svg [target/bench]
       """;
 
   private static final Set<String> FLAGS =
-      Set.of("--quick", "--plaintext", "--java-jar", "--etcd-http-port");
+      Set.of("--quick", "--plaintext", "--java-jar", "--etcd-single-port");
 
   /** A system with its settings. {@code jar} is the build of Quorate, which also runs init. */
   record Candidate(
@@ -104,7 +104,6 @@ final class BenchOptions {
 
   private final List<Workload> only;
   private final List<Integer> clients;
-  private final boolean hasShortWarmUps;
   private final int warmUpSeconds;
   private final int firstWarmUpSeconds;
 
@@ -131,8 +130,7 @@ final class BenchOptions {
     clients =
         list("--outstanding", "").stream().map(count -> parse("--outstanding", count, 1)).toList();
     boolean hasLimit = unread.containsKey("--warm-up");
-    hasShortWarmUps = isDefaultRun && !hasLimit;
-    warmUpSeconds = number("--warm-up", quick ? 6 : 120, 0);
+    warmUpSeconds = number("--warm-up", quick ? 6 : 150, 0);
     firstWarmUpSeconds = number("--first-warm-up", quick && !hasLimit ? 21 : warmUpSeconds, 0);
     members = number("--members", 3, 1);
     rounds = number("--rounds", quick ? 2 : 3, 1);
@@ -143,7 +141,7 @@ final class BenchOptions {
     sessions = number("--sessions", 12, 1);
     outDir = Path.of(text("--out", "target/bench"));
     plaintext = flag("--plaintext");
-    etcdHttpPort = flag("--etcd-http-port");
+    etcdHttpPort = !flag("--etcd-single-port");
     candidates = readCandidates();
     javaJar =
         flag("--java-jar")
@@ -221,10 +219,8 @@ final class BenchOptions {
         .anyMatch(row -> row.workload().isSupportedBy(candidate.system()));
   }
 
-  Duration warmUpLimit(Workload workload, boolean isFirst) {
-    return hasShortWarmUps
-        ? workload.shortWarmUp()
-        : Duration.ofSeconds(isFirst ? firstWarmUpSeconds : warmUpSeconds);
+  Duration warmUpLimit(boolean isFirst) {
+    return Duration.ofSeconds(isFirst ? firstWarmUpSeconds : warmUpSeconds);
   }
 
   /** The jar of {@code tools/test} only refers to its classes, so the launcher cannot start it. */

@@ -193,12 +193,15 @@ final class ClusterDriver {
         background.start(MeasurementWindow.after(Duration.ZERO, Duration.ofMillis(200)));
         finish(background);
       }
+      background.close();
       restart.get();
     }
-    return measure(
-        new HttpLoadGenerator(cluster.client(), List.of(port), clients, puts),
-        Duration.ZERO,
-        options.roundTime);
+    var writers = new HttpLoadGenerator(cluster.client(), List.of(port), clients, puts);
+    try {
+      return measure(writers, Duration.ZERO, options.roundTime);
+    } finally {
+      writers.close();
+    }
   }
 
   private LatencyRecorder.Summary finish(LoadGenerator generator) throws Exception {

@@ -70,8 +70,19 @@ final class GrpcLoad extends ThreadedLoad {
   }
 
   @Override
+  public void close() {
+    connections.forEach(connection -> connection.channel.close());
+    connections.clear();
+  }
+
+  @Override
   public void connect() throws IOException {
-    for (int i = 0; i < Math.min(inFlight, CONNECTIONS_PER_MEMBER * ports.size()); i++) {
+    if (hasBeenIdle()) {
+      close();
+    }
+    for (int i = connections.size();
+        i < Math.min(inFlight, CONNECTIONS_PER_MEMBER * ports.size());
+        i++) {
       connections.add(new GrpcConnection(transport, ports.get(i % ports.size())));
     }
   }
@@ -93,9 +104,6 @@ final class GrpcLoad extends ThreadedLoad {
         }
         selector.selectedKeys().clear();
       }
-    } finally {
-      connections.forEach(connection -> connection.channel.close());
-      connections.clear();
     }
   }
 

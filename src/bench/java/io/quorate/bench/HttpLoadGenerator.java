@@ -44,7 +44,16 @@ final class HttpLoadGenerator extends ThreadedLoad {
   }
 
   @Override
+  public void close() {
+    opened.forEach(connection -> connection.channel.close());
+    opened.clear();
+  }
+
+  @Override
   public void connect() throws IOException {
+    if (hasBeenIdle()) {
+      close();
+    }
     while (opened.size() < connections) {
       open(ports.get(opened.size() % ports.size()));
     }
@@ -55,55 +64,49 @@ final class HttpLoadGenerator extends ThreadedLoad {
     var random = new SplittableRandom(connections);
     int openConnections = connections;
     try (var selector = Selector.open()) {
-      try {
-        connect();
-        for (Connection connection : opened) {
-          connection.register(selector).send(requests, random);
-        }
-        while (openConnections > 0 && System.nanoTime() - window.endNanos() < GRACE_NANOS) {
-          selector.select(100);
-          for (SelectionKey key : selector.selectedKeys()) {
-            var connection = (Connection) key.attachment();
-            int status;
-            try {
-              status = connection.receive();
-            } catch (IOException e) {
-              recorder.recordFailure(System.nanoTime());
-              key.cancel();
-              connection.channel.close();
-              if (window.isOver(System.nanoTime())) {
-                openConnections--;
-              } else {
-                open(connection.port).register(selector).send(requests, random);
-              }
-              continue;
-            }
-            if (status == 0) {
-              continue;
-            }
-            long now = System.nanoTime();
-            if (status / 100 == 2) {
-              recorder.recordSuccess(connection.sentNanos, now);
-            } else {
-              recorder.recordFailure(now);
-            }
-            if (window.isOver(now)) {
-              key.cancel();
-              connection.channel.close();
+      for (Connection connection : opened) {
+        connection.register(selector).send(requests, random);
+      }
+      while (openConnections > 0 && System.nanoTime() - window.endNanos() < GRACE_NANOS) {
+        selector.select(100);
+        for (SelectionKey key : selector.selectedKeys()) {
+          var connection = (Connection) key.attachment();
+          int status;
+          try {
+            status = connection.receive();
+          } catch (IOException e) {
+            recorder.recordFailure(System.nanoTime());
+            key.cancel();
+            connection.channel.close();
+            opened.remove(connection);
+            if (window.isOver(System.nanoTime())) {
               openConnections--;
             } else {
-              connection.send(requests, random);
+              open(connection.port).register(selector).send(requests, random);
             }
+            continue;
           }
-          selector.selectedKeys().clear();
+          if (status == 0) {
+            continue;
+          }
+          long now = System.nanoTime();
+          if (status / 100 == 2) {
+            recorder.recordSuccess(connection.sentNanos, now);
+          } else {
+            recorder.recordFailure(now);
+          }
+          if (window.isOver(now)) {
+            key.cancel();
+            openConnections--;
+          } else {
+            connection.send(requests, random);
+          }
         }
-        if (openConnections > 0) {
-          throw new IOException(
-              openConnections + " connections had no response 10 s after the measurement ended");
-        }
-      } finally {
-        opened.forEach(connection -> connection.channel.close());
-        opened.clear();
+        selector.selectedKeys().clear();
+      }
+      if (openConnections > 0) {
+        throw new IOException(
+            openConnections + " connections had no response 10 s after the measurement ended");
       }
     }
   }

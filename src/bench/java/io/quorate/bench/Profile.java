@@ -28,6 +28,7 @@ enum Profile {
       REST_GET.at(64),
       GET.at(64),
       LOCK.at(16),
+      Workload.LOCK_SESSION.at(16),
       WATCH.at(1),
       WATCH.at(1_000)),
   BUSY(2, 0, 0, REST_PUT.at(64), PUT.at(64), SET.at(64), SET.at(1)),

@@ -31,7 +31,8 @@ final class Report {
   private static final String LEGEND =
       """
 
-      Figures are medians of the rounds. CPU time is that of all members, and memory that of the largest. A ratio above 1 favours Quorate:
+      Figures are medians of the rounds. CPU time is that of all members, with their idle work. Memory is the maximum of any member, and
+      carries over from earlier rows; etcd is never compacted. A ratio above 1 favours Quorate:
       it compares the rates or, for watches, whose writes are paced, the p99.
 
       """;

@@ -10,6 +10,7 @@ import java.util.concurrent.TimeoutException;
 /** A load whose threads each run a loop until the window ends. */
 abstract class ThreadedLoad implements LoadGenerator {
   private static final long GRACE_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final long MAX_IDLE_NANOS = Duration.ofSeconds(45).toNanos();
 
   private final int threads;
   private final List<FutureTask<LatencyRecorder>> tasks = new ArrayList<>();
@@ -17,6 +18,11 @@ abstract class ThreadedLoad implements LoadGenerator {
 
   ThreadedLoad(int threads) {
     this.threads = threads;
+  }
+
+  /** Returns whether a server may have closed the connections since the last window. */
+  boolean hasBeenIdle() {
+    return window.isOver(System.nanoTime() - MAX_IDLE_NANOS);
   }
 
   /** Runs one thread's loop, which must end when it is interrupted. */

@@ -1,6 +1,5 @@
 package io.quorate.bench;
 
-import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -88,12 +87,5 @@ enum Workload {
     return isWatch()
         ? List.of(1, 1_000)
         : List.of(isLock() ? 16 : this == LEADER_KILL ? LeaderKillWorkload.WRITERS : 64);
-  }
-
-  /**
-   * Returns the warm-up limit in the default run, where earlier rows have warmed the shared code.
-   */
-  Duration shortWarmUp() {
-    return Duration.ofSeconds(this == PUT ? 60 : this == SET || this == LOCK ? 30 : 15);
   }
 }
