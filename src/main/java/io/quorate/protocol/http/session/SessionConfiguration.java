@@ -2,18 +2,20 @@ package io.quorate.protocol.http.session;
 
 import io.quorate.protocol.http.description.ApiRoutes;
 import io.quorate.protocol.http.exchange.RequestTarget;
+import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.exchange.Route;
 import io.quorate.protocol.http.handler.DirectFilter;
 import io.quorate.protocol.http.handler.Responder;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.HashMap;
+import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Serves new sessions and heartbeats, which a fleet sends most, without Spring's dispatcher. */
+/** Opens, renews and closes sessions, as fleets and locks often do, without Spring's dispatcher. */
 @Configuration(proxyBeanMethods = false)
 class SessionConfiguration {
   private static final String RESOURCE = "/sessions";
@@ -22,21 +24,25 @@ class SessionConfiguration {
   @Bean
   FilterRegistrationBean<DirectFilter> directSessions(
       DirectFilter.Factory filterFactory, SessionController sessions) {
-    Route route = ApiRoutes.of(SessionApi.class, "keepSessionAlive");
-    Responder.Handler keepAlive =
-        request -> {
-          RequestTarget.parse(request, route);
-          return sessions.keepAlive(
-              request, RequestTarget.rawPath(request).substring(RESOURCE.length() + 1));
-        };
     var handlers = new HashMap<>(ApiRoutes.handlers(sessions, RESOURCE));
-    handlers.put("PUT", keepAlive);
+    handlers.put("PUT", withId("keepSessionAlive", sessions::keepAlive));
+    handlers.put("DELETE", withId("closeSession", sessions::close));
     return filterFactory.create(RESOURCE, SessionConfiguration::route, handlers);
+  }
+
+  private static Responder.Handler withId(
+      String operationId, BiFunction<HttpServletRequest, String, Response> handler) {
+    Route route = ApiRoutes.of(SessionApi.class, operationId);
+    return request -> {
+      RequestTarget.parse(request, route);
+      return handler.apply(
+          request, RequestTarget.rawPath(request).substring(RESOURCE.length() + 1));
+    };
   }
 
   private static @Nullable String route(HttpServletRequest request) {
     String path = RequestTarget.rawPath(request);
-    if (request.getMethod().equals("PUT")) {
+    if (request.getMethod().equals("PUT") || request.getMethod().equals("DELETE")) {
       return SESSION.matcher(path).matches() ? RESOURCE + "/{id}" : null;
     }
     return path.equals(RESOURCE) ? RESOURCE : null;
