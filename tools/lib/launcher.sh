@@ -44,6 +44,21 @@ quorate_needs_server() {
   [ "$quorate_kind" = member ] || [ -n "$quorate_data" ]
 }
 
+# Prints the options with which a member's heap follows its live data, unless the user sizes the heap or tunes the collector.
+# G1 otherwise doubles the heap until its pauses take about 1 % of the time. Here that adds single regions, and each marking cycle
+# grows the heap until it is 60 % full. Marking starts there too: below that, it would never stop.
+quorate_heap_options() {
+  case "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-} ${QUORATE_JAVA_OPTIONS:-} " in
+    *-Xm[sn]* | *-XX:Initia* | *-XX:M??Heap* | *NewSize=* | *NewRatio=* | *GCTime* | *IHOP* | *-XX:G1Expand*) ;;
+    *-XX:+Use[ZSP]*GC* | *VMOptionsFile=* | *-XX:Flags=* | *[[:space:]]@*) ;;
+    *-Xmx??[mM]* | *-Xmx1??[mM]*) ;; # the initial size must not exceed it
+    *)
+      [ "$quorate_kind" != member ] || echo -Xms64m -XX:InitialHeapSize=128m -XX:GCTimeRatio=4 -XX:InitiatingHeapOccupancyPercent=60 \
+        -XX:-G1UseAdaptiveIHOP -XX:+UnlockExperimentalVMOptions -XX:G1ExpandByPercentOfAvailable=0
+      ;;
+  esac
+}
+
 # quorate_compiler_option /: selects C1 only for a member with less than 1 CPU, where C2 would compete with the requests.
 # QUORATE_CPUS, such as 2, 0.5 or 500m, overrides the cgroup quotas. Tests pass another root directory.
 quorate_compiler_option() {

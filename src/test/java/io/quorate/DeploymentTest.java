@@ -148,6 +148,22 @@ class DeploymentTest {
         .anyMatch(line -> line.matches(".* " + collector + " += true .*"));
   }
 
+  @ParameterizedTest
+  @Requires(Prerequisite.LINUX)
+  @CsvSource({
+    "JDK_JAVA_OPTIONS, -Xmx4g, 128, 0",
+    "QUORATE_JAVA_OPTIONS, -Xms256m, 256, 20",
+    "JDK_JAVA_OPTIONS, -Xmx256m -XX:InitialRAMPercentage=100, 256, 20",
+    "JDK_JAVA_OPTIONS, -Xmx16m, 16, 20"
+  })
+  void heapFollowsTheDataUnlessTheUserSizesIt(
+      String variable, String option, int initialMb, int expansionPercent) throws Exception {
+    assertThat(flagsOfTheReleaseImage(variable, option + " -XX:+UnlockExperimentalVMOptions"))
+        .anyMatch(line -> line.matches(".* InitialHeapSize += " + (initialMb << 20) + " .*"))
+        .anyMatch(
+            line -> line.matches(".* G1ExpandByPercentOfAvailable += " + expansionPercent + " .*"));
+  }
+
   private static List<String> flagsOfTheReleaseImage(String variable, String option)
       throws IOException {
     var launcher = new ProcessBuilder("sh", "deploy/image/quorate").redirectErrorStream(true);

@@ -80,6 +80,11 @@ final class GcControl {
       vm.setVMOption(MAX_FREE_OPTION, originalMax);
       vm.setVMOption(MIN_FREE_OPTION, originalMin);
     }
+    trimNativeHeap();
+  }
+
+  /** Returns the memory that malloc retains, mostly after JIT compilations. */
+  void trimNativeHeap() throws JMException {
     ManagementFactory.getPlatformMBeanServer()
         .invoke(
             new ObjectName("com.sun.management:type=DiagnosticCommand"),

@@ -75,6 +75,8 @@ final class IdleMemoryReleaser {
           && runtime.totalMemory() - shrunkBytes >= MIN_GROWTH_BYTES) {
         gc.shrinkConcurrently();
         shrunkBytes = runtime.totalMemory();
+      } else {
+        gc.trimNativeHeap();
       }
     }
   }
