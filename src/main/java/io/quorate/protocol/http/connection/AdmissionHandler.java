@@ -187,10 +187,10 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
     }
     if (scheduler.isCongested(connection.readyNanos)) {
       RequestClass requestClass = RequestClassifier.estimate(peek(socket), contextPath);
-      if (!connection.hasHadRequest && requestClass == RequestClass.ORDINARY) {
-        requestClass = RequestClass.WAITING; // a burst of connections must not delay those in use
-      }
-      RequestScheduler.Start start = scheduler.enqueue(connection.readyNanos, requestClass).join();
+      // A burst of new connections must not delay those in use.
+      boolean goesAhead = connection.hasHadRequest && requestClass == RequestClass.ORDINARY;
+      RequestClass priority = goesAhead ? RequestClass.DELIVERY : requestClass;
+      RequestScheduler.Start start = scheduler.enqueue(connection.readyNanos, priority).join();
       if (start != RequestScheduler.Start.PROMPT) {
         overload.get().onOverload(OverloadCause.CPU);
         if (!requestClass.isUrgent() && connection.isDisconnected()) {
