@@ -11,6 +11,7 @@ import io.quorate.state.Outcome;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
+import java.util.Objects;
 import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,7 +46,7 @@ public final class Problems {
     String hint;
     if (creates && rejected.code() == ErrorCode.NONODE && !rejected.precondition()) {
       hint =
-          command instanceof Command.Put put && put.path().equals(rejected.path())
+          command instanceof Command.Put put && Objects.equals(put.path(), rejected.path())
               ? "; omit the version to create it"
               : "; parents=true creates missing parents";
     } else if (command instanceof Command.Delete && rejected.code() == ErrorCode.NOTEMPTY) {
