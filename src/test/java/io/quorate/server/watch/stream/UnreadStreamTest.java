@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.server.history.PinnedStates;
+import io.quorate.server.overload.ClientMemory.Kind;
+import io.quorate.server.overload.RequestClass;
 import io.quorate.server.watch.WatchTable.Scope;
 import io.quorate.server.watch.stream.ZnodeWatchStream.Reader;
 import io.quorate.server.watch.stream.ZnodeWatchStream.WatchSpec;
@@ -38,6 +40,10 @@ import org.junit.jupiter.api.Test;
 class UnreadStreamTest {
   private static final int NODES = 20;
   private static final int VALUE_BYTES = 100_000;
+  private static final String ADDRESS = "10.0.0.1";
+
+  /** The charge for one event: 3 copies of its value, rounded up to 64 KB. */
+  private static final long EVENT_BYTES = 320 << 10;
 
   private TestServer member;
 
@@ -114,9 +120,36 @@ class UnreadStreamTest {
     assertThat(client.resumePositions).containsExactly(since);
   }
 
+  @Test
+  void clientAtItsShareGetsOneMoreBatchFromTheHistory() throws Exception {
+    var budget = ClientMemories.withShare(10L * VALUE_BYTES);
+    var sources =
+        new ZnodeWatchStream.Sources(member.watches(), member.server.pinnedStates(), budget);
+    var spec = new WatchSpec(ZPath.ROOT, Scope.SUBTREE, null, false);
+    var stalled = new Client();
+    var waiting = new Client();
+    waiting.resumeReading.countDown();
+    ZnodeWatchStream first = open(sources, spec, stalled);
+    ZnodeWatchStream second = open(sources, spec, waiting);
+    budget.open(ADDRESS, Kind.EVENTS).charge(3 * EVENT_BYTES);
+    rewrite("/n");
+
+    stalled.run(first);
+    stalled.firstEvent.await();
+    while (second.tryPrepareStep() && second.step()) {}
+
+    // A batch holds the event that is being written, and the next one.
+    assertThat(budget.memory().usedBytes(Kind.EVENTS)).isEqualTo(5 * EVENT_BYTES);
+    assertThat(waiting.changed).isEmpty();
+    stalled.close();
+    stalled.resumeReading.countDown();
+    stalled.finished.get(20, TimeUnit.SECONDS);
+    assertThat(second.tryPrepareStep()).isTrue();
+  }
+
   @RepeatedTest(5) // Repeated because streams of one client can race and block each other.
   @Tag("campaign")
-  void unreadEventsAreLimitedToClientMemoryShare() throws Exception {
+  void unreadEventsStayWithinTheDeliveryLimit() throws Exception {
     var budget = ClientMemories.withShare(10L * VALUE_BYTES);
     var sources =
         new ZnodeWatchStream.Sources(member.watches(), member.server.pinnedStates(), budget);
@@ -134,9 +167,8 @@ class UnreadStreamTest {
       rewrite("/n");
     }
 
-    assertThat(budget.usedBytes())
-        .isPositive()
-        .isLessThanOrEqualTo(budget.memory().payloadLimitBytes());
+    assertThat(budget.usedBytes()).isPositive();
+    assertThat(budget.memory().freePayloadBytes(RequestClass.DELIVERY, false)).isNotNegative();
     for (Client client : unread) {
       client.resumeReading.countDown();
     }
@@ -151,7 +183,7 @@ class UnreadStreamTest {
 
   private static ZnodeWatchStream open(
       ZnodeWatchStream.Sources sources, WatchSpec spec, Client client) {
-    return ZnodeWatchStream.open(sources, spec, new Reader(List.of(), "10.0.0.1"), client)
+    return ZnodeWatchStream.open(sources, spec, new Reader(List.of(), ADDRESS), client)
         .orElseThrow();
   }
 
