@@ -51,7 +51,7 @@ quorate_heap_options() {
   case "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-} ${QUORATE_JAVA_OPTIONS:-} " in
     *-Xm[sn]* | *-XX:Initia* | *-XX:M??Heap* | *NewSize=* | *NewRatio=* | *GCTime* | *IHOP* | *-XX:G1Expand*) ;;
     *+UseZGC* | *+UseSerialGC* | *+UseParallelGC* | *+UseShenandoahGC* | *VMOptionsFile=* | *-XX:Flags=* | *[[:space:]]@*) ;;
-    *-Xmx??[mM]* | *-Xmx1??[mM]* | *-Xmx[0-9][0-9][0-9][0-9][0-9]*) ;; # the initial size must not exceed it
+    *-Xmx??[mM]* | *-Xmx1??[mM]* | *-Xmx[0-9][0-9][0-9][0-9][0-9][!mM]*) ;; # the initial size must not exceed it
     *)
       [ "$quorate_kind" != member ] || echo -Xms64m -XX:InitialHeapSize=128m -XX:GCTimeRatio=4 -XX:InitiatingHeapOccupancyPercent=60 \
         -XX:-G1UseAdaptiveIHOP -XX:+UnlockExperimentalVMOptions -XX:G1ExpandByPercentOfAvailable=0

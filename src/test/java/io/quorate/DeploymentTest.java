@@ -152,6 +152,8 @@ class DeploymentTest {
   @Requires(Prerequisite.LINUX)
   @CsvSource({
     "JDK_JAVA_OPTIONS, -Xmx4g, 128, 0",
+    "JDK_JAVA_OPTIONS, -Xmx10240m, 128, 0",
+    "JDK_JAVA_OPTIONS, -Xmx16384k, 16, 20",
     "QUORATE_JAVA_OPTIONS, -Xms256m, 256, 20",
     "JDK_JAVA_OPTIONS, -Xmx256m -XX:InitialRAMPercentage=100, 256, 20",
     "JDK_JAVA_OPTIONS, -Xmx16m, 16, 20"
