@@ -3,6 +3,8 @@ package io.quorate.protocol.http.connection;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 
 /**
  * Cooperative time slicing for virtual threads: tracks how long a thread has run without blocking.
@@ -13,12 +15,17 @@ import java.util.concurrent.locks.LockSupport;
  * so that together they get 2/3 of the CPUs. {@link Thread#yield} does not help, because it
  * requeues the thread on its own carrier, ahead of every request that has arrived since.
  *
+ * <p>A slice is elapsed time, so one contended lock can use up those of hundreds of threads that
+ * have little work. A thread's first pause is therefore short. Its limit doubles with each pause
+ * that reaches it, and is reset after 1 s without a pause.
+ *
  * <p>An instance is used by one thread at a time.
  */
 public final class TimeSlice {
   private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long MAX_CHARGED_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long MAX_FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Number of threads that are currently throttled. */
@@ -30,8 +37,22 @@ public final class TimeSlice {
   /** The current thread's time slice, if it has one. */
   private static final ThreadLocal<TimeSlice> CURRENT = new ThreadLocal<>();
 
-  private long startNanos = System.nanoTime();
-  private long taskEndNanos = startNanos;
+  private final LongSupplier nanoTime;
+  private final LongConsumer parkNanos;
+  private long startNanos;
+  private long taskEndNanos;
+  private long pauseEndNanos;
+  private long pauseLimitNanos = MAX_FIRST_PAUSE_NANOS;
+
+  public TimeSlice() {
+    this(System::nanoTime, LockSupport::parkNanos);
+  }
+
+  TimeSlice(LongSupplier nanoTime, LongConsumer parkNanos) {
+    this.nanoTime = nanoTime;
+    this.parkNanos = parkNanos;
+    restart();
+  }
 
   /** Binds this time slice to the current thread, for {@link #onBlocked}, and restarts it. */
   void bindToCurrentThread() {
@@ -49,7 +70,7 @@ public final class TimeSlice {
 
   /** Restarts the time slice. Call after the thread has blocked. */
   public void restart() {
-    startNanos = System.nanoTime();
+    startNanos = nanoTime.getAsLong();
     taskEndNanos = startNanos;
   }
 
@@ -57,7 +78,7 @@ public final class TimeSlice {
    * Marks the end of a task, when it is unknown whether the thread will block before the next one.
    */
   public void endTask() {
-    taskEndNanos = System.nanoTime();
+    taskEndNanos = nanoTime.getAsLong();
   }
 
   /**
@@ -65,7 +86,7 @@ public final class TimeSlice {
    * blocked in between.
    */
   public void beginTask() {
-    if (System.nanoTime() - taskEndNanos > BLOCKED_GAP_NANOS) {
+    if (nanoTime.getAsLong() - taskEndNanos > BLOCKED_GAP_NANOS) {
       restart();
     } else {
       throttle();
@@ -74,7 +95,7 @@ public final class TimeSlice {
 
   /** Returns the time since the thread last blocked. */
   long usedNanos() {
-    return System.nanoTime() - startNanos;
+    return nanoTime.getAsLong() - startNanos;
   }
 
   /** Parks the thread if its time slice is used up. Call between tasks. */
@@ -83,14 +104,23 @@ public final class TimeSlice {
     if (usedNanos < SLICE_NANOS) {
       return;
     }
+    if (nanoTime.getAsLong() - pauseEndNanos > MAX_PAUSE_NANOS) {
+      pauseLimitNanos = MAX_FIRST_PAUSE_NANOS;
+    }
     int throttledThreads = THROTTLED_THREADS.incrementAndGet();
     try {
-      LockSupport.parkNanos(
-          pauseNanos(Math.min(usedNanos, MAX_CHARGED_NANOS), throttledThreads, PROCESSORS));
+      long pauseNanos =
+          pauseNanos(Math.min(usedNanos, MAX_CHARGED_NANOS), throttledThreads, PROCESSORS);
+      if (pauseNanos >= pauseLimitNanos) {
+        pauseNanos = pauseLimitNanos;
+        pauseLimitNanos *= 2;
+      }
+      parkNanos.accept(pauseNanos);
     } finally {
       THROTTLED_THREADS.decrementAndGet();
     }
     restart();
+    pauseEndNanos = startNanos;
   }
 
   static long pauseNanos(long usedNanos, int throttledThreads, int processors) {

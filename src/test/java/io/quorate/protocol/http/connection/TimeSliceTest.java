@@ -3,11 +3,14 @@ package io.quorate.protocol.http.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class TimeSliceTest {
   private static final long MS = 1_000_000;
+
+  private long nowNanos;
 
   @Test
   void fewThreadsOnlyYield() {
@@ -37,6 +40,38 @@ class TimeSliceTest {
     long writtenAtNanos = RequestThread.await(written);
 
     assertThat(slice.usedNanos()).isLessThanOrEqualTo(System.nanoTime() - writtenAtNanos);
+  }
+
+  @Test
+  void pausesGrowOnlyWhileAThreadKeepsUsingUpSlices() {
+    var pausesMs = new ArrayList<Long>();
+    var slice = new TimeSlice(() -> nowNanos, nanos -> pausesMs.add(nanos / MS));
+
+    whileOthersAreThrottled(
+        4 * Runtime.getRuntime().availableProcessors(),
+        () -> {
+          useUp(slice);
+          useUp(slice);
+          slice.restart();
+          useUp(slice);
+          nowNanos += 1_000 * MS;
+          useUp(slice);
+        });
+
+    assertThat(pausesMs).containsExactly(10L, 20L, 40L, 10L);
+  }
+
+  private void whileOthersAreThrottled(int count, Runnable action) {
+    if (count == 0) {
+      action.run();
+    } else {
+      useUp(new TimeSlice(() -> nowNanos, nanos -> whileOthersAreThrottled(count - 1, action)));
+    }
+  }
+
+  private void useUp(TimeSlice slice) {
+    nowNanos += 10 * MS;
+    slice.throttle();
   }
 
   @Test
