@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
  * requeues the thread on its own carrier, ahead of every request that has arrived since.
  *
  * <p>A slice is elapsed time, so one contended lock can use up those of hundreds of threads that
- * have little work. A thread's first pause is therefore short. Its limit doubles with each pause
+ * have little work. An instance's first pause is therefore short. Its limit doubles with each pause
  * that reaches it, and is reset after 1 s without a pause.
  *
  * <p>An instance is used by one thread at a time.
@@ -120,7 +120,9 @@ public final class TimeSlice {
       THROTTLED_THREADS.decrementAndGet();
     }
     restart();
-    pauseEndNanos = startNanos;
+    if (throttledThreads > PROCESSORS) { // otherwise it has only yielded
+      pauseEndNanos = startNanos;
+    }
   }
 
   static long pauseNanos(long usedNanos, int throttledThreads, int processors) {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class TimeSliceTest {
   private static final long MS = 1_000_000;
 
-  private long nowNanos;
+  private long nowNanos = 10_000 * MS;
 
   @Test
   void fewThreadsOnlyYield() {
