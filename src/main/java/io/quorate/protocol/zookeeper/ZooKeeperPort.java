@@ -538,10 +538,24 @@ public final class ZooKeeperPort implements AdminCommands, AutoCloseable {
 
   private void checkSessions() {
     closeStaleConnections();
+    if (!coordinator.replicator().leadership().hasLeader()) {
+      disconnectForFailover();
+    }
     sessionCheckScheduled.set(false);
     if (!connections.isEmpty()) {
       scheduleSessionCheck();
     }
+  }
+
+  /** A client's next ping or read would disconnect it with only 1/3 of its timeout left. */
+  private void disconnectForFailover() {
+    State state = coordinator.state();
+    bySession.forEach(
+        (id, attachment) -> {
+          if (state.session(id).filter(sessions::needsFailover).isPresent()) {
+            attachment.connection.abort();
+          }
+        });
   }
 
   /** Closes the connections whose session has expired, been closed or moved to another member. */

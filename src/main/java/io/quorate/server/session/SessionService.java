@@ -327,6 +327,11 @@ public final class SessionService {
     return tracker.isRecentlyRenewed(session);
   }
 
+  /** See {@link SessionTracker#needsFailover}. */
+  public boolean needsFailover(Session session) {
+    return tracker.needsFailover(session);
+  }
+
   /** See {@link SessionTracker#deferExpiryUntilHttpOpens}. */
   public void deferExpiryUntilHttpOpens() {
     tracker.deferExpiryUntilHttpOpens();

@@ -46,6 +46,9 @@ public final class SessionTracker {
   /** A member confirms sessions for 1/3 of their timeout after its last acknowledged report. */
   private static final int CONFIRM_TIMEOUT_DIVISOR = 3;
 
+  /** A shorter loss of contact with the leader may be just an election. */
+  private static final long MIN_PARTITION_MS = 3_000;
+
   private static final int MAX_SESSIONS_PER_REPORT = 100_000;
 
   private static final long PRUNE_INTERVAL_MS = 5_000;
@@ -186,6 +189,18 @@ public final class SessionTracker {
     return timeMs != null
         && timeMs + session.timeoutMs() - clock.monotonicMs()
             > session.timeoutMs() / CONFIRM_TIMEOUT_DIVISOR;
+  }
+
+  /**
+   * Whether this member has lost contact with the leader, and half of the session's timeout has
+   * passed since its last known renewal. The other half lets the client try an unreachable address
+   * before a healthy one.
+   */
+  boolean needsFailover(Session session) {
+    long nowMs = clock.monotonicMs();
+    return nowMs - lastAcknowledgedMs >= MIN_PARTITION_MS
+        && nowMs - renewedMs.getOrDefault(session.id(), lastAcknowledgedMs)
+            >= session.timeoutMs() / 2;
   }
 
   /**

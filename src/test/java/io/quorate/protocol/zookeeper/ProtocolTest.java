@@ -152,6 +152,23 @@ class ProtocolTest extends RawClientTestBase {
   }
 
   @Test
+  void partitionedMemberDisconnectsIdleClientWithHalfOfItsTimeoutLeft() throws Exception {
+    try (RawClient early = openSession()) { // with a timeout of 20 s
+      rig.member.elapse(Duration.ofSeconds(6));
+      try (RawClient late = openSession()) {
+        rig.member.replicator.setQuorum(false);
+        rig.member.replicator.loseLeader();
+        assertThat(roundTrip(early, OpCode.PING, new byte[0]).error()).isZero();
+
+        rig.member.elapse(Duration.ofSeconds(4));
+
+        assertThat(early.readFrame()).isNull();
+        assertThat(roundTrip(late, OpCode.PING, new byte[0]).error()).isZero();
+      }
+    }
+  }
+
+  @Test
   void failedAuthRepliesThenDisconnects() throws Exception {
     try (RawClient client = openSession()) {
       client.request(-4, OpCode.AUTH, new Body().int32(0).string("magic").string("x").bytes());
