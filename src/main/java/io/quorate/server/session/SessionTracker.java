@@ -198,7 +198,7 @@ public final class SessionTracker {
    */
   boolean needsFailover(Session session) {
     long nowMs = clock.monotonicMs();
-    return nowMs - lastAcknowledgedMs >= MIN_PARTITION_MS
+    return nowMs - lastAcknowledgedMs >= reportIntervalMs() + MIN_PARTITION_MS
         && nowMs - renewedMs.getOrDefault(session.id(), lastAcknowledgedMs)
             >= session.timeoutMs() / 2;
   }

@@ -169,6 +169,23 @@ class ProtocolTest extends RawClientTestBase {
   }
 
   @Test
+  void electionNeedsNoFailover() {
+    var sessions = rig.member.sessions();
+    long id = sessions.open(20_000).join().id();
+    sessions.keepAlive(id).join();
+    var session = rig.member.coordinator().state().session(id).orElseThrow();
+    rig.member.elapse(Duration.ofSeconds(10));
+    rig.member.replicator.setQuorum(false);
+    rig.member.replicator.loseLeader();
+
+    rig.member.elapse(Duration.ofSeconds(3));
+    assertThat(sessions.needsFailover(session)).isFalse();
+
+    rig.member.elapse(Duration.ofSeconds(1));
+    assertThat(sessions.needsFailover(session)).isTrue();
+  }
+
+  @Test
   void failedAuthRepliesThenDisconnects() throws Exception {
     try (RawClient client = openSession()) {
       client.request(-4, OpCode.AUTH, new Body().int32(0).string("magic").string("x").bytes());
