@@ -658,13 +658,21 @@ public final class ZnodeWatchStream {
 
   private void bookmarkIfDue(EventPosition position) throws IOException {
     if (nanosUntilBookmark() <= 0) {
-      lastBookmarkNanos = sources.environment.nanoTime();
+      recordBookmark(position);
       sink.onBookmark(position);
     }
   }
 
-  private void sendBookmark() throws IOException {
+  /** A bookmark ends every earlier transaction. Ending one again would move the position back. */
+  private void recordBookmark(EventPosition position) {
     lastBookmarkNanos = sources.environment.nanoTime();
+    if (position.zxid() > unfinishedZxid) {
+      unfinishedZxid = 0;
+    }
+  }
+
+  private void sendBookmark() throws IOException {
+    recordBookmark(cursor.position());
     if (access.update(watches.latestState().policies())) {
       sink.onAccessChanged(cursor.position());
     } else {

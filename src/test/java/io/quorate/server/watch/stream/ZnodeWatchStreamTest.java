@@ -2,7 +2,14 @@ package io.quorate.server.watch.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.ArgumentMatchers.eq;
+import static org.mockito.Mockito.doAnswer;
 import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.never;
+import static org.mockito.Mockito.times;
+import static org.mockito.Mockito.verify;
 
 import io.quorate.Seeds;
 import io.quorate.server.history.HistoricalTrees;
@@ -33,6 +40,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -110,6 +118,45 @@ class ZnodeWatchStreamTest {
     }
   }
 
+  @Test
+  void transactionThatABookmarkHasPassedIsNotEndedAgain() throws Exception {
+    try (var member = TestServer.start()) {
+      var watches = member.streamSources().watches();
+      Consumer<Command> write =
+          command -> {
+            member.submit(command);
+            long zxid = member.coordinator().state().zxid();
+            await().until(() -> watches.dispatchedState().zxid() >= zxid);
+          };
+      ZnodeWatchStream.Sink sink = mock();
+      var spec = new WatchSpec(ZPath.of("/a"), Scope.NODE, null, false);
+      var stream = ZnodeWatchStream.open(member.streamSources(), spec, ANYONE, sink).orElseThrow();
+      write.accept(new Command.Multi(List.of(put("/a"), put("/b"))));
+      write.accept(put("/b"));
+      var bookmark = EventPosition.after(watches.dispatchedState().zxid());
+      stream.step(); // starts
+      stream.step(); // reads the history
+      stream.requestBookmark();
+      // This write arrives just after the stream has found its queue empty.
+      doAnswer(
+              call -> {
+                write.accept(put("/a"));
+                return null;
+              })
+          .doNothing()
+          .when(sink)
+          .flush();
+
+      while (stream.tryPrepareStep()) {
+        stream.step();
+      }
+
+      verify(sink).onBookmark(bookmark);
+      verify(sink, times(2)).onEvent(any(), eq(false));
+      verify(sink, never()).onTransactionEnd(any());
+    }
+  }
+
   /** Events accumulate for a client that does not read until they are evicted from the history. */
   @Test
   void clientBehindRetainedHistoryIsNotifiedAndClosed() throws Exception {
@@ -168,15 +215,7 @@ class ZnodeWatchStreamTest {
       stream.whenCaughtUp().get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
       for (int i = 0; i < EventQueue.MAX_EVENTS + 500; i++) {
-        member.submit(
-            new Command.Put(
-                ZPath.of("/a"),
-                Bytes.EMPTY,
-                null,
-                Precondition.NONE,
-                Acl.OPEN,
-                Lifetime.PERSISTENT,
-                Command.Parents.REQUIRED));
+        member.submit(put("/a"));
       }
       resumeReading.countDown();
       sender.get(20, TimeUnit.SECONDS);
@@ -263,6 +302,17 @@ class ZnodeWatchStreamTest {
       case 4 -> new Command.SetAcl(path(random), Acl.OPEN, Precondition.NONE);
       default -> put(random);
     };
+  }
+
+  private static Command.Put put(String path) {
+    return new Command.Put(
+        ZPath.of(path),
+        Bytes.EMPTY,
+        null,
+        Precondition.NONE,
+        Acl.OPEN,
+        Lifetime.PERSISTENT,
+        Command.Parents.REQUIRED);
   }
 
   private static Command.Put put(Random random) {
