@@ -45,6 +45,9 @@ public final class TrainingRun {
 
   private static final long RETRY_DELAY_MS = 50;
 
+  /** Unassigned ports. With port 0, a listener could get one that another has yet to bind. */
+  private final List<Integer> ports = freePorts(3 * VOTERS + 5);
+
   private final Path directory;
   private final int httpPort;
   private final int etcdPort;
@@ -62,14 +65,13 @@ public final class TrainingRun {
 
   public TrainingRun(Path directory) {
     this.directory = directory;
-    List<Integer> ports = freePorts(VOTERS + 4);
     httpPort = ports.removeLast();
     etcdPort = ports.removeLast();
     zooKeeperPort = ports.removeLast();
     plainHttpPort = ports.removeLast();
     members =
         IntStream.rangeClosed(1, VOTERS)
-            .mapToObj(id -> id + "@127.0.0.1:" + ports.get(id - 1))
+            .mapToObj(id -> id + "@127.0.0.1:" + ports.removeLast())
             .collect(Collectors.joining(","));
   }
 
@@ -153,7 +155,7 @@ public final class TrainingRun {
     Map<String, String> keys = baseConfiguration("voter-" + id);
     keys.put("quorate.id", Integer.toString(id));
     keys.put("quorate.members", members);
-    keys.put("quorate.zookeeper.secure-port", "0");
+    keys.put("quorate.zookeeper.secure-port", ports.removeLast().toString());
     keys.put("quorate.tls.certificates", memberFolder().resolve("member.crt").toString());
     keys.put("quorate.tls.key", memberFolder().resolve("member.key").toString());
     keys.put("quorate.tls.trusted", memberFolder().resolve("authority.crt").toString());
@@ -166,7 +168,7 @@ public final class TrainingRun {
     return new HashMap<>(
         Map.of(
             "quorate.listen", "127.0.0.1",
-            "quorate.zookeeper.port", "0",
+            "quorate.zookeeper.port", ports.removeLast().toString(),
             "quorate.data-dir", directory.resolve(name).toString()));
   }
 
