@@ -75,6 +75,7 @@ class Cluster:
     def __init__(self, name: str, members: list[str], *arguments: str, is_previous_release: bool = False) -> None:
         self.name, self.folder, self.has_formed = name, HOME / f"{name}-init", False
         self.files_lock = threading.Lock()  # a renewal replaces a certificate and its key one after the other
+        self.admin_during_init: ssl.SSLContext | None = None
         cli = ["java", "-jar", f"{PROGRAMS}/previous/app/quorate.jar"] if is_previous_release else [str(QUORATE)]
         run(*cli, "init", self.folder, *(f"--member={member}" for member in members), *arguments)
         self.edit_settings("x509:CN=admin", f"x509:CN=admin,x509:CN=standby\nquorate.allowed-hosts: {LOAD_BALANCER}")
@@ -84,8 +85,12 @@ class Cluster:
         self.last_responder = self.members[0]
 
     def init(self, *arguments: str) -> None:
-        with self.files_lock:
-            run(QUORATE, "init", self.folder, *arguments)
+        self.admin_during_init = self.tls("admin")
+        try:
+            with self.files_lock:
+                run(QUORATE, "init", self.folder, *arguments)
+        finally:
+            self.admin_during_init = None
 
     def edit_settings(self, old: str, new: str) -> None:
         for file in self.folder.glob("member-*/application.yaml"):
@@ -97,6 +102,8 @@ class Cluster:
             return shutil.copytree(self.folder / identity, HOME / "identities" / name, dirs_exist_ok=True)
 
     def tls(self, identity: str) -> ssl.SSLContext:
+        if identity == "admin" and (loaded := self.admin_during_init):
+            return loaded  # a renewal can take 20 s, which timed checks must not wait for
         context = ssl.create_default_context(cafile=TRUSTED)
         with self.files_lock:
             context.load_cert_chain(self.folder / identity / "client.crt", self.folder / identity / "client.key")
