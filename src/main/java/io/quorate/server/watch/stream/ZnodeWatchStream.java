@@ -663,7 +663,7 @@ public final class ZnodeWatchStream {
     }
   }
 
-  /** A bookmark ends every earlier transaction. Ending one again would move the position back. */
+  /** Ending a transaction that a bookmark has passed would move the position back. */
   private void recordBookmark(EventPosition position) {
     lastBookmarkNanos = sources.environment.nanoTime();
     if (position.zxid() > unfinishedZxid) {
