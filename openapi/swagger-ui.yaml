@@ -2731,7 +2731,8 @@ paths:
       tags:
       - services
       summary: List the instances of a service
-      description: "With ?view=health, the same as GET /service-health/{name}."
+      description: "Returns the address, port and metadata of each enabled instance.\
+        \ With ?view=health, returns their health instead, like GET /service-health/{name}."
       operationId: readService
       parameters:
       - name: name
@@ -2824,8 +2825,9 @@ paths:
       tags:
       - services
       summary: List the services
-      description: "With ?view=prometheus, the same as GET /service-targets, and with\
-        \ ?view=health as GET /service-health."
+      description: "Counts the enabled and drained instances of each service. With\
+        \ ?view=prometheus, returns scrape targets instead, like GET /service-targets;\
+        \ with ?view=health, the health of each service, like GET /service-health."
       operationId: listServices
       parameters:
       - name: reveal
@@ -3209,7 +3211,8 @@ paths:
       tags:
       - queues
       summary: Configure a queue
-      description: "With ?item=, extends a lease instead, like PUT /queue-items/lease."
+      description: "Sets the queue's capacity, its limit on attempts and its dead-letter\
+        \ queue. With ?item=, extends a lease instead, like PUT /queue-items/lease."
       operationId: lendOrSet
       parameters:
       - name: path
@@ -3249,7 +3252,8 @@ paths:
       tags:
       - queues
       summary: Add an item to a queue
-      description: "With ?take=N, leases items instead, like POST /queue-items/take;\
+      description: "Enqueues the body as one item, and creates the queue if it is\
+        \ missing. With ?take=N, leases items instead, like POST /queue-items/take;\
         \ take=1 returns the item as raw bytes."
       operationId: addOrTake
       parameters:
@@ -4455,7 +4459,8 @@ paths:
       tags:
       - policies
       summary: List the policies
-      description: "With ?path=, equivalent to GET /permissions."
+      description: "Lists each policy's path and grants. With ?path=, explains the\
+        \ permissions at that path instead, like GET /permissions."
       operationId: policies
       parameters:
       - name: consistency

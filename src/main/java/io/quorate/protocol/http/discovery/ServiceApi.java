@@ -177,7 +177,9 @@ interface ServiceApi {
   @Operation(
       operationId = "readService",
       summary = "List the instances of a service",
-      description = "With ?view=health, the same as GET /service-health/{name}.")
+      description =
+          "Returns the address, port and metadata of each enabled instance. With ?view=health,"
+              + " returns their health instead, like GET /service-health/{name}.")
   @Api.Variant(name = "view", value = "health", of = "readServiceHealth")
   @ServiceName
   @MetadataFilter
@@ -193,8 +195,9 @@ interface ServiceApi {
       operationId = "listServices",
       summary = "List the services",
       description =
-          "With ?view=prometheus, the same as GET /service-targets, and with ?view=health"
-              + " as GET /service-health.")
+          "Counts the enabled and drained instances of each service. With ?view=prometheus, returns"
+              + " scrape targets instead, like GET /service-targets; with ?view=health, the health"
+              + " of each service, like GET /service-health.")
   @Api.Variant(name = "view", value = "health", of = "listServiceHealth")
   @Api.Variant(name = "view", value = "prometheus", of = "listServiceTargets")
   @ListingParams

@@ -56,7 +56,9 @@ interface PolicyApi {
   @Operation(
       operationId = "policies",
       summary = "List the policies",
-      description = "With ?path=, equivalent to GET /permissions.")
+      description =
+          "Lists each policy's path and grants. With ?path=, explains the permissions at that path"
+              + " instead, like GET /permissions.")
   @Api.Variant(name = "path", of = "explainPermissions")
   @Api.ConsistencyParams
   @Api.Returns(description = "The policies.", json = PolicySchemas.PolicyList.class)

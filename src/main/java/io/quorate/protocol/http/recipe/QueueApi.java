@@ -26,8 +26,9 @@ interface QueueApi {
       operationId = "addOrTake",
       summary = "Add an item to a queue",
       description =
-          "With ?take=N, leases items instead, like POST /queue-items/take; take=1 returns the item"
-              + " as raw bytes.")
+          "Enqueues the body as one item, and creates the queue if it is missing. With ?take=N,"
+              + " leases items instead, like POST /queue-items/take; take=1 returns the item as raw"
+              + " bytes.")
   @Api.Variant(name = "take", of = "takeItems")
   @Api.Param(
       name = "priority",
@@ -101,7 +102,9 @@ interface QueueApi {
   @Operation(
       operationId = "lendOrSet",
       summary = "Configure a queue",
-      description = "With ?item=, extends a lease instead, like PUT /queue-items/lease.")
+      description =
+          "Sets the queue's capacity, its limit on attempts and its dead-letter queue. With ?item=,"
+              + " extends a lease instead, like PUT /queue-items/lease.")
   @Api.Variant(name = "item", of = "extendLease")
   @RecipeOptions.QueuePath
   @Api.Accepts(json = RecipeSchemas.QueueSettings.class)
