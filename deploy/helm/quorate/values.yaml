@@ -1,4 +1,5 @@
-# The image in your registry, built by tools/release or from the Dockerfile. The tag defaults to the chart's appVersion.
+# The image in your registry, built by tools/release or from the Dockerfile. Only the former sizes its heap by the live data.
+# The tag defaults to the chart's appVersion.
 image:
   repository: quorate
   tag: ""
@@ -40,7 +41,7 @@ allowedHosts: []
 # and the collector is G1 whatever the limits.
 javaOptions: ""
 
-# With a CPU limit below 1, members use only the C1 compiler. They then warm up sooner, to a lower peak throughput.
+# With a CPU limit below 1, the image of tools/release uses only the C1 compiler. Members then warm up sooner, to a lower peak throughput.
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 1Gi}
