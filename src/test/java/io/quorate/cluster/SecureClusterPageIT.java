@@ -82,6 +82,7 @@ class SecureClusterPageIT {
         assertThat(work.resolve("out"))
             .content()
             .contains("ports :2281 :2379 :8080 :9641\n", "\npostgres://db1/billing");
+        SecureOperationsIT.assertOnlyMachineFindings(Files.readString(work.resolve("doctor")));
       } finally {
         shell.destroyForcibly().waitFor();
       }
@@ -125,6 +126,7 @@ class SecureClusterPageIT {
         + script
             .toString()
             .replaceAll("node(\\d|\\$i)\\.example", subnet + "$1")
+            .replace("doctor --production\n", "doctor --production >doctor 2>&1 || [ $? = 1 ]\n")
             .replace("/mnt/archive", work.resolve("archive").toString());
   }
 

@@ -46,10 +46,7 @@ class SecureOperationsIT {
               .collect(Collectors.joining(",")));
 
       // A busy machine can cause findings about its speed.
-      String report = doctor(environment);
-      assertThat(report).contains("check by hand").doesNotContain("skipped");
-      assertThat(report.lines().filter(line -> line.startsWith("! ")))
-          .allMatch(line -> line.matches(".*(fsync|huge pages|clock|took longer).*"));
+      assertOnlyMachineFindings(doctor(environment));
 
       byte[] hash =
           MessageDigest.getInstance("SHA-256").digest(("safe-to-stop:" + SECRET).getBytes(UTF_8));
@@ -70,6 +67,13 @@ class SecureOperationsIT {
 
       assertThat(hooks).allMatch(hook -> hook.join().statusCode() == 204);
     }
+  }
+
+  /** Accepts a complete report of {@code doctor --production} on a slow or untuned machine. */
+  static void assertOnlyMachineFindings(String report) {
+    assertThat(report).contains("check by hand").doesNotContain("skipped");
+    assertThat(report.lines().filter(line -> line.startsWith("! ")))
+        .allMatch(line -> line.matches(".*(fsync|huge pages|clock|took longer).*"));
   }
 
   private static String doctor(Map<String, String> environment) throws Exception {
