@@ -29,6 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Requires(Prerequisite.LINUX)
 class SecureOperationsIT {
   private static final String SECRET = "a text that all three share";
+  private static final String MACHINE_FINDING =
+      "! (an fsync of|transparent huge pages|the clock of|\\d+ requests took longer) .*";
 
   @Test
   void clusterHasTheProductionSetupAndStopsWithTheToken(@TempDir Path dir) throws Exception {
@@ -73,7 +75,7 @@ class SecureOperationsIT {
   static void assertOnlyMachineFindings(String report) {
     assertThat(report).contains("check by hand").doesNotContain("skipped");
     assertThat(report.lines().filter(line -> line.startsWith("! ")))
-        .allMatch(line -> line.matches(".*(fsync|huge pages|clock|took longer).*"));
+        .allMatch(line -> line.matches(MACHINE_FINDING));
   }
 
   private static String doctor(Map<String, String> environment) throws Exception {
