@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import contextvars
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -20,6 +22,7 @@ class Cluster:
     def __init__(self, timeout_ms: int) -> None:
         self.timeout_ms = timeout_ms
         self.place = "p1"
+        self.fence = "0x2a"
         self.responsive = threading.Event()
         self.responsive.set()
 
@@ -27,7 +30,7 @@ class Cluster:
         if request.target == "/sessions":
             return session(self.timeout_ms)
         if request.target.startswith("/locks"):
-            return document(201, place="p1", fence="0x2a")
+            return document(201, place="p1", fence=self.fence)
         if request.method == "PUT" and request.target.startswith("/sessions"):
             self.responsive.wait(WAIT_SECONDS)
             return Reply(204)
@@ -145,6 +148,75 @@ class HoldsTest(unittest.TestCase):
 
             lock.release()
             self.assertTrue(other.submit(lock.acquire, 30).result())
+
+    def test_guard_stays_fenced_after_a_loss_when_another_thread_acquires_again(self) -> None:
+        for releases_first in (False, True):
+            with self.subTest(releases_first=releases_first), self.held_lock() as (cluster, client, lock, tokens):
+                with ThreadPoolExecutor(1) as worker:
+                    guard = lock.guard()
+                    worker.submit(guard.__enter__).result()
+                    worker.submit(client.set, "/a", "first").result()
+                    self.lose(lock)
+                    if releases_first:
+                        lock.release()
+                    cluster.fence = "0x30"
+                    lock.acquire()
+
+                    stale = worker.submit(client.set, "/a", "stale").exception()
+                    worker.submit(guard.__exit__, None, None, None).result()
+                with lock.guard():
+                    client.set("/a", "new")
+
+                self.assertIsInstance(stale, quorate.LostError)
+                self.assertEqual(tokens(), ["/r@0x2a", "/r@0x30"])
+
+    def test_guard_that_acquires_again_after_a_loss_uses_the_new_token(self) -> None:
+        with self.held_lock() as (cluster, client, lock, tokens), lock.guard():
+            self.lose(lock)
+            cluster.fence = "0x30"
+            lock.acquire()
+            client.set("/a", "x")
+
+            self.assertEqual(tokens(), ["/r@0x30"])
+
+    def test_guard_uses_the_next_token_after_a_release(self) -> None:
+        with self.held_lock() as (cluster, client, lock, tokens), lock.guard(), ThreadPoolExecutor(1) as other:
+            lock.release()
+            cluster.fence = "0x30"
+            other.submit(contextvars.Context().run, lock.acquire).result()
+            client.set("/a", "x")
+
+            self.assertEqual(tokens(), ["/r@0x30"])
+
+    def test_task_that_outlives_a_guard_stays_fenced_after_a_loss_and_a_release(self) -> None:
+        with self.held_lock() as (_, client, lock, tokens):
+            with lock.guard():
+                task = contextvars.copy_context()
+                self.lose(lock)
+                lock.release()
+
+            with self.assertRaises(quorate.LostError):
+                task.run(client.set, "/a", "x")
+            self.assertEqual(tokens(), [])
+
+    @contextlib.contextmanager
+    def held_lock(self):
+        """Yields the cluster, a client, its acquired lock, and a function that lists the writes' fencing tokens."""
+        cluster = Cluster(60_000)
+        with FakeMember(cluster) as member, quorate.connect(member.address) as client:
+
+            def tokens():
+                return [one.headers.get("Quorate-Holding") for one in member.requests if "/znodes" in one.target]
+
+            lock = client.lock("/r")
+            lock.acquire()
+            yield cluster, client, lock, tokens
+
+    def lose(self, lock: quorate.Lock) -> None:
+        with PausedClock() as clock:
+            clock.elapsed = 60
+            self.assertTrue(lock.lost)
+            self.assertTrue(lock.wait_lost(WAIT_SECONDS))
 
     def test_lock_waiter_keeps_waiting_through_an_outage(self) -> None:
         cluster = Cluster(60_000)

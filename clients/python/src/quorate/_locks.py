@@ -60,14 +60,21 @@ class _Guard:
     def __init__(self, hold: AsyncHold, permit: Optional[Signal] = None) -> None:
         self.hold = hold
         self.permit = permit
+        self.known_losses = hold._losses
         self.is_active = True
         self.ended_lost = False
         _guards.set((*(each for each in _guards.get() if each.is_active or each.ended_lost), self))
 
+    def header(self) -> tuple[str, str]:
+        header = self.hold._header()
+        if self.known_losses != self.hold._losses:  # The token is that of a later acquisition, outside this block.
+            raise _fenced(self.hold.path)
+        return header
+
     def end(self) -> None:
         # If the lock was lost during the block, its tasks must not continue to write without the fencing token.
         session = self.hold._session
-        self.ended_lost = session is not None and session.is_lost
+        self.ended_lost = (session is not None and session.is_lost) or self.known_losses != self.hold._losses
         self.is_active = False
         _guards.set(tuple(each for each in _guards.get() if each is not self))
 
@@ -81,7 +88,7 @@ def fences(members: Members) -> list[tuple[str, str]]:
     for guard in _guards.get():
         if guard.hold._members is members:
             if guard.is_active:
-                headers.append(guard.hold._header())
+                headers.append(guard.header())
             elif guard.ended_lost:
                 raise _fenced(guard.hold.path)
     return headers
@@ -167,6 +174,7 @@ class AsyncHold:
         self._blocks: list[_Guard] = []
         self._session: Optional[Session] = None
         self._fence = 0
+        self._losses = 0  # of the acquisitions before `_session`
         self._listeners: list[tuple[Callable[[], object], Dispatch]] = []
 
     @property
@@ -196,7 +204,7 @@ class AsyncHold:
         return await self._acquire_unless(None, timeout, asyncio.current_task())
 
     async def release(self) -> None:
-        session, self._session = self._session, None
+        session = self._detach_session()
         permit, self._permit = self._permit, None
         closed = None if session is None else session.close()
         if permit is not None:
@@ -312,11 +320,22 @@ class AsyncHold:
         if granted is None:
             await sleep(None, session.close())
             return False
+        self._detach_session()
         self._fence, self._session = fence, session
+        for guard in _guards.get():
+            if guard.hold is self:  # A block that acquires again continues with the new token.
+                guard.known_losses = self._losses
         for listener in list(self._listeners):
             _subscribe(session, *listener)
         session.lost.subscribe(lambda: self._lose(session))
         return True
+
+    def _detach_session(self) -> Optional[Session]:
+        session = self._session
+        if session is not None and session.is_lost:
+            self._losses += 1
+        self._session = None
+        return session
 
     def _lose(self, session: Session) -> None:
         if not self._members.closed.is_set:
@@ -387,7 +406,10 @@ class Hold:
 
     @contextmanager
     def guard(self) -> Iterator[None]:
-        """Adds the fencing token to the writes in this block. Use it in other threads, or after `acquire`."""
+        """Adds the fencing token to the writes in this block. Use it in other threads, or after `acquire`.
+
+        After a loss, they raise `LostError` until the block ends or itself acquires the lock again.
+        """
         with self._async.guard():
             yield
 
