@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import contextvars
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from typing import Callable
 
 import quorate
 from members import WAIT_SECONDS, WithMembers, eventually
@@ -84,6 +86,26 @@ class LocksTest(WithMembers):
             self.client.set(self.path + "/result", "x")
 
         self.assertEqual(self.client.children(lock.path), [])
+
+    def test_write_after_a_forced_release_marks_the_lock_as_lost(self) -> None:
+        def commit(path: str, data: str) -> None:
+            with self.client.transaction() as transaction:
+                transaction.create(path, data)
+
+        writes: list[Callable[[str, str], object]] = [
+            self.client.set,
+            commit,
+            lambda path, data: self.client.queue(path).put(data),
+            lambda path, _: self.client.counter(path).add(),
+        ]
+        for write in writes:
+            with self.client.lock(self.path + "/a lock", session=40) as lock:
+                [lock_node] = self.client.children(lock.path)
+                contextvars.Context().run(self.client.delete, f"{lock.path}/{lock_node}")  # outside the block
+
+                with self.assertRaises(quorate.LostError):
+                    write(self.path + "/result", "x")
+                self.assertTrue(lock.lost)
 
     def test_lock_with_a_period_is_granted_once(self) -> None:
         with self.client.lock(self.path, every=3600):

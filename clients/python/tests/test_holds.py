@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import contextvars
 import threading
 import unittest
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Callable, Optional
 from unittest import mock
@@ -23,6 +25,7 @@ class Cluster:
         self.timeout_ms = timeout_ms
         self.place = "p1"
         self.fence = "0x2a"
+        self.rejection: Optional[Reply] = None
         self.responsive = threading.Event()
         self.responsive.set()
 
@@ -38,6 +41,8 @@ class Cluster:
             return document(200, ephemerals=["/r/" + self.place])
         if request.method == "DELETE":
             return Reply(204)
+        if self.rejection is not None:
+            return self.rejection
         return Reply(200, b"{}", (("Quorate-Version", "0"),))
 
 
@@ -163,6 +168,10 @@ class HoldsTest(unittest.TestCase):
                     lock.acquire()
 
                     stale = worker.submit(client.set, "/a", "stale").exception()
+                    self.assertTrue(worker.submit(lambda: lock.lost and lock.wait_lost(0)).result())
+                    self.assertIsInstance(worker.submit(lambda: lock.fence).exception(), quorate.LostError)
+                    self.assertIsInstance(worker.submit(lock.header).exception(), quorate.LostError)
+                    self.assertEqual((lock.lost, lock.fence), (False, 0x30))
                     worker.submit(guard.__exit__, None, None, None).result()
                 with lock.guard():
                     client.set("/a", "new")
@@ -188,6 +197,49 @@ class HoldsTest(unittest.TestCase):
 
             self.assertEqual(tokens(), ["/r@0x30"])
 
+    def test_guard_that_begins_after_a_loss_uses_the_next_token(self) -> None:
+        with self.held_lock() as (cluster, client, lock, tokens):
+            self.lose(lock)
+            with lock.guard():
+                cluster.fence = "0x30"
+                contextvars.Context().run(lock.acquire)
+                client.set("/a", "x")
+
+            self.assertEqual(tokens(), ["/r@0x30"])
+
+    def test_rejected_token_loses_only_its_own_lock(self) -> None:
+        with self.held_lock() as (cluster, client, lock, _), lock.guard(), client.lock("/other") as other:
+            for status, is_lost in ((409, False), (412, True)):  # 409 is about an item of a queue on the same path
+                cluster.rejection = document(status, code="FENCED", path="/r", outcome="not-applied")
+                with self.assertRaises(quorate.LostError):
+                    client.set("/a", "x")
+
+                self.assertEqual((lock.lost, other.lost), (is_lost, False))
+
+    def test_listener_that_acquires_again_leaves_the_guard_that_noticed_the_loss_fenced(self) -> None:
+        async def scenario(address: str) -> None:
+            async with await quorate.connect_async(address) as client:
+                lock, is_held_again = client.lock("/r"), asyncio.Event()
+
+                async def acquire_again() -> None:
+                    await lock.release()
+                    await lock.acquire()
+                    is_held_again.set()
+
+                lock.when_lost(acquire_again)
+                await lock.acquire()
+                with lock.guard():
+                    with mock.patch.object(lock._session, "_deadline", 0):
+                        self.assertTrue(lock.lost)
+                    await asyncio.wait_for(is_held_again.wait(), WAIT_SECONDS)
+
+                    with self.assertRaises(quorate.LostError):
+                        await client.set("/a", "x")
+                await lock.release()
+
+        with FakeMember(Cluster(60_000)) as member:
+            asyncio.run(scenario(member.address))
+
     def test_task_that_outlives_a_guard_stays_fenced_after_a_loss_and_a_release(self) -> None:
         with self.held_lock() as (_, client, lock, tokens):
             with lock.guard():
@@ -200,12 +252,12 @@ class HoldsTest(unittest.TestCase):
             self.assertEqual(tokens(), [])
 
     @contextlib.contextmanager
-    def held_lock(self):
+    def held_lock(self) -> Iterator[tuple[Cluster, quorate.Client, quorate.Lock, Callable[[], object]]]:
         """Yields the cluster, a client, its acquired lock, and a function that lists the writes' fencing tokens."""
         cluster = Cluster(60_000)
         with FakeMember(cluster) as member, quorate.connect(member.address) as client:
 
-            def tokens():
+            def tokens() -> list[Optional[str]]:
                 return [one.headers.get("Quorate-Holding") for one in member.requests if "/znodes" in one.target]
 
             lock = client.lock("/r")

@@ -60,21 +60,21 @@ class _Guard:
     def __init__(self, hold: AsyncHold, permit: Optional[Signal] = None) -> None:
         self.hold = hold
         self.permit = permit
-        self.known_losses = hold._losses
+        session = hold._session
+        self.known_losses = hold._losses + (session is not None and session.is_lost)
         self.is_active = True
         self.ended_lost = False
         _guards.set((*(each for each in _guards.get() if each.is_active or each.ended_lost), self))
 
-    def header(self) -> tuple[str, str]:
-        header = self.hold._header()
-        if self.known_losses != self.hold._losses:  # The token is that of a later acquisition, outside this block.
-            raise _fenced(self.hold.path)
-        return header
+    @property
+    def is_stale(self) -> bool:
+        """Whether the block has lost the lock, so that the token of a later acquisition is not its own."""
+        return (self.is_active or self.ended_lost) and self.known_losses < self.hold._losses
 
     def end(self) -> None:
         # If the lock was lost during the block, its tasks must not continue to write without the fencing token.
         session = self.hold._session
-        self.ended_lost = (session is not None and session.is_lost) or self.known_losses != self.hold._losses
+        self.ended_lost = (session is not None and session.is_lost) or self.is_stale
         self.is_active = False
         _guards.set(tuple(each for each in _guards.get() if each is not self))
 
@@ -88,7 +88,7 @@ def fences(members: Members) -> list[tuple[str, str]]:
     for guard in _guards.get():
         if guard.hold._members is members:
             if guard.is_active:
-                headers.append(guard.header())
+                headers.append(guard.hold._header())
             elif guard.ended_lost:
                 raise _fenced(guard.hold.path)
     return headers
@@ -97,7 +97,16 @@ def fences(members: Members) -> list[tuple[str, str]]:
 async def send_fenced(members: Members, request: Request, timeout: Optional[float], *expect: int) -> Response:
     """Sends a write with the caller's fencing tokens, and retries it only while their locks are held."""
     fenced = request._replace(headers=[*request.headers, *fences(members)])
-    return await Call(members, fenced, timeout, expect=expect, check=lambda: fences(members)).send()
+    holds = [guard.hold for guard in _guards.get() if guard.is_active and guard.hold._members is members]
+    sessions = [(hold.path.strip("/"), hold._session) for hold in holds]
+    try:
+        return await Call(members, fenced, timeout, expect=expect, check=lambda: fences(members)).send()
+    except QuorateError as e:
+        if e.status == 412 and e.code == "FENCED":  # A forced release, which no heartbeat has reported yet.
+            for path, session in sessions:
+                if path == e._path.strip("/") and session is not None and not session.closing.is_set:
+                    session.lost.set()
+        raise
 
 
 def _fenced(path: str) -> LostError:
@@ -181,12 +190,14 @@ class AsyncHold:
     def fence(self) -> int:
         if self._session is None:
             raise RuntimeError(f"{self.path} is not held")
-        return self._fence
+        fence = self._fence  # read first, because another thread may acquire again
+        if self._is_caller_stale():
+            raise _fenced(self.path)
+        return fence
 
     @property
     def lost(self) -> bool:
-        session = self._session
-        return session is None or session.is_lost
+        return not self._is_held() or self._is_caller_stale()
 
     def when_lost(self, told: Callable[[], object]) -> None:
         """Calls ``told`` in the event loop each time the lock or leadership is lost."""
@@ -194,7 +205,7 @@ class AsyncHold:
 
     async def wait_lost(self, timeout: Optional[float] = None) -> bool:
         session = self._session
-        if session is None or session.is_lost:
+        if session is None or self.lost:
             return True
         await sleep(timeout, session.lost, session.closing)
         return session.is_lost or session.closing.is_set
@@ -253,7 +264,8 @@ class AsyncHold:
     async def _acquire_unless(self, given_up: Optional[Flag], timeout: Optional[float], caller: Acquirer) -> bool:
         # The acquirer of a lost lock may acquire again without releasing first. Other users of this object keep waiting
         # while the acquirer runs, so that it cannot mistake their session and fencing token for its own.
-        if self._permit is not None and self.lost and (caller is self._acquirer or _has_ended(self._acquirer)):
+        may_take_over = caller is self._acquirer or _has_ended(self._acquirer)
+        if self._permit is not None and not self._is_held() and may_take_over:
             self._permit.set()
         with signal_of(given_up) as stop:
             permit = await self._acquire(Deadline(timeout), stop)
@@ -263,7 +275,7 @@ class AsyncHold:
 
     async def _acquire(self, deadline: Deadline, stop: Signal) -> Optional[Signal]:
         """Returns the signal that releases the mutex, or ``None`` if the lock was not acquired."""
-        in_own_block = self.lost and any(block in _guards.get() for block in self._blocks)
+        in_own_block = not self._is_held() and any(block in _guards.get() for block in self._blocks)
         permit = Signal() if in_own_block else await self._mutex.acquire(deadline, stop, self._members.closed)
         if permit is None:
             if self._members.closed.is_set:
@@ -330,6 +342,13 @@ class AsyncHold:
         session.lost.subscribe(lambda: self._lose(session))
         return True
 
+    def _is_held(self) -> bool:
+        session = self._session
+        return session is not None and not session.is_lost
+
+    def _is_caller_stale(self) -> bool:
+        return any(guard.hold is self and guard.is_stale for guard in _guards.get())
+
     def _detach_session(self) -> Optional[Session]:
         session = self._session
         if session is not None and session.is_lost:
@@ -348,13 +367,18 @@ class AsyncHold:
             _subscribe(self._session, listener, dispatch)
 
     def _header(self) -> tuple[str, str]:
+        fence = self._fence  # read first, because another thread may acquire again
         if self.lost:
             raise _fenced(self.path)
-        return ("Quorate-Holding", f"{urllib.parse.quote(self.path)}@{self._fence:#x}")
+        return ("Quorate-Holding", f"{urllib.parse.quote(self.path)}@{fence:#x}")
 
 
 def _subscribe(session: Session, listener: Callable[[], object], dispatch: Dispatch) -> None:
-    session.lost.subscribe(lambda: dispatch(listener))
+    def call() -> object:
+        _guards.set(())  # The listener is not part of the block that happened to notice the loss.
+        return listener()
+
+    session.lost.subscribe(lambda: dispatch(call))
 
 
 class Hold:
@@ -408,7 +432,7 @@ class Hold:
     def guard(self) -> Iterator[None]:
         """Adds the fencing token to the writes in this block. Use it in other threads, or after `acquire`.
 
-        After a loss, they raise `LostError` until the block ends or itself acquires the lock again.
+        After a loss, the lock stays lost in this block, unless the block itself acquires it again.
         """
         with self._async.guard():
             yield

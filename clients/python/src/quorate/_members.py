@@ -408,7 +408,9 @@ class Call:
             # would have been returned instead.
             self._may_be_applied = self._is_write and problem.may_be_applied
         detail = problem.detail if problem.is_from_member else f"{address} {reason}"
-        raise error(detail, problem.code, status, may_be_applied=self._may_be_applied)
+        failure = error(detail, problem.code, status, may_be_applied=self._may_be_applied)
+        failure._path = problem.path
+        raise failure
 
 
 def _retry_after(response: Response) -> float:
