@@ -117,6 +117,20 @@ class RegisterCommandTest extends CliTestBase {
   }
 
   @Test
+  void deregistrationByACheckIsDescribedAsAFailure() {
+    String latestChange =
+        "SELECT description FROM described_changes WHERE recipe = 'service' ORDER BY zxid DESC LIMIT 1";
+    CheckedRegistration registration = registration();
+    try {
+      assertThat(isRegisteredAfter(registration, true, false, false)).isFalse();
+
+      assertThat(runOk("query", latestChange)).contains("web/a failed its health check");
+    } finally {
+      registration.close();
+    }
+  }
+
+  @Test
   void instanceIsDeregisteredBeforeCommandIsStopped() throws Exception {
     Path done = dir.resolve("done");
     String script =

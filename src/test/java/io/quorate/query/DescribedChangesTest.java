@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.server.discovery.FailureReport;
 import io.quorate.server.discovery.InstanceCodec;
+import io.quorate.server.discovery.ServiceInstance;
 import io.quorate.state.Command;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.rules.Rule;
@@ -23,8 +24,11 @@ class DescribedChangesTest {
   private static final String INSTANCE = "/services/billing/web-1";
   private static final String DESCRIPTIONS =
       "SELECT description FROM described_changes WHERE recipe IS NOT NULL";
+  private static final long OWNER = 7;
+  private static final long OTHER = 8;
 
   private final QueryFixture fixture = new QueryFixture();
+  private Optional<ServiceInstance> registered = Optional.empty();
 
   @Test
   void changesOfAnInstanceAreDescribed() {
@@ -91,35 +95,55 @@ class DescribedChangesTest {
 
   @Test
   void failureOfAnotherProcessDoesNotDescribeADeregistration() {
-    long healthy = 7;
-    long failing = 8;
-    ZPath path = ZPath.of(INSTANCE);
-    fixture.apply(new Command.OpenSession(healthy, Bytes.EMPTY, 600_000, 1));
-    fixture.apply(new Command.OpenSession(failing, Bytes.EMPTY, 600_000, 1));
-    fixture.put("/services/billing/notes", "no instance");
-    Bytes data = Bytes.utf8(instance(80, true));
-    fixture.apply(
-        healthy,
-        new Command.Create(
-            path.parent(),
-            path.name(),
-            Command.Naming.EXACT,
-            data,
-            null,
-            Acl.OPEN,
-            new Lifetime.Ephemeral(healthy),
-            Command.Parents.REQUIRED));
-    Znode node = Objects.requireNonNull(fixture.state.find(path));
-    var report =
-        new FailureReport(
-            InstanceCodec.decode(path.name(), node).orElseThrow(),
-            Optional.empty(),
-            false,
-            "starting",
-            Acl.OPEN);
-    fixture.apply(failing, report.store(fixture.state, path, failing).orElseThrow());
+    registerInSession();
+    fixture.apply(new Command.OpenSession(OTHER, Bytes.EMPTY, 600_000, 1));
+    reportFailure(OTHER, false);
     fixture.delete(INSTANCE);
 
+    assertThat(fixture.rows(DESCRIPTIONS)).endsWith("[billing/web-1 deregistered]");
+  }
+
+  @Test
+  void reportRightAfterADeregistrationDescribesIt() {
+    registerInSession();
+    fixture.delete(INSTANCE);
+    reportFailure(OWNER, true);
+
+    assertThat(fixture.rows(DESCRIPTIONS)).endsWith("[billing/web-1 failed its health check]");
+  }
+
+  @Test
+  void reportLongAfterADeregistrationDoesNotDescribeIt() {
+    registerInSession();
+    fixture.delete(INSTANCE);
+    for (int second = 0; second < 5; second++) {
+      fixture.put("/clock", ""); // each write of the fixture takes 1 s
+    }
+    reportFailure(OWNER, true);
+
+    assertThat(fixture.rows(DESCRIPTIONS)).endsWith("[billing/web-1 deregistered]");
+  }
+
+  @Test
+  void failingSuccessorInTheSameSessionDoesNotDescribeADeregistration() {
+    registerInSession();
+    fixture.delete(INSTANCE);
+    reportFailure(OWNER, false);
+
+    assertThat(fixture.rows(DESCRIPTIONS)).endsWith("[billing/web-1 deregistered]");
+  }
+
+  @Test
+  void failureIsDescribedOnlyToReadersOfTheService() {
+    fixture.put("/services", "");
+    fixture.put(
+        "/services/billing", "", new Acl(List.of(new Acl.Entry(Acl.READ, "ip", "10.0.0.1"))));
+    registerInSession();
+    reportFailure(OWNER, true);
+    fixture.delete(INSTANCE);
+
+    assertThat(fixture.rowsAs(List.of(new Identity("ip", "10.0.0.1")), DESCRIPTIONS))
+        .endsWith("[billing/web-1 failed its health check]");
     assertThat(fixture.rows(DESCRIPTIONS)).endsWith("[billing/web-1 deregistered]");
   }
 
@@ -132,6 +156,32 @@ class DescribedChangesTest {
         new Command.SetRules(new RuleScope.Subtree(ZPath.of("/services")), List.of(secret)));
 
     assertThat(fixture.rows(DESCRIPTIONS)).isEmpty();
+  }
+
+  private void registerInSession() {
+    ZPath path = ZPath.of(INSTANCE);
+    fixture.apply(new Command.OpenSession(OWNER, Bytes.EMPTY, 600_000, 1));
+    fixture.put("/services/billing/notes", "no instance");
+    fixture.apply(
+        OWNER,
+        new Command.Create(
+            path.parent(),
+            path.name(),
+            Command.Naming.EXACT,
+            Bytes.utf8(instance(80, true)),
+            null,
+            Acl.OPEN,
+            new Lifetime.Ephemeral(OWNER),
+            Command.Parents.REQUIRED));
+    registered =
+        InstanceCodec.decode(path.name(), Objects.requireNonNull(fixture.state.find(path)));
+  }
+
+  private void reportFailure(long session, boolean hasRegistered) {
+    var report =
+        new FailureReport(
+            registered.orElseThrow(), Optional.empty(), hasRegistered, "refused", Acl.OPEN);
+    fixture.apply(session, report.store(fixture.state, ZPath.of(INSTANCE), session).orElseThrow());
   }
 
   private static String instance(int port, boolean isEnabled) {

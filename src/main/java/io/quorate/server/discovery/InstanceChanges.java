@@ -1,6 +1,7 @@
 package io.quorate.server.discovery;
 
 import io.quorate.state.State;
+import io.quorate.state.history.History;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
@@ -11,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Describes a change of a znode as that of a service's instance. */
 public final class InstanceChanges {
+  /** The Java library and the CLI deregister an instance first, and then report its failure. */
+  private static final long MAX_REPORT_DELAY_MS = 5_000;
+
   private InstanceChanges() {}
 
   /**
@@ -32,9 +36,7 @@ public final class InstanceChanges {
       boolean hasFailed =
           FailureReport.nodeOfOwner(state, path, before)
               .filter(node -> mayReadService(state, reader, path.parent()))
-              .filter(node -> node.czxid() < zxid)
-              .flatMap(node -> FailureReport.decode(path, node))
-              .filter(report -> report.isAllowed(Acl.READ, reader, state, path))
+              .filter(node -> explainsDeletion(state, reader, path, zxid, node))
               .isPresent();
       return name + (hasFailed ? " failed its health check" : " deregistered");
     }
@@ -49,6 +51,26 @@ public final class InstanceChanges {
       return name + " updated";
     }
     return name + (isEnabled ? " enabled" : " drained");
+  }
+
+  private static boolean explainsDeletion(
+      State state, List<Identity> reader, ZPath path, long zxid, Znode reportNode) {
+    FailureReport report = FailureReport.decode(path, reportNode).orElse(null);
+    if (report == null || !report.isAllowed(Acl.READ, reader, state, path)) {
+      return false;
+    }
+    boolean precedesDeletion = reportNode.czxid() < zxid;
+    return precedesDeletion
+        || (report.hasRegistered() && isCreatedSoonAfter(state.history(), zxid, reportNode));
+  }
+
+  private static boolean isCreatedSoonAfter(History history, long zxid, Znode node) {
+    try (History.Pin pin = history.pin(zxid)) {
+      History.Entries entries = history.from(zxid);
+      return pin != null
+          && entries.nextOffset()
+          && node.ctime() - entries.value().timeMs() <= MAX_REPORT_DELAY_MS;
+    }
   }
 
   private static boolean mayReadService(State state, List<Identity> reader, ZPath service) {
