@@ -4,12 +4,15 @@ import io.netty.channel.Channel;
 import io.quorate.server.overload.OverloadState;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Queue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
- * Orders the CPU-intensive steps of TLS handshakes. Once they are late, the newest runs first,
- * because the clients of the oldest will give up before their next step. Steps of closed
+ * Orders the CPU-intensive steps of TLS handshakes. Started handshakes go first: under overload,
+ * few would otherwise get all of their steps before the client gives up. Once the others are late,
+ * the newest starts first, because the clients of the oldest will soon give up. Steps of closed
  * connections are dropped. Thread-safe.
  */
 final class HandshakeQueue {
@@ -20,8 +23,11 @@ final class HandshakeQueue {
   private final LongSupplier monotonicMs;
   private final Runnable overloadListener;
 
-  /** Guarded by this. The executor has one pending call of {@link #runNext} for each. */
-  private final Deque<Step> steps = new ArrayDeque<>();
+  // Guarded by this. The executor has one pending call of runNext for each step.
+  private final Deque<Step> firstSteps = new ArrayDeque<>();
+
+  /** Cannot starve the first steps, because a client may not renegotiate. */
+  private final Queue<Step> laterSteps = new ArrayDeque<>();
 
   private record Step(Channel channel, Runnable task, long arrivalMs) {}
 
@@ -35,7 +41,9 @@ final class HandshakeQueue {
   }
 
   Executor executorFor(Channel channel) {
+    var hasStarted = new AtomicBoolean();
     return task -> {
+      Queue<Step> steps = hasStarted.getAndSet(true) ? laterSteps : firstSteps;
       synchronized (this) {
         steps.add(new Step(channel, task, monotonicMs.getAsLong()));
       }
@@ -47,12 +55,8 @@ final class HandshakeQueue {
     Step step;
     boolean isLate;
     synchronized (this) {
-      boolean isClosed = !steps.element().channel.isActive();
-      isLate =
-          steps.size() >= MIN_OVERLOAD_STEPS
-              && monotonicMs.getAsLong() - steps.element().arrivalMs
-                  >= OverloadState.OVERLOAD_DELAY_MS;
-      step = isLate && !isClosed ? steps.removeLast() : steps.removeFirst();
+      isLate = isLate(firstSteps) || isLate(laterSteps);
+      step = laterSteps.isEmpty() ? takeFirstStep(isLate) : laterSteps.remove();
     }
     if (isLate) {
       overloadListener.run();
@@ -60,5 +64,17 @@ final class HandshakeQueue {
     if (step.channel.isActive()) {
       step.task.run();
     }
+  }
+
+  private boolean isLate(Queue<Step> steps) {
+    Step oldest = steps.peek();
+    return oldest != null
+        && firstSteps.size() + laterSteps.size() >= MIN_OVERLOAD_STEPS
+        && monotonicMs.getAsLong() - oldest.arrivalMs >= OverloadState.OVERLOAD_DELAY_MS;
+  }
+
+  private Step takeFirstStep(boolean isLate) {
+    boolean isOldestClosed = !firstSteps.element().channel.isActive();
+    return isLate && !isOldestClosed ? firstSteps.removeLast() : firstSteps.removeFirst();
   }
 }

@@ -3,12 +3,19 @@ package io.quorate.protocol.zookeeper;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class HandshakeQueueTest {
+  private static final int STEPS_PER_HANDSHAKE = 3;
+
   private long nowMs;
   private boolean isOverloaded;
 
@@ -31,5 +38,34 @@ class HandshakeQueueTest {
 
     assertThat(started).startsWith(first).hasSize(count - 1).doesNotContain(0);
     assertThat(isOverloaded).isEqualTo(overload);
+  }
+
+  @Test
+  void underOverloadStartedHandshakesCompleteBeforeNewOnesStart() {
+    Queue<Runnable> tasks = new ArrayDeque<>();
+    var queue = new HandshakeQueue(tasks::add, () -> nowMs, () -> isOverloaded = true);
+    var completed = new AtomicInteger();
+    int executedSteps = 300;
+
+    // For each step that the executor manages, 5 clients connect.
+    for (int i = 0; i < executedSteps; i++) {
+      for (int client = 0; client < 5; client++) {
+        runSteps(queue.executorFor(new EmbeddedChannel()), STEPS_PER_HANDSHAKE, completed);
+      }
+      nowMs += 50;
+      tasks.remove().run();
+    }
+
+    assertThat(completed).hasValue(executedSteps / STEPS_PER_HANDSHAKE);
+    assertThat(isOverloaded).isTrue();
+  }
+
+  /** Submits each step once the previous one has run, as the TLS engine does. */
+  private static void runSteps(Executor connection, int steps, AtomicInteger completed) {
+    if (steps == 0) {
+      completed.incrementAndGet();
+    } else {
+      connection.execute(() -> runSteps(connection, steps - 1, completed));
+    }
   }
 }
