@@ -152,7 +152,7 @@ final class Bench {
     var warmUp = new WarmUp();
     long step = WarmUp.WINDOW.toSeconds();
     for (long seconds = step; seconds < limit + step; seconds += step) {
-      Sample sample = driver.measure(Duration.ZERO, WarmUp.WINDOW);
+      Sample sample = driver.measureWarmUpWindow();
       print("%s, warm-up: %s".formatted(name, sample.describe()));
       if (warmUp.isOverAfter(sample.rate(), sample.compilerCores())) {
         break;
@@ -180,7 +180,7 @@ final class Bench {
         String name = row.label() + ", " + driver.label();
         Step window =
             () -> {
-              Sample sample = driver.measure(Duration.ZERO, WarmUp.WINDOW);
+              Sample sample = driver.measureWarmUpWindow();
               print("%s, warm-up in turns: %s".formatted(name, sample.describe()));
               if (WarmUp.isCompilerIdle(sample.compilerCores())) {
                 compiling.remove(driver);

@@ -131,6 +131,15 @@ final class ClusterDriver {
     return measure(load(), leadIn, time);
   }
 
+  /**
+   * Also queries the leader, as each round does. Otherwise that new TLS connection would take paths
+   * that C2 has left out, and the members would recompile their network code in the first rounds.
+   */
+  Sample measureWarmUpWindow() throws Exception {
+    cluster.leader();
+    return measure(Duration.ZERO, WarmUp.WINDOW);
+  }
+
   private Sample measure(LoadGenerator generator, Duration leadIn, Duration time) throws Exception {
     generator.connect();
     double compilerBefore = cluster.compilerSeconds();
