@@ -6,7 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
 /**
@@ -19,14 +19,18 @@ final class HandshakeQueue {
   /** With fewer waiting steps, a delay is due to a pause of the process and not to overload. */
   private static final int MIN_OVERLOAD_STEPS = 32;
 
+  /**
+   * An mTLS handshake with one HelloRetryRequest has 5 steps. The JDK allows any number of such
+   * retries, so further steps wait like new handshakes, which they could otherwise starve.
+   */
+  private static final int MAX_PRIORITY_STEPS = 5;
+
   private final Executor executor;
   private final LongSupplier monotonicMs;
   private final Runnable overloadListener;
 
   // Guarded by this. The executor has one pending call of runNext for each step.
   private final Deque<Step> firstSteps = new ArrayDeque<>();
-
-  /** Cannot starve the first steps, because a client may not renegotiate. */
   private final Queue<Step> laterSteps = new ArrayDeque<>();
 
   private record Step(Channel channel, Runnable task, long arrivalMs) {}
@@ -41,9 +45,11 @@ final class HandshakeQueue {
   }
 
   Executor executorFor(Channel channel) {
-    var hasStarted = new AtomicBoolean();
+    var stepCount = new AtomicInteger();
     return task -> {
-      Queue<Step> steps = hasStarted.getAndSet(true) ? laterSteps : firstSteps;
+      int stepNumber = stepCount.incrementAndGet();
+      boolean hasPriority = stepNumber > 1 && stepNumber <= MAX_PRIORITY_STEPS;
+      Queue<Step> steps = hasPriority ? laterSteps : firstSteps;
       synchronized (this) {
         steps.add(new Step(channel, task, monotonicMs.getAsLong()));
       }

@@ -650,7 +650,7 @@ final class ZooKeeperConnection extends ByteToMessageDecoder implements Connecti
     byte[] token = body.readBuffer();
     phase = Phase.AUTHENTICATING;
     caller()
-        .evaluateSaslToken(token == null ? new byte[0] : token, server.authExecutor())
+        .evaluateSaslToken(token == null ? new byte[0] : token, server.saslExecutor())
         .whenCompleteAsync(
             (challenge, failure) -> {
               if (phase == Phase.AUTHENTICATING) {

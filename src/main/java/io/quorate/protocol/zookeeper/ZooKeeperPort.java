@@ -120,13 +120,11 @@ public final class ZooKeeperPort implements AdminCommands, AutoCloseable {
           new ArrayBlockingQueue<>(MAX_QUEUED_WORDS),
           new DefaultThreadFactory("quorate-zk-words", true));
 
-  /**
-   * Runs the CPU work and file reads of TLS handshakes and SASL, one task per connection at a time.
-   */
-  private final ExecutorService authExecutor =
-      Executors.newFixedThreadPool(
-          Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
-          new DefaultThreadFactory("quorate-zk-login", true));
+  /** Runs the CPU work and file reads of TLS handshakes, one task per connection at a time. */
+  private final ExecutorService handshakeExecutor = newLoginExecutor("quorate-zk-tls");
+
+  /** The same for SASL. It is separate, so that a connected client waits for no TLS handshakes. */
+  private final ExecutorService saslExecutor = newLoginExecutor("quorate-zk-sasl");
 
   private @Nullable ListeningPorts ports;
 
@@ -226,6 +224,11 @@ public final class ZooKeeperPort implements AdminCommands, AutoCloseable {
     fourLetterWordExecutor.allowCoreThreadTimeOut(true);
   }
 
+  private static ExecutorService newLoginExecutor(String name) {
+    int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    return Executors.newFixedThreadPool(threads, new DefaultThreadFactory(name, true));
+  }
+
   /**
    * Starts listening. Does nothing if no port is configured.
    *
@@ -240,7 +243,7 @@ public final class ZooKeeperPort implements AdminCommands, AutoCloseable {
     try {
       listening.open(
           new HandshakeQueue(
-              authExecutor,
+              handshakeExecutor,
               Clock.SYSTEM::monotonicMs,
               () -> coordinator.overload().onOverload(OverloadCause.CPU)));
     } catch (UncheckedIOException e) {
@@ -281,7 +284,8 @@ public final class ZooKeeperPort implements AdminCommands, AutoCloseable {
       listening.close();
     }
     fourLetterWordExecutor.shutdownNow();
-    authExecutor.shutdown();
+    handshakeExecutor.shutdown();
+    saslExecutor.shutdown();
   }
 
   // Shared services for connections
@@ -323,8 +327,8 @@ public final class ZooKeeperPort implements AdminCommands, AutoCloseable {
     return rateLimiter;
   }
 
-  ExecutorService authExecutor() {
-    return authExecutor;
+  ExecutorService saslExecutor() {
+    return saslExecutor;
   }
 
   TrafficStats traffic() {

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class HandshakeQueueTest {
-  private static final int STEPS_PER_HANDSHAKE = 3;
+  private static final int STEPS_PER_HANDSHAKE = 5;
 
   private long nowMs;
   private boolean isOverloaded;
@@ -58,6 +58,21 @@ class HandshakeQueueTest {
 
     assertThat(completed).hasValue(executedSteps / STEPS_PER_HANDSHAKE);
     assertThat(isOverloaded).isTrue();
+  }
+
+  @Test
+  void anEndlessHandshakeDoesNotStarveNewOnes() {
+    Queue<Runnable> tasks = new ArrayDeque<>();
+    var queue = new HandshakeQueue(tasks::add, () -> nowMs, () -> isOverloaded = true);
+    var completed = new AtomicInteger();
+    runSteps(queue.executorFor(new EmbeddedChannel()), Integer.MAX_VALUE, completed);
+    runSteps(queue.executorFor(new EmbeddedChannel()), STEPS_PER_HANDSHAKE, completed);
+
+    for (int i = 0; i < 2 * STEPS_PER_HANDSHAKE; i++) {
+      tasks.remove().run();
+    }
+
+    assertThat(completed).hasValue(1);
   }
 
   /** Submits each step once the previous one has run, as the TLS engine does. */
