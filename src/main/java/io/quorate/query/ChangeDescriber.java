@@ -4,6 +4,7 @@ import io.quorate.state.ItemQueue;
 import io.quorate.state.LockNode;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
+import io.quorate.state.history.HistoryEntry;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -37,7 +38,8 @@ final class ChangeDescriber {
   /**
    * @param before null if the znode was created, or the client may not read that version
    */
-  Description describe(ZPath path, long zxid, @Nullable Znode before, @Nullable Znode after) {
+  Description describe(
+      ZPath path, HistoryEntry entry, @Nullable Znode before, @Nullable Znode after) {
     if (path.isRoot()) {
       return ORDINARY;
     }
@@ -61,8 +63,8 @@ final class ChangeDescriber {
       case EMPTY ->
           RecipeZnodes.isMarker(node.contentType().orElse(null))
               ? CONTAINER
-              : ofService(path, zxid, before, after, node);
-      case VALUE -> ofService(path, zxid, before, after, node);
+              : ofService(path, entry, before, after, node);
+      case VALUE -> ofService(path, entry, before, after, node);
     };
   }
 
@@ -88,7 +90,7 @@ final class ChangeDescriber {
   }
 
   private Description ofService(
-      ZPath path, long zxid, @Nullable Znode before, @Nullable Znode after, Znode node) {
+      ZPath path, HistoryEntry entry, @Nullable Znode before, @Nullable Znode after, Znode node) {
     QuerySource.Services services = source.services();
     if (!path.isWithin(services.base())) {
       return ORDINARY;
@@ -102,7 +104,10 @@ final class ChangeDescriber {
     }
     String text =
         depth == 2
-            ? services.instances().describe(state, source.identities(), path, zxid, before, after)
+            ? services
+                .instances()
+                .describe(
+                    state, source.identities(), path, entry.zxid(), entry.timeMs(), before, after)
             : null;
     return text == null ? ORDINARY : new Description("service", text);
   }

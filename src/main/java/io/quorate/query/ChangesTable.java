@@ -179,11 +179,11 @@ final class ChangesTable implements Relation {
       case 9 ->
           entry.changedBy() == null ? null : entry.changedBy().displayName(source.identities());
       case 10 -> state.rules().isSecret(change.path());
-      case 11 -> describer.describe(change.path(), entry.zxid(), before, after).recipe();
+      case 11 -> describer.describe(change.path(), entry, before, after).recipe();
       default ->
           kind.equals("acl")
               ? null
-              : describer.describe(change.path(), entry.zxid(), before, after).text();
+              : describer.describe(change.path(), entry, before, after).text();
     };
   }
 }

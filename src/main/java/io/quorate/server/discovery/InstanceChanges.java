@@ -1,7 +1,6 @@
 package io.quorate.server.discovery;
 
 import io.quorate.state.State;
-import io.quorate.state.history.History;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
@@ -27,6 +26,7 @@ public final class InstanceChanges {
       List<Identity> reader,
       ZPath path,
       long zxid,
+      long timeMs,
       @Nullable Znode before,
       @Nullable Znode after) {
     Optional<ServiceInstance> previous = decode(path, before);
@@ -36,7 +36,7 @@ public final class InstanceChanges {
       boolean hasFailed =
           FailureReport.nodeOfOwner(state, path, before)
               .filter(node -> mayReadService(state, reader, path.parent()))
-              .filter(node -> explainsDeletion(state, reader, path, zxid, node))
+              .filter(node -> explainsDeletion(state, reader, path, zxid, timeMs, node))
               .isPresent();
       return name + (hasFailed ? " failed its health check" : " deregistered");
     }
@@ -54,23 +54,14 @@ public final class InstanceChanges {
   }
 
   private static boolean explainsDeletion(
-      State state, List<Identity> reader, ZPath path, long zxid, Znode reportNode) {
+      State state, List<Identity> reader, ZPath path, long zxid, long timeMs, Znode reportNode) {
     FailureReport report = FailureReport.decode(path, reportNode).orElse(null);
     if (report == null || !report.isAllowed(Acl.READ, reader, state, path)) {
       return false;
     }
     boolean precedesDeletion = reportNode.czxid() < zxid;
-    return precedesDeletion
-        || (report.hasRegistered() && isCreatedSoonAfter(state.history(), zxid, reportNode));
-  }
-
-  private static boolean isCreatedSoonAfter(History history, long zxid, Znode node) {
-    try (History.Pin pin = history.pin(zxid)) {
-      History.Entries entries = history.from(zxid);
-      return pin != null
-          && entries.nextOffset()
-          && node.ctime() - entries.value().timeMs() <= MAX_REPORT_DELAY_MS;
-    }
+    boolean isPrompt = reportNode.ctime() - timeMs <= MAX_REPORT_DELAY_MS;
+    return precedesDeletion || (report.hasRegistered() && isPrompt);
   }
 
   private static boolean mayReadService(State state, List<Identity> reader, ZPath service) {
