@@ -20,10 +20,10 @@ final class HandshakeQueue {
   private static final int MIN_OVERLOAD_STEPS = 32;
 
   /**
-   * An mTLS handshake with one HelloRetryRequest has 5 steps. The JDK allows any number of such
-   * retries, so further steps wait like new handshakes, which they could otherwise starve.
+   * Twice the steps of an mTLS handshake with one HelloRetryRequest. RFC 8446 allows no second one,
+   * but the JDK does, so one connection could starve all new handshakes.
    */
-  private static final int MAX_PRIORITY_STEPS = 5;
+  static final int MAX_STEPS = 8;
 
   private final Executor executor;
   private final LongSupplier monotonicMs;
@@ -48,8 +48,11 @@ final class HandshakeQueue {
     var stepCount = new AtomicInteger();
     return task -> {
       int stepNumber = stepCount.incrementAndGet();
-      boolean hasPriority = stepNumber > 1 && stepNumber <= MAX_PRIORITY_STEPS;
-      Queue<Step> steps = hasPriority ? laterSteps : firstSteps;
+      if (stepNumber > MAX_STEPS) {
+        channel.close();
+        return;
+      }
+      Queue<Step> steps = stepNumber == 1 ? firstSteps : laterSteps;
       synchronized (this) {
         steps.add(new Step(channel, task, monotonicMs.getAsLong()));
       }

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class HandshakeQueueTest {
-  private static final int STEPS_PER_HANDSHAKE = 5;
+  private static final int STEPS_PER_HANDSHAKE = 4;
 
   private long nowMs;
   private boolean isOverloaded;
@@ -61,18 +61,21 @@ class HandshakeQueueTest {
   }
 
   @Test
-  void anEndlessHandshakeDoesNotStarveNewOnes() {
+  void anEndlessHandshakeIsClosedAndDoesNotStarveNewOnes() {
     Queue<Runnable> tasks = new ArrayDeque<>();
     var queue = new HandshakeQueue(tasks::add, () -> nowMs, () -> isOverloaded = true);
     var completed = new AtomicInteger();
-    runSteps(queue.executorFor(new EmbeddedChannel()), Integer.MAX_VALUE, completed);
-    runSteps(queue.executorFor(new EmbeddedChannel()), STEPS_PER_HANDSHAKE, completed);
+    var endless = new EmbeddedChannel();
+    runSteps(queue.executorFor(endless), Integer.MAX_VALUE, completed);
+    runSteps(queue.executorFor(new EmbeddedChannel()), HandshakeQueue.MAX_STEPS, completed);
 
-    for (int i = 0; i < 2 * STEPS_PER_HANDSHAKE; i++) {
+    for (int i = 0; i < 2 * HandshakeQueue.MAX_STEPS; i++) {
       tasks.remove().run();
     }
 
     assertThat(completed).hasValue(1);
+    assertThat(endless.isOpen()).isFalse();
+    assertThat(tasks).isEmpty();
   }
 
   /** Submits each step once the previous one has run, as the TLS engine does. */
