@@ -2,6 +2,7 @@ package io.quorate.security.tls;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -49,6 +50,19 @@ final class TrackedSslHandler extends SslHandler {
           context.close(); // closing the channel would let HTTP/2 finish its streams first
         });
     context.channel().closeFuture().addListener(closed -> connections.remove(this));
+  }
+
+  /**
+   * Omits the close_notify alert during the handshake. Netty cannot send it while a step waits for
+   * its executor, and would keep the connection for up to 3 s, run the step, or log a warning.
+   */
+  @Override
+  public void close(ChannelHandlerContext context, ChannelPromise promise) throws Exception {
+    if (handshakeFuture().isDone()) {
+      super.close(context, promise);
+    } else {
+      context.close(promise);
+    }
   }
 
   /** Netty would still decode the requests that it read before the connection was closed. */
