@@ -1,6 +1,7 @@
 package io.quorate.protocol.zookeeper;
 
 import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.quorate.server.overload.OverloadState;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -8,6 +9,7 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
+import javax.net.ssl.SSLHandshakeException;
 
 /**
  * Orders the CPU-intensive steps of TLS handshakes. Started handshakes go first: under overload,
@@ -49,7 +51,7 @@ final class HandshakeQueue {
     return task -> {
       int stepNumber = stepCount.incrementAndGet();
       if (stepNumber > MAX_STEPS) {
-        channel.close();
+        failHandshake(channel);
         return;
       }
       Queue<Step> steps = stepNumber == 1 ? firstSteps : laterSteps;
@@ -58,6 +60,15 @@ final class HandshakeQueue {
       }
       executor.execute(this::runNext);
     };
+  }
+
+  /** Reports the failure as the TLS handler reports its own, so that the connection logs it. */
+  private static void failHandshake(Channel channel) {
+    var failure =
+        new SSLHandshakeException(
+            "the client sent more than " + MAX_STEPS + " messages that need cryptography");
+    channel.pipeline().fireUserEventTriggered(new SslHandshakeCompletionEvent(failure));
+    channel.close();
   }
 
   private void runNext() {

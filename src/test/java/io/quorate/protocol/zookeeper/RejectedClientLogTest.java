@@ -6,21 +6,44 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.quorate.config.ClientAuthMode;
 import io.quorate.security.logging.RejectionLog;
+import io.quorate.testing.FleetCertificate;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.LoggerFactory;
 
 /** Tests that the log explains each rejection, since the client sees only a closed connection. */
 class RejectedClientLogTest {
   private static final Logger LOG = (Logger) LoggerFactory.getLogger(RejectionLog.class);
+
+  private static final int TLS_HANDSHAKE = 22;
+
+  /** A TLS 1.3 ClientHello without a key share, to which a server sends a HelloRetryRequest. */
+  private static final byte[] INCOMPLETE_CLIENT_HELLO =
+      HexFormat.of()
+          .parseHex(
+              "160303004e0100004a0303" // record and message headers
+                  + "00".repeat(32) // random
+                  + "00000213010100001f" // no session, 1 cipher suite, no compression
+                  + "002b0003020304" // supported_versions
+                  + "000a00040002001d" // supported_groups
+                  + "000d0006000404030804" // signature_algorithms
+                  + "003300020000"); // key_share
+
+  @RegisterExtension static final FleetCertificate CERTIFICATE = new FleetCertificate();
 
   private final Thread testThread = Thread.currentThread();
 
@@ -80,7 +103,7 @@ class RejectedClientLogTest {
       }
       awaitNoConnections(rig);
       try (var secure = new RawClient(rig.zooKeeperPort.port())) {
-        secure.sendBytes(new byte[] {22, 3, 1, 2, 0, 1});
+        secure.sendBytes(new byte[] {TLS_HANDSHAKE, 3, 1, 2, 0, 1});
         assertThat(secure.read()).isNull();
       }
     }
@@ -91,6 +114,35 @@ class RejectedClientLogTest {
     assertThat(logged().get(2)).contains("has seen zxid 0x10000000000");
     assertThat(logged().get(3)).contains("another protocol");
     assertThat(logged().get(4)).contains("speaks TLS");
+  }
+
+  @Test
+  void endlessTlsHandshakeIsClosedAtItsLimit() throws Exception {
+    var secure = new ZooKeeperPort.Secure(0, CERTIFICATE.credentials(), ClientAuthMode.NEED);
+    try (ZooKeeperPortRig rig = ZooKeeperPortRig.start(Optional.of(secure), Optional.empty());
+        var client = new Socket("127.0.0.1", rig.zooKeeperPort.securePort())) {
+      var responses = new DataInputStream(client.getInputStream());
+      for (int step = 1; step <= HandshakeQueue.MAX_STEPS; step++) {
+        client.getOutputStream().write(INCOMPLETE_CLIENT_HELLO);
+        assertThat(readTlsRecordType(responses)).as("step %d", step).isEqualTo(TLS_HANDSHAKE);
+      }
+      assertThat(logged()).isEmpty();
+
+      client.getOutputStream().write(INCOMPLETE_CLIENT_HELLO);
+      awaitNoConnections(rig);
+    }
+
+    assertThat(logged())
+        .singleElement()
+        .asString()
+        .contains("client 127.0.0.1: TLS handshake failed", "more than 8 messages");
+  }
+
+  private static int readTlsRecordType(DataInputStream records) throws IOException {
+    int type = records.readUnsignedByte();
+    records.skipNBytes(Short.BYTES); // protocol version
+    records.skipNBytes(records.readUnsignedShort());
+    return type;
   }
 
   private static void awaitNoConnections(ZooKeeperPortRig rig) {
