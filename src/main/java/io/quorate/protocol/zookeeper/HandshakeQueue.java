@@ -65,8 +65,7 @@ final class HandshakeQueue {
   /** Reports the failure as the TLS handler reports its own, so that the connection logs it. */
   private static void failHandshake(Channel channel) {
     var failure =
-        new SSLHandshakeException(
-            "the client sent more than " + MAX_STEPS + " messages that need cryptography");
+        new SSLHandshakeException("the client's messages need more than " + MAX_STEPS + " steps");
     channel.pipeline().fireUserEventTriggered(new SslHandshakeCompletionEvent(failure));
     channel.close();
   }

@@ -15,6 +15,7 @@ import io.quorate.server.session.SessionService.SessionHandle;
 import io.quorate.state.ErrorCode;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.channels.ClosedChannelException;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -239,7 +240,8 @@ final class ZooKeeperConnection extends ByteToMessageDecoder implements Connecti
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
     if (event instanceof SslHandshakeCompletionEvent completion
-        && completion.cause() instanceof SSLException cause) {
+        && completion.cause() instanceof SSLException cause
+        && !(cause.getCause() instanceof ClosedChannelException)) {
       // A NotSslRecordException's message contains the received bytes, which may include a secret.
       String reason =
           cause instanceof NotSslRecordException

@@ -6,11 +6,22 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.handler.ssl.SslContext;
 import io.quorate.config.ClientAuthMode;
 import io.quorate.security.logging.RejectionLog;
+import io.quorate.security.tls.NettyContexts;
+import io.quorate.security.tls.TlsConnections;
 import io.quorate.testing.FleetCertificate;
+import io.quorate.testing.Waits;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +29,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -120,7 +133,7 @@ class RejectedClientLogTest {
   void endlessTlsHandshakeIsClosedAtItsLimit() throws Exception {
     var secure = new ZooKeeperPort.Secure(0, CERTIFICATE.credentials(), ClientAuthMode.NEED);
     try (ZooKeeperPortRig rig = ZooKeeperPortRig.start(Optional.of(secure), Optional.empty());
-        var client = new Socket("127.0.0.1", rig.zooKeeperPort.securePort())) {
+        var client = connect(rig.zooKeeperPort.securePort())) {
       var responses = new DataInputStream(client.getInputStream());
       for (int step = 1; step <= HandshakeQueue.MAX_STEPS; step++) {
         client.getOutputStream().write(INCOMPLETE_CLIENT_HELLO);
@@ -135,7 +148,53 @@ class RejectedClientLogTest {
     assertThat(logged())
         .singleElement()
         .asString()
-        .contains("client 127.0.0.1: TLS handshake failed", "more than 8 messages");
+        .contains("client 127.0.0.1: TLS handshake failed", "more than 8 steps");
+  }
+
+  @Test
+  void closeDuringATlsHandshakeIsNotLoggedAsTheClientsFailure() throws Exception {
+    var loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    try (ZooKeeperPortRig rig = ZooKeeperPortRig.start()) {
+      Channel listener =
+          new ServerBootstrap()
+              .group(loop)
+              .channel(NioServerSocketChannel.class)
+              .childHandler(closingAfterTheFirstStep(rig.zooKeeperPort))
+              .bind("127.0.0.1", 0)
+              .sync()
+              .channel();
+      try (var client = connect(((InetSocketAddress) listener.localAddress()).getPort())) {
+        client.getOutputStream().write(INCOMPLETE_CLIENT_HELLO);
+        assertThat(client.getInputStream().readAllBytes()).isEmpty();
+      }
+      awaitNoConnections(rig);
+    } finally {
+      loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
+    }
+
+    assertThat(logged()).isEmpty();
+  }
+
+  /** Closes a connection after a handshake step has run, and before its response is written. */
+  private static ChannelInitializer<Channel> closingAfterTheFirstStep(ZooKeeperPort port) {
+    SslContext context =
+        NettyContexts.server(
+            CERTIFICATE.credentials(), ClientAuthMode.NEED, TlsConnections.Peer.CLIENT);
+    return new ChannelInitializer<>() {
+      @Override
+      protected void initChannel(Channel channel) {
+        Executor steps =
+            step -> channel.eventLoop().submit(step).addListener(done -> channel.close());
+        channel.pipeline().addLast(context.newHandler(channel.alloc(), steps));
+        channel.pipeline().addLast(new ZooKeeperConnection(port));
+      }
+    };
+  }
+
+  private static Socket connect(int port) throws IOException {
+    var socket = new Socket("127.0.0.1", port);
+    socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(Waits.TIMEOUT_SECONDS));
+    return socket;
   }
 
   private static int readTlsRecordType(DataInputStream records) throws IOException {

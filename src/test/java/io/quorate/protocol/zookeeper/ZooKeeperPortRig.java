@@ -72,7 +72,7 @@ public final class ZooKeeperPortRig implements ClientRig {
   /** Starts a rig with an optional TLS port and optional SASL authentication. */
   public static ZooKeeperPortRig start(
       Optional<ZooKeeperPort.Secure> secure, Optional<SaslAuthenticator> sasl) {
-    return start(SETTINGS, 0, ZooKeeperPort.Options.HANDSHAKE_TIMEOUT, secure, sasl);
+    return start(SETTINGS, 0, NO_HANDSHAKE_TIMEOUT, secure, sasl);
   }
 
   /** Starts a rig with a TLS port and rate limits. */
