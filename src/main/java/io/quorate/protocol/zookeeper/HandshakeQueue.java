@@ -23,7 +23,7 @@ final class HandshakeQueue {
 
   /**
    * Twice the steps of an mTLS handshake with one HelloRetryRequest. RFC 8446 allows no second one,
-   * but the JDK does, so one connection could starve all new handshakes.
+   * but some JDKs do, so one connection could starve all new handshakes.
    */
   static final int MAX_STEPS = 8;
 

@@ -2,6 +2,8 @@ package io.quorate.protocol.zookeeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -65,7 +67,15 @@ class HandshakeQueueTest {
     Queue<Runnable> tasks = new ArrayDeque<>();
     var queue = new HandshakeQueue(tasks::add, () -> nowMs, () -> isOverloaded = true);
     var completed = new AtomicInteger();
-    var endless = new EmbeddedChannel();
+    List<Object> events = new ArrayList<>();
+    var endless =
+        new EmbeddedChannel(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void userEventTriggered(ChannelHandlerContext context, Object event) {
+                events.add(event);
+              }
+            });
     runSteps(queue.executorFor(endless), Integer.MAX_VALUE, completed);
     runSteps(queue.executorFor(new EmbeddedChannel()), HandshakeQueue.MAX_STEPS, completed);
 
@@ -75,6 +85,7 @@ class HandshakeQueueTest {
 
     assertThat(completed).hasValue(1);
     assertThat(endless.isOpen()).isFalse();
+    assertThat(events).singleElement().asString().contains("more than 8 steps");
     assertThat(tasks).isEmpty();
   }
 

@@ -130,25 +130,22 @@ class RejectedClientLogTest {
   }
 
   @Test
-  void endlessTlsHandshakeIsClosedAtItsLimit() throws Exception {
+  void endlessTlsHandshakeIsClosed() throws Exception {
     var secure = new ZooKeeperPort.Secure(0, CERTIFICATE.credentials(), ClientAuthMode.NEED);
+    int retryRequests = 0;
     try (ZooKeeperPortRig rig = ZooKeeperPortRig.start(Optional.of(secure), Optional.empty());
         var client = connect(rig.zooKeeperPort.securePort())) {
-      var responses = new DataInputStream(client.getInputStream());
-      for (int step = 1; step <= HandshakeQueue.MAX_STEPS; step++) {
-        client.getOutputStream().write(INCOMPLETE_CLIENT_HELLO);
-        assertThat(readTlsRecordType(responses)).as("step %d", step).isEqualTo(TLS_HANDSHAKE);
+      while (retryRequests <= HandshakeQueue.MAX_STEPS && getsRetryRequest(client)) {
+        retryRequests++;
       }
-      assertThat(logged()).isEmpty();
-
-      client.getOutputStream().write(INCOMPLETE_CLIENT_HELLO);
+      // A JDK that follows RFC 8446 rejects the second ClientHello before the limit applies.
+      assertThat(retryRequests).isIn(1, HandshakeQueue.MAX_STEPS);
       awaitNoConnections(rig);
     }
 
-    assertThat(logged())
-        .singleElement()
-        .asString()
-        .contains("client 127.0.0.1: TLS handshake failed", "more than 8 steps");
+    assertThat(logged()).singleElement().asString().contains("127.0.0.1: TLS handshake failed");
+    assertThat(logged().getFirst().contains("more than 8 steps"))
+        .isEqualTo(retryRequests == HandshakeQueue.MAX_STEPS);
   }
 
   @Test
@@ -197,11 +194,15 @@ class RejectedClientLogTest {
     return socket;
   }
 
-  private static int readTlsRecordType(DataInputStream records) throws IOException {
-    int type = records.readUnsignedByte();
+  private static boolean getsRetryRequest(Socket client) throws IOException {
+    client.getOutputStream().write(INCOMPLETE_CLIENT_HELLO);
+    var records = new DataInputStream(client.getInputStream());
+    if (records.read() != TLS_HANDSHAKE) {
+      return false;
+    }
     records.skipNBytes(Short.BYTES); // protocol version
     records.skipNBytes(records.readUnsignedShort());
-    return type;
+    return true;
   }
 
   private static void awaitNoConnections(ZooKeeperPortRig rig) {
