@@ -29,7 +29,7 @@
     <!-- Tests also wait for I/O and timers, so 2 cores serve 4 JVMs. Each needs up to 4 GB with its members. -->
     <forkCount>4</forkCount>
     <!-- ZooKeeper's server, which tests compare with, reads enforceQuota when its class is loaded. -->
-    <argLine>${testJvmTuning} -Xmx2g -ea -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --add-opens=java.base/sun.nio.fs=ALL-UNNAMED ${openJavacForTools} -Dzookeeper.enforceQuota=true -Dquorate.campaigns=${campaigns} -Dquorate.test-logs=target/test-logs</argLine>
+    <argLine>${testJvmTuning} -Xmx2g -ea -da:org.h2... -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --add-opens=java.base/sun.nio.fs=ALL-UNNAMED ${openJavacForTools} -Dzookeeper.enforceQuota=true -Dquorate.campaigns=${campaigns} -Dquorate.test-logs=target/test-logs</argLine>
     <!-- C2 and a concurrent GC double the CPU time of a short test. Without C2, the code cache would default to 48 MB,
          and filling it triggers full GCs. -->
     <testJvmTuning>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=512m</testJvmTuning>

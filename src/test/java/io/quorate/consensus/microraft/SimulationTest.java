@@ -39,6 +39,13 @@ class SimulationTest {
   }
 
   @Test
+  void h2ReportsCorruptionAsInProduction() throws Exception {
+    assertThat(Class.forName("org.h2.mvstore.Page").desiredAssertionStatus())
+        .withFailMessage("H2's assertions fail on injected corruption: run with -da:org.h2...")
+        .isFalse();
+  }
+
+  @Test
   @Tag("campaign")
   void seedsGiveTheSameTraceInAnotherJvm() throws Exception {
     var runner = new SimulationRunner(errorAppender, dir);
