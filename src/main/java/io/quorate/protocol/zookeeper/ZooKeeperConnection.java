@@ -241,7 +241,7 @@ final class ZooKeeperConnection extends ByteToMessageDecoder implements Connecti
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
     if (event instanceof SslHandshakeCompletionEvent completion
         && completion.cause() instanceof SSLException cause
-        && !(cause.getCause() instanceof ClosedChannelException)) {
+        && !isWriteToClosedConnection(cause)) {
       // A NotSslRecordException's message contains the received bytes, which may include a secret.
       String reason =
           cause instanceof NotSslRecordException
@@ -263,6 +263,11 @@ final class ZooKeeperConnection extends ByteToMessageDecoder implements Connecti
       }
     }
     super.userEventTriggered(ctx, event);
+  }
+
+  /** That is no rejection: the connection was closed while a handshake step was running. */
+  private static boolean isWriteToClosedConnection(SSLException handshakeFailure) {
+    return handshakeFailure.getCause() instanceof ClosedChannelException;
   }
 
   @Override
