@@ -39,7 +39,7 @@ class SimulationTest {
   }
 
   @Test
-  void h2ReportsCorruptionAsInProduction() throws Exception {
+  void h2AssertionsAreDisabledAsInProduction() throws Exception {
     assertThat(Class.forName("org.h2.mvstore.Page").desiredAssertionStatus())
         .withFailMessage("H2's assertions fail on injected corruption: run with -da:org.h2...")
         .isFalse();
