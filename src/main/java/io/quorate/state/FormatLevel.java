@@ -15,18 +15,18 @@ import io.quorate.state.tree.DigestFunction;
  * <p>To add a command, assign it a number in {@code CommandCodec} and a level in {@link
  * Command.Requirements}. To change how {@code apply} handles an existing command, gate the change
  * on the level. A level accepts additions until it is released; further changes need the next
- * number.
+ * number. A constant may also stand beside the rule that it gates, as {@link
+ * WaitQueue#FOREIGN_READERS} does.
  */
 public final class FormatLevel {
   /** The initial format level. */
   public static final int FIRST = 0;
 
-  /**
-   * The highest level that this build supports. Besides its constants below, level 10 has {@link
-   * WaitQueue#FOREIGN_READERS}, {@link RecipeZnodes#CLAIMED_CONTAINERS}, {@code
-   * KeyedGrants.READ_ONLY_REPLAYS} and {@code InvalidValues.ZOOKEEPER_PARENTS}.
-   */
-  public static final int NEWEST = 10;
+  /** The level of the last release, from which a rolling upgrade and a rollback work. */
+  public static final int MIN_SERVING = 10;
+
+  /** The highest level that this build supports. */
+  public static final int NEWEST = 11;
 
   /** Adds policies, and ACLs that name {@code jwt}, {@code group} and {@code sasl} identities. */
   public static final int POLICIES = 1;
