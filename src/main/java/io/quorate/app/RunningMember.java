@@ -13,7 +13,6 @@ import io.quorate.config.ZooKeeperConfiguration;
 import io.quorate.consensus.Replicator;
 import io.quorate.consensus.Replicator.Role;
 import io.quorate.consensus.ReplicatorStartupException;
-import io.quorate.consensus.microraft.MicroRaftReplicator;
 import io.quorate.consensus.microraft.node.ConsensusConfig;
 import io.quorate.consensus.transport.PeerAuthentication;
 import io.quorate.consensus.wal.CorruptLogException;
@@ -24,6 +23,7 @@ import io.quorate.security.auth.Authenticator;
 import io.quorate.security.auth.SaslAuthenticator;
 import io.quorate.server.Clock;
 import io.quorate.server.GuardedClock;
+import io.quorate.server.cluster.ClusterUpgrade.Build;
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.server.overload.ClientProtocol;
 import io.quorate.server.overload.RateLimiter;
@@ -101,9 +101,8 @@ final class RunningMember implements AutoCloseable {
         .cluster()
         .upgrade()
         .configure(
-            buildProperty("build.version").orElse("unpackaged"),
-            configuration.cluster().finalization(),
-            !MicroRaftReplicator.hasTerm(configuration.dataDir()));
+            Build.ofVersion(buildProperty("build.version").orElse("unpackaged")),
+            configuration.cluster().finalization());
     archive = new MemberArchive(configuration, member.replicator(), encryption);
     keyRotation =
         new KeyRotation(encryption, configuration.dataDir(), member, auditWriter, archive.status());

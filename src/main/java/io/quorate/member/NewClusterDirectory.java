@@ -9,6 +9,7 @@ import io.quorate.server.Clock;
 import io.quorate.server.Consistency;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.RestoredState;
+import io.quorate.server.cluster.ClusterUpgrade.Build;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.FormatLevel;
@@ -304,8 +305,8 @@ public final class NewClusterDirectory {
               store,
               restored)) {
         server.setRevisionRetention(initial.keys().retention()); // the default could compact
-        // The format level is left to the configuration of the member that starts on the directory.
-        server.cluster().upgrade().configure("", Finalization.MANUAL, false);
+        // Levels above the minimum are left to the configuration of the directory's member.
+        server.cluster().upgrade().configure(Build.ofVersion(""), Finalization.MANUAL);
         if (initial.settings().equals(ClusterSettings.DEFAULT)) { // an import has no settings
           server.skipSettingsBootstrap();
         }

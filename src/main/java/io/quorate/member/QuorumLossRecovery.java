@@ -2,7 +2,6 @@ package io.quorate.member;
 
 import io.quorate.consensus.microraft.QuorumLossReplicator;
 import io.quorate.server.Clock;
-import io.quorate.server.Consistency;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.RestoredState;
 import io.quorate.server.monitoring.ServerMetrics;
@@ -117,10 +116,7 @@ public final class QuorumLossRecovery {
                 RestoredState.load(store))) {
       server.skipConsistencyChecks(); // the operator chose this member's state
       server.start();
-      return server
-          .coordinator()
-          .read(Consistency.LINEARIZABLE)
-          .get(REPLAY_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      return server.whenReplayed().get(REPLAY_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     } catch (CorruptCheckpointException | ExecutionException | TimeoutException e) {
       Throwable cause = failure.get() == null ? e : failure.get();
       throw new IOException("cannot replay the log: " + cause.getMessage(), cause);

@@ -5,7 +5,6 @@ import io.quorate.state.ClusterSettings.Access;
 import io.quorate.state.Command;
 import io.quorate.state.CommandTraversal;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.HiddenPaths;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.Outcome;
@@ -20,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Enforces a member's {@code quorate.closed} until the log has closed the cluster, which needs a
- * leader and a finalized upgrade. The member publishes closed states meanwhile, so the reads of
- * every protocol are covered from the first request. Immutable.
+ * leader. The member publishes closed states meanwhile, so the reads of every protocol are covered
+ * from the first request. Immutable.
  */
 final class ClosedAccess {
   private final ClusterSettings configured;
@@ -37,9 +36,7 @@ final class ClosedAccess {
 
   /** Returns the command that closes the cluster, once it is due. It changes no other setting. */
   Optional<Command> closingCommand(State state) {
-    return isPending(state)
-            && state.settings().revision() > 0
-            && state.level() >= FormatLevel.CLOSED_ACCESS
+    return isPending(state) && state.settings().revision() > 0
         ? Optional.of(
             new Command.Configure(configured.withRevision(ClusterSettings.BOOTSTRAP_REVISION)))
         : Optional.empty();

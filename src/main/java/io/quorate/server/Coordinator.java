@@ -18,6 +18,7 @@ import io.quorate.server.tracing.WriteTrace;
 import io.quorate.state.ApplyResult;
 import io.quorate.state.Command;
 import io.quorate.state.EtcdIdentities;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.Policies;
 import io.quorate.state.State;
@@ -62,11 +63,12 @@ public final class Coordinator {
   private final StallDetector stallDetector;
   private final RequestAdmission admission;
   private final ValidationGate validationGate;
+  private final MinimumLevelGate levelGate;
   private final AtomicBoolean refreshInFlight = new AtomicBoolean();
   private volatile AuditLog auditLog = AuditLog.OFF;
   private volatile Runnable submitListener = () -> {};
 
-  private volatile boolean caughtUp;
+  private volatile boolean hasAppliedReadIndex;
   private volatile @Nullable LoadProgress loadProgress;
 
   Coordinator(
@@ -95,6 +97,7 @@ public final class Coordinator {
     this.admission = new RequestAdmission(replicator, stallDetector, heapBudget);
     this.validationGate =
         new ValidationGate(this::state, this::admitAndSubmit, validator, clock, requestTimeout);
+    this.levelGate = new MinimumLevelGate(clock, this::hasMinimumLevel, this::belowMinimumLevel);
   }
 
   /** Submits a command with {@link SubmitOptions#DEFAULT}. */
@@ -109,7 +112,7 @@ public final class Coordinator {
    *     effect, or with {@link IndeterminateException} if its outcome is unknown at the timeout
    */
   public CompletableFuture<WriteResult> submit(Submission submission, SubmitOptions options) {
-    CompletableFuture<WriteResult> future = submitTraced(submission, options);
+    CompletableFuture<WriteResult> future = submitAtMinimumLevel(submission, options);
     if (isClosed()) {
       future = future.thenApply(result -> RedundantCreates.report(submission, result));
     }
@@ -146,11 +149,20 @@ public final class Coordinator {
     this.auditLog = auditLog;
   }
 
-  private CompletableFuture<WriteResult> submitTraced(
+  private CompletableFuture<WriteResult> submitAtMinimumLevel(
       Submission submission, SubmitOptions options) {
     if (published.isReleased()) {
       return CompletableFuture.failedFuture(loadingSnapshot());
     }
+    if (!levelGate.isOpen() && submission.command().requiredLevel() >= FormatLevel.MIN_SERVING) {
+      return levelGate.hold(
+          timeoutOf(options), rest -> submitTraced(submission, options.withTimeout(rest)));
+    }
+    return submitTraced(submission, options);
+  }
+
+  private CompletableFuture<WriteResult> submitTraced(
+      Submission submission, SubmitOptions options) {
     Tracer tracer = Tracers.current();
     WriteTrace trace =
         options.protocol() == AuditLog.Protocol.ZOOKEEPER
@@ -168,9 +180,7 @@ public final class Coordinator {
 
   private CompletableFuture<WriteResult> admitAndSubmit(
       Submission submission, SubmitOptions options) {
-    Duration customTimeout = options.timeout();
-    Duration timeout = customTimeout == null ? requestTimeout : customTimeout;
-
+    Duration timeout = timeoutOf(options);
     NotAppliedException rejection = admission.checkCommand(submission.command(), state());
     if (rejection != null) {
       return CompletableFuture.failedFuture(rejection);
@@ -212,6 +222,11 @@ public final class Coordinator {
           activity.recordRequest(submission.command(), shownIdentities(submission, options), nanos);
         });
     return future;
+  }
+
+  private Duration timeoutOf(SubmitOptions options) {
+    Duration customTimeout = options.timeout();
+    return customTimeout == null ? requestTimeout : customTimeout;
   }
 
   /** An HTTP client is listed under its certificate's subject, even if that names an etcd user. */
@@ -321,8 +336,14 @@ public final class Coordinator {
     if (published.isReleased()) {
       return CompletableFuture.failedFuture(loadingSnapshot());
     }
+    return levelGate.isOpen()
+        ? readAtMinimumLevel(consistency, timeout)
+        : levelGate.hold(timeout, rest -> readAtMinimumLevel(consistency, rest));
+  }
+
+  private CompletableFuture<State> readAtMinimumLevel(Consistency consistency, Duration timeout) {
     long deadlineMs = clock.monotonicMs() + timeout.toMillis();
-    if (!caughtUp && !(consistency instanceof Consistency.Linearizable)) {
+    if (!hasAppliedReadIndex && !(consistency instanceof Consistency.Linearizable)) {
       return read(Consistency.LINEARIZABLE, timeout)
           .exceptionallyCompose(failure -> CompletableFuture.failedFuture(notCaughtUp()))
           .thenCompose(confirmed -> read(consistency, timeout));
@@ -362,7 +383,7 @@ public final class Coordinator {
                 CompletableFuture<State> applied = published.whenApplied(index);
                 applied.thenAccept(
                     state -> {
-                      markCaughtUp();
+                      onReadIndexApplied();
                       ready.complete(state);
                     });
               } else if (isNoQuorum(failure)
@@ -375,19 +396,47 @@ public final class Coordinator {
             });
   }
 
-  private void markCaughtUp() {
-    if (!caughtUp) {
-      caughtUp = true;
+  private void onReadIndexApplied() {
+    if (!hasAppliedReadIndex) {
+      hasAppliedReadIndex = true;
     }
   }
 
+  /** Whether this member has applied a read index since startup, at any format level. */
+  boolean hasAppliedReadIndex() {
+    return hasAppliedReadIndex;
+  }
+
   /**
-   * Returns whether this member has applied a read index since startup. Until then it serves no
-   * reads, because its state, permissions included, may be older than one it has already
-   * acknowledged.
+   * Returns whether this member has applied a read index since startup, and has the minimum format
+   * level. Until then it serves no reads, because its state, permissions included, may be older
+   * than one it has already acknowledged.
    */
   public boolean isCaughtUp() {
-    return caughtUp;
+    return hasAppliedReadIndex && hasMinimumLevel();
+  }
+
+  /** Whether the local state has reached {@link FormatLevel#MIN_SERVING}. Never blocks. */
+  boolean hasMinimumLevel() {
+    return published.level() >= FormatLevel.MIN_SERVING;
+  }
+
+  /** Returns the cause and the remedy if the cluster, and not only this member, is below it. */
+  public Optional<String> formatLevelProblem() {
+    if (!hasAppliedReadIndex || hasMinimumLevel()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ("the cluster is at format level %d, and this version serves from level %d. The leader"
+                + " raises the level once no older member runs: stop all members, and start this"
+                + " version on all of them. That is irreversible; see docs/operating/upgrading.md")
+            .formatted(published.level(), FormatLevel.MIN_SERVING));
+  }
+
+  private NotAppliedException belowMinimumLevel() {
+    return formatLevelProblem()
+        .map(problem -> new NotAppliedException(Reason.NO_QUORUM, problem))
+        .orElseGet(Coordinator::notCaughtUp);
   }
 
   /**
@@ -406,7 +455,7 @@ public final class Coordinator {
             (state, failure) -> {
               refreshInFlight.set(false);
               if (state != null) {
-                markCaughtUp();
+                onReadIndexApplied();
                 stalenessTracker.addSample(state.zxid(), requestedAtMs);
               }
             });
@@ -434,11 +483,13 @@ public final class Coordinator {
 
   /** Fails the reads that have timed out. Called on every {@link Ticker} tick. */
   void tick() {
+    levelGate.tick();
     deadlines.tick(clock.monotonicMs());
   }
 
   /** Fails all pending reads. Called at shutdown, after the last entry is applied. */
   void stop() {
+    levelGate.stop();
     deadlines.tick(Long.MAX_VALUE);
     validator.close();
   }
@@ -454,8 +505,8 @@ public final class Coordinator {
   private static NotAppliedException notCaughtUp() {
     return new NotAppliedException(
         Reason.NO_QUORUM,
-        "this member has not caught up with a leader since startup, so it rejects all reads,"
-            + " including local ones; use another member. If this one was removed from the"
+        "this member has not caught up with a leader since startup, so it rejects all requests,"
+            + " including local reads; use another member. If this one was removed from the"
             + " cluster, stop it; otherwise see its log for the voters that it cannot reach");
   }
 

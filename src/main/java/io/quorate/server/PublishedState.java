@@ -31,6 +31,9 @@ public final class PublishedState {
   /** Whether the latest state is closed; known even while that state is released. */
   private volatile boolean closed;
 
+  /** The format level of the latest state; likewise. */
+  private volatile int level;
+
   /**
    * Number of waiters at which the cancelled and timed-out ones are removed. Guarded by {@code
    * lock}.
@@ -40,6 +43,7 @@ public final class PublishedState {
   PublishedState(State state) {
     holder = new StateHolder(state);
     closed = state.policies().isClosed();
+    level = state.level();
   }
 
   private record Waiter(long target, CompletableFuture<State> future) {}
@@ -56,6 +60,10 @@ public final class PublishedState {
 
   boolean isClosed() {
     return closed;
+  }
+
+  int level() {
+    return level;
   }
 
   boolean isReleased() {
@@ -109,6 +117,7 @@ public final class PublishedState {
   void resume(State state) {
     closed = state.policies().isClosed();
     holder.set(state);
+    level = state.level();
   }
 
   void publish(State state, long index) {

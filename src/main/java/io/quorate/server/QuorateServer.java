@@ -5,6 +5,7 @@ import io.quorate.consensus.Replicator;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.cluster.LeaderPlacement;
 import io.quorate.server.cluster.LeaderStepDown;
+import io.quorate.server.cluster.LevelRaiser;
 import io.quorate.server.cluster.MemberStatusTable;
 import io.quorate.server.cluster.OverloadSummary;
 import io.quorate.server.discovery.DrainReconciler;
@@ -25,7 +26,6 @@ import io.quorate.server.session.SessionService;
 import io.quorate.server.watch.WatchTable;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Migration;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
@@ -76,7 +76,7 @@ public final class QuorateServer implements AutoCloseable {
   private static final long REAP_BACKLOG_DELAY_MS = 100;
 
   private static final long BOOTSTRAP_RETRY_MS = 1_000;
-  private static final long FORMAT_LEVEL_PERIOD_MS = 500;
+  private static final long FORMAT_LEVEL_PERIOD_MS = 50;
   private static final long CONSISTENCY_CHECK_PERIOD_MS = 60_000;
   private static final long DRAIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -364,6 +364,11 @@ public final class QuorateServer implements AutoCloseable {
     coordinator.setLoadProgress(null);
   }
 
+  /** Returns the state once the committed log is applied, even below the minimum format level. */
+  public CompletableFuture<State> whenReplayed() {
+    return replicator.readIndex().thenCompose(published::whenApplied).toCompletableFuture();
+  }
+
   private void requireOpen() {
     if (closed.get()) {
       throw new CancellationException("this member was shut down during its startup");
@@ -507,8 +512,8 @@ public final class QuorateServer implements AutoCloseable {
   private void addMemberTasks() {
     tasks.add("write timeouts", 0, batcher::tick);
     tasks.add("read timeouts", 0, coordinator::tick);
-    tasks.add("sessions", 0, () -> sessions.tracker().tick(isLeader(), tickPeriodMs));
-    tasks.add("leases", 0, () -> keys.tick(isLeader(), tickPeriodMs));
+    tasks.add("sessions", 0, () -> sessions.tracker().tick(isServingLeader(), tickPeriodMs));
+    tasks.add("leases", 0, () -> keys.tick(isServingLeader(), tickPeriodMs));
     tasks.add(
         "client memory",
         0,
@@ -531,7 +536,7 @@ public final class QuorateServer implements AutoCloseable {
     tasks.add(
         "first read index",
         0,
-        () -> !coordinator.isCaughtUp() && replicator.leadership().hasLeader(),
+        () -> !coordinator.hasAppliedReadIndex() && replicator.leadership().hasLeader(),
         coordinator::refreshStaleness);
     tasks.add(
         "closed access", 0, () -> coordinator.isCaughtUp() && closing.isDone(), this::closeAccess);
@@ -555,10 +560,10 @@ public final class QuorateServer implements AutoCloseable {
     tasks.add(
         "initial settings",
         BOOTSTRAP_RETRY_MS,
-        () -> !bootstrapped && isActingLeader(),
+        () -> !bootstrapped && isLeader() && coordinator.divergence().isEmpty(),
         this::bootstrapSettings);
-    tasks.add(
-        "format level", FORMAT_LEVEL_PERIOD_MS, this::isActingLeader, this::maybeRaiseFormatLevel);
+    var levelRaiser = new LevelRaiser(coordinator, memberStatus.rules(), options.clock());
+    tasks.add("format level", FORMAT_LEVEL_PERIOD_MS, levelRaiser::tick);
     tasks.add(
         "key history",
         TRIM_PERIOD_MS,
@@ -602,9 +607,14 @@ public final class QuorateServer implements AutoCloseable {
     return replicator.leadership().localLeader();
   }
 
+  /** Below the minimum format level, no client can renew a session or a lease. */
+  private boolean isServingLeader() {
+    return isLeader() && coordinator.hasMinimumLevel();
+  }
+
   /** Whether this member leads, and may derive commands from its state. */
   private boolean isActingLeader() {
-    return isLeader() && coordinator.divergence().isEmpty();
+    return isServingLeader() && coordinator.divergence().isEmpty();
   }
 
   private void exchangeStatus() {
@@ -683,14 +693,6 @@ public final class QuorateServer implements AutoCloseable {
             close ->
                 closing =
                     coordinator.submit(Submission.of(Author.CLUSTER, close)).thenRun(() -> {}));
-  }
-
-  /** Raises the {@link FormatLevel} to the highest level that all members support. */
-  private void maybeRaiseFormatLevel() {
-    int commonLevel = memberStatus.rules().commonLevel(replicator.membership());
-    if (commonLevel > coordinator.state().level()) {
-      coordinator.submit(Submission.of(Author.CLUSTER, new Command.RaiseLevel(commonLevel)));
-    }
   }
 
   /** A backlog is submitted one round at a time, so that it cannot fill the write queue. */

@@ -92,6 +92,11 @@ public record SubmitOptions(
         timeout, client, isolated, flush, newProtocol, abandoned, trace, connection);
   }
 
+  SubmitOptions withTimeout(Duration newTimeout) {
+    return new SubmitOptions(
+        newTimeout, client, isolated, flush, protocol, abandoned, trace, connection);
+  }
+
   SubmitOptions withTrace(WriteTrace newTrace) {
     return new SubmitOptions(
         timeout, client, isolated, flush, protocol, abandoned, newTrace, connection);

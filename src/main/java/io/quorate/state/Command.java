@@ -58,11 +58,7 @@ public sealed interface Command {
     /** Missing ancestors are created in the same zxid, persistent and with the open ACL. */
     CREATED,
     /** Like {@link #CREATED}, but only the author's identities get permissions, all of them. */
-    OWNED;
-
-    private int level() {
-      return this == OWNED ? FormatLevel.OWNED_PARENTS : FormatLevel.FIRST;
-    }
+    OWNED
   }
 
   /**
@@ -98,15 +94,9 @@ public sealed interface Command {
 
   /** Which znodes get the lifetime of a {@link Put}. */
   enum LifetimeScope {
-    NEW_ZNODE(FormatLevel.FIRST),
+    NEW_ZNODE,
     /** An existing leaf of another kind or owner is deleted and created again, in one zxid. */
-    ANY_ZNODE(FormatLevel.PUT_LIFETIME);
-
-    private final int level;
-
-    LifetimeScope(int level) {
-      this.level = level;
-    }
+    ANY_ZNODE
   }
 
   /** Creates or replaces a znode, like HTTP PUT. ACL and parents apply only if it is absent. */
@@ -601,119 +591,89 @@ public sealed interface Command {
    * @param mayGrow see {@link Command#mayGrow}
    */
   record Requirements(int level, boolean mayGrow) {
-    private static Requirements growing(int level) {
-      return new Requirements(level, true);
-    }
+    private static final Requirements GROWING = new Requirements(FormatLevel.MIN_SERVING, true);
+    private static final Requirements NON_GROWING =
+        new Requirements(FormatLevel.MIN_SERVING, false);
 
-    private static Requirements nonGrowing(int level) {
-      return new Requirements(level, false);
+    /** For the commands that bring a cluster to the minimum level. Every release can apply them. */
+    private static final Requirements BEFORE_SERVING = new Requirements(FormatLevel.FIRST, false);
+
+    private static Requirements growingIf(boolean mayGrow) {
+      return mayGrow ? GROWING : NON_GROWING;
     }
 
     private static Requirements of(Command command) {
       return switch (command) {
-        case Create create -> growing(create.parents().level());
-        case Put put -> growing(Math.max(put.parents().level(), put.lifetimeScope().level));
-        case SetData set -> growing(FormatLevel.FIRST);
-        case Delete delete -> nonGrowing(FormatLevel.FIRST);
-        case DeleteTree delete -> nonGrowing(FormatLevel.FIRST);
-        case SetAcl set -> growing(FormatLevel.FIRST);
-        case Check check -> nonGrowing(FormatLevel.FIRST);
-        case Read read -> nonGrowing(FormatLevel.FIRST);
-        case Count count -> growing(FormatLevel.RECIPES);
-        case Advance advance -> nonGrowing(FormatLevel.MIRROR);
-        case SetLifetime set -> nonGrowing(FormatLevel.MIRRORED_LIFETIMES);
-        case Sequence sequence -> nonGrowing(FormatLevel.SEQUENCES);
+        case Create create -> GROWING;
+        case Put put -> GROWING;
+        case SetData set -> GROWING;
+        case Delete delete -> NON_GROWING;
+        case DeleteTree delete -> NON_GROWING;
+        case SetAcl set -> GROWING;
+        case Check check -> NON_GROWING;
+        case Read read -> NON_GROWING;
+        case Count count -> GROWING;
+        case Advance advance -> NON_GROWING;
+        case SetLifetime set -> NON_GROWING;
+        case Sequence sequence -> NON_GROWING;
         case Multi multi -> ofAll(multi.ops());
         case Transaction transaction ->
-            ofConditions(transaction.conditions())
-                .and(ofAll(transaction.then()))
-                .and(ofAll(transaction.otherwise()));
-        case Guarded guarded -> nonGrowing(FormatLevel.RECIPES).and(of(guarded.command()));
-        case Enter enter -> growing(FormatLevel.RECIPES);
-        case EnterOnce enter -> growing(FormatLevel.PERIODIC_LOCKS);
-        case Leave leave -> nonGrowing(FormatLevel.RECIPES);
-        case Meet meet -> growing(FormatLevel.RECIPES);
-        case AddItem add -> growing(FormatLevel.RECIPES);
-        case SetQueue set -> growing(FormatLevel.RECIPES);
+            ofAll(transaction.then()).and(ofAll(transaction.otherwise()));
+        case Guarded guarded -> of(guarded.command());
+        case Enter enter -> GROWING;
+        case EnterOnce enter -> GROWING;
+        case Leave leave -> NON_GROWING;
+        case Meet meet -> GROWING;
+        case AddItem add -> GROWING;
+        case SetQueue set -> GROWING;
         // These only move existing items. Consumers must keep running, since completing items frees
         // capacity.
-        case TakeItems take -> nonGrowing(FormatLevel.RECIPES);
-        case Done done -> nonGrowing(FormatLevel.RECIPES);
-        case Lend lend -> nonGrowing(FormatLevel.RECIPES);
-        case ReturnItem item -> nonGrowing(FormatLevel.UNDELIVERED_ITEMS);
-        case EndLease end -> nonGrowing(FormatLevel.RECIPES);
-        case OpenSession open ->
-            growing(open.maxTimeoutMs() == 0 ? FormatLevel.FIRST : FormatLevel.RECIPES);
-        case AttachSession attach -> nonGrowing(FormatLevel.FIRST);
-        case CloseSession close -> nonGrowing(FormatLevel.FIRST);
-        case ExpireSession expire -> nonGrowing(FormatLevel.FIRST);
-        case Reap reap -> nonGrowing(FormatLevel.FIRST);
-        case SetPolicy set -> growing(FormatLevel.POLICIES);
-        case ChangeGrants change ->
-            new Requirements(FormatLevel.GRANT_CHANGES, !change.added().entries().isEmpty());
-        case RemovePolicy remove -> nonGrowing(FormatLevel.POLICIES);
-        case SetRules set -> growing(levelOf(set));
-        case RemoveRules remove -> nonGrowing(levelOf(remove));
-        case Promote promote -> nonGrowing(FormatLevel.PROMOTION);
-        case Purge purge -> nonGrowing(FormatLevel.RULES);
+        case TakeItems take -> NON_GROWING;
+        case Done done -> NON_GROWING;
+        case Lend lend -> NON_GROWING;
+        case ReturnItem item -> NON_GROWING;
+        case EndLease end -> NON_GROWING;
+        case OpenSession open -> GROWING;
+        case AttachSession attach -> NON_GROWING;
+        case CloseSession close -> NON_GROWING;
+        case ExpireSession expire -> NON_GROWING;
+        case Reap reap -> NON_GROWING;
+        case SetPolicy set -> GROWING;
+        case ChangeGrants change -> growingIf(!change.added().entries().isEmpty());
+        case RemovePolicy remove -> NON_GROWING;
+        case SetRules set -> GROWING;
+        case RemoveRules remove -> NON_GROWING;
+        case Promote promote -> NON_GROWING;
+        case Purge purge -> NON_GROWING;
         case Configure configure ->
-            nonGrowing(
-                configure.settings().access() == ClusterSettings.Access.UNSET
-                    ? FormatLevel.FIRST
-                    : FormatLevel.CLOSED_ACCESS);
-        case NewTerm term -> nonGrowing(FormatLevel.FIRST);
-        case Fence fence -> nonGrowing(FormatLevel.FIRST);
-        case RaiseLevel raise ->
-            nonGrowing(FormatLevel.FIRST); // proposed once every member supports it
-        case Audit audit when audit.keyMetadata().isPresent() ->
-            nonGrowing(FormatLevel.KEY_METADATA_DIGEST);
-        case Audit audit ->
-            nonGrowing(
-                audit.function() == DigestFunction.FIRST ? FormatLevel.FIRST : FormatLevel.DIGESTS);
-        case Joint joint ->
-            of(joint.znodes()).and(new Requirements(FormatLevel.KEYS, joint.keys().mayPut()));
-        case OfKeys(KeyCommand.ChangeAccounts change) ->
-            new Requirements(FormatLevel.KEY_AUTHORIZATION, change.mayGrow());
-        case OfKeys keys -> new Requirements(FormatLevel.KEYS, keys.change().mayGrow());
+            configure.settings().revision() == ClusterSettings.BOOTSTRAP_REVISION
+                    && configure.settings().access() == ClusterSettings.Access.UNSET
+                ? BEFORE_SERVING
+                : NON_GROWING;
+        case NewTerm term -> BEFORE_SERVING;
+        case Fence fence -> BEFORE_SERVING;
+        case RaiseLevel raise -> BEFORE_SERVING;
+        case Audit audit -> NON_GROWING;
+        case Joint joint -> of(joint.znodes()).and(growingIf(joint.keys().mayPut()));
+
+        case OfKeys keys -> growingIf(keys.change().mayGrow());
         case KeySteps steps ->
             // A standby whose heap is full must still record its position with a delete.
             ofAll(
                     steps.znodes().stream()
                         .filter(op -> !op.path().equals(MirroredTree.MIRROR))
                         .toList())
-                .and(
-                    new Requirements(
-                        FormatLevel.KEY_STEPS, steps.steps().stream().anyMatch(KeyStep::mayGrow)));
-        case Migrate migrate ->
-            new Requirements(migrate.step().requiredLevel(), migrate.step().mayGrow());
+                .and(growingIf(steps.steps().stream().anyMatch(KeyStep::mayGrow)));
+        case Migrate migrate -> growingIf(migrate.step().mayGrow());
       };
     }
 
-    private static int levelOf(OfRules change) {
-      if (change instanceof SetRules set && RuleSet.limitsKeptBytes(set.rules())) {
-        return FormatLevel.KEPT_BYTES_LIMIT;
-      }
-      if (change instanceof SetRules set && RuleSet.quotaOf(set.rules()).hasLimit()) {
-        return FormatLevel.QUOTAS;
-      }
-      return change.precondition().equals(Precondition.NONE)
-          ? FormatLevel.RULES
-          : FormatLevel.CONDITIONAL_RULES;
-    }
-
     private static Requirements ofAll(List<Op> ops) {
-      Requirements combined = nonGrowing(FormatLevel.FIRST);
+      Requirements combined = NON_GROWING;
       for (Op op : ops) {
         combined = combined.and(of(op));
       }
       return combined;
-    }
-
-    private static Requirements ofConditions(List<Condition> conditions) {
-      boolean hasLockCondition =
-          conditions.stream()
-              .anyMatch(condition -> condition.precondition() instanceof Precondition.Holding);
-      return nonGrowing(hasLockCondition ? FormatLevel.RECIPES : FormatLevel.FIRST);
     }
 
     private Requirements and(Requirements other) {

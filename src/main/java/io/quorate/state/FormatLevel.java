@@ -22,7 +22,11 @@ public final class FormatLevel {
   /** The initial format level. */
   public static final int FIRST = 0;
 
-  /** The level of the last release, from which a rolling upgrade and a rollback work. */
+  /**
+   * The level of the last release, from which a rolling upgrade and a rollback work. No member
+   * serves below it. Lower levels remain for replaying old logs and archives, so only {@code state}
+   * knows them.
+   */
   public static final int MIN_SERVING = 10;
 
   /** The highest level that this build supports. */

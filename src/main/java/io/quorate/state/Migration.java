@@ -299,11 +299,6 @@ public record Migration(
   /** A migration step, which the leader proposes through the log. */
   public sealed interface Step {
 
-    /** See {@link Command#requiredLevel}. */
-    default int requiredLevel() {
-      return this instanceof OfEtcd ? FormatLevel.ETCD_MIGRATION : FormatLevel.MIGRATION;
-    }
-
     /** See {@link Command#mayGrow}. */
     default boolean mayGrow() {
       return this instanceof SnapshotPart

@@ -3,7 +3,6 @@ package io.quorate.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.quorate.config.ClusterConfiguration.Finalization;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.server.discovery.ServiceCatalog;
 import io.quorate.server.monitoring.ServerMetrics;
@@ -48,8 +47,8 @@ class ClosedAccessTest {
   }
 
   @Test
-  void memberEnforcesUntilFinalizationClosesCluster() throws Exception {
-    try (QuorateServer server = createUnfinalized()) {
+  void memberEnforcesUntilLogClosesCluster() throws Exception {
+    try (QuorateServer server = createBeforeClosing()) {
       server.start();
 
       assertThat(write(server, GRANTED).isRejection()).isFalse();
@@ -64,18 +63,24 @@ class ClosedAccessTest {
           .as("rejection of an open member's write")
           .isFalse();
 
-      server.cluster().upgrade().finalizeUpgrade().join();
+      ClusterSettings initial =
+          server
+              .coordinator()
+              .submit(Submission.of(Author.CLUSTER, configure(Access.UNSET)))
+              .join()
+              .state()
+              .settings();
 
       await().until(() -> server.coordinator().state().settings().isClosed());
       assertThat(server.coordinator().state().settings())
-          .isEqualTo(pending.settings().withAccess(Access.CLOSED));
+          .isEqualTo(initial.withAccess(Access.CLOSED));
     }
   }
 
   @Test
-  void grantDoesNotReachBeyondItsSubtreeBeforeFinalization() throws Exception {
+  void grantDoesNotReachBeyondItsSubtreeBeforeClosingCommand() throws Exception {
     ZPath missing = ZPath.of("/missing");
-    try (QuorateServer server = createUnfinalized()) {
+    try (QuorateServer server = createBeforeClosing()) {
       server.start();
       Coordinator coordinator = server.coordinator();
       coordinator
@@ -114,8 +119,8 @@ class ClosedAccessTest {
   }
 
   @Test
-  void dryRunIsClosedBeforeFinalization() throws Exception {
-    try (QuorateServer server = createUnfinalized()) {
+  void dryRunIsClosedBeforeClosingCommand() throws Exception {
+    try (QuorateServer server = createBeforeClosing()) {
       server.start();
       Coordinator coordinator = server.coordinator();
       var read = Submission.of(Author.ANYONE, new Command.Multi(List.of(new Command.Read(OTHER))));
@@ -224,17 +229,20 @@ class ClosedAccessTest {
         .returns(ErrorCode.NOAUTH, Outcome.Rejected::code);
   }
 
-  private static QuorateServer createUnfinalized() throws CorruptCheckpointException {
-    return create(
-        Access.CLOSED,
-        new Command.RaiseLevel(FormatLevel.CLOSED_ACCESS - 1),
-        configure(Access.UNSET),
-        increment(GRANTED),
-        increment(OTHER),
-        new Command.SetPolicy(GRANTED, Acl.OPEN));
+  /** The closing command follows the initial settings, which this member does not propose. */
+  private static QuorateServer createBeforeClosing() throws CorruptCheckpointException {
+    QuorateServer server =
+        create(
+            Access.CLOSED,
+            new Command.RaiseLevel(FormatLevel.NEWEST),
+            increment(GRANTED),
+            increment(OTHER),
+            new Command.SetPolicy(GRANTED, Acl.OPEN));
+    server.skipSettingsBootstrap();
+    return server;
   }
 
-  /** Creates a member with manual finalization, from a checkpoint with {@code earlier} applied. */
+  /** Creates a member from a checkpoint with {@code earlier} applied. */
   private static QuorateServer create(Access configured, Command... earlier)
       throws CorruptCheckpointException {
     State state = apply(State.initial(ClusterSettings.DEFAULT), earlier);
@@ -254,7 +262,6 @@ class ClosedAccessTest {
             Throwable::printStackTrace);
     var server =
         new QuorateServer(options, new InMemoryReplicator(), store, RestoredState.load(store));
-    server.cluster().upgrade().configure("", Finalization.MANUAL, false);
     return server;
   }
 

@@ -11,6 +11,8 @@ import io.quorate.state.LockNode;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
+import io.quorate.state.apply.StateMachine;
+import io.quorate.testing.States;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -57,8 +59,8 @@ public final class Clients {
         List.of(new ZnodeWorkload(requests, znodes, sessions), new KvWorkload(requests, keys));
     var recipes = new RecipeTree(trace);
     var waits = new WaitWorkload(requests, sessions, recipes);
-    keyedLock = new KeyedLockWorkload(requests, sessions, recipes);
-    foreignLock = new ForeignLockWorkload(requests, sessions, recipes);
+    keyedLock = new KeyedLockWorkload(requests, sessions);
+    foreignLock = new ForeignLockWorkload(requests, sessions);
     sequencedKeys = new SequencedKeyWorkload(requests);
     // A model follows those that it reads: sessions, then waits, then the recipes.
     workloads =
@@ -89,6 +91,14 @@ public final class Clients {
   /** Returns the error with which a member may measure a duration: drift and rounding. */
   static long maxClockErrorMs(long durationMs) {
     return (long) (durationMs * MAX_DRIFT / (1 - MAX_DRIFT)) + 3;
+  }
+
+  /** Sets the format level of the state before the first log entry. */
+  public void startAt(int initialLevel) {
+    var raise = Submission.of(Submission.Author.CLUSTER, new Command.RaiseLevel(initialLevel));
+    Outcome outcome = StateMachine.predict(States.atLevel(0), raise);
+    workloads.forEach(workload -> workload.onCommand(raise, outcome));
+    level = initialLevel;
   }
 
   /** Sends a random request to a member. */
@@ -165,17 +175,15 @@ public final class Clients {
     } else if (ForeignLockWorkload.owns(submission)) {
       foreignLock.onOwnCommand(submission, outcome);
     } else if (SequencedKeyWorkload.owns(submission)) {
-      sequencedKeys.onOwnCommand(submission, outcome, timeMs, level);
+      sequencedKeys.onOwnCommand(submission, outcome, timeMs);
     } else if (key != null && firstOutcomes.containsKey(key)) {
       requests.trace.count(RareBranch.RESULT_REPLAYED);
       assertThat(outcome).as("result of a retry").isEqualTo(firstOutcomes.get(key));
     } else if (session != 0 && !sessions.exists(session)) {
       assertThat(error).as("error of an expired session's write").isNotNull();
     } else if (error != ErrorCode.THROTTLEDOP && error != ErrorCode.KEYSFULL) {
-      boolean isUncachedDenial =
-          error == ErrorCode.NOAUTH && level >= FormatLevel.PROTECTED_IDEMPOTENCY_CACHE;
       if (key != null
-          && !isUncachedDenial
+          && error != ErrorCode.NOAUTH
           && error != ErrorCode.RULESCHANGED
           && error != ErrorCode.INVALIDVALUE) {
         firstOutcomes.put(key, outcome);
@@ -183,6 +191,13 @@ public final class Clients {
       workloads.forEach(workload -> workload.onCommand(submission, outcome));
     }
     if (submission.command() instanceof Command.RaiseLevel raise) {
+      if (level == 0) {
+        assertThat(raise.level()).as("first level of a new cluster").isEqualTo(FormatLevel.NEWEST);
+      } else if (level < FormatLevel.MIN_SERVING && raise.level() == FormatLevel.MIN_SERVING) {
+        requests.trace.count(RareBranch.RAISED_TO_MINIMUM_LEVEL);
+      } else if (level == FormatLevel.MIN_SERVING && raise.level() > level) {
+        requests.trace.count(RareBranch.FINALIZED);
+      }
       level = Math.max(level, raise.level());
     }
     if (submission.command() instanceof Command.Fence) {

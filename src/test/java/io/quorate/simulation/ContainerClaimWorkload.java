@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
-import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
@@ -22,8 +20,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Uses a counter's folder as its creator and as kazoo, across the finalization. A claimed folder
- * must stay, and be private if its creator claimed it. An unclaimed one must disappear.
+ * Uses a counter's folder as its creator and as kazoo. A claimed folder must stay, and be private
+ * if its creator claimed it. An unclaimed one must disappear.
  */
 final class ContainerClaimWorkload implements Workload {
   private static final ZPath FOLDER = ZPath.of("/claimed");
@@ -33,9 +31,6 @@ final class ContainerClaimWorkload implements Workload {
 
   private enum Folder {
     ABSENT,
-    /** Was created before containers had markers, and is never restricted. */
-    UNMARKED,
-    UNMARKED_AND_KEPT,
     MARKED,
     MARKED_AND_KEPT,
     PRIVATE
@@ -44,7 +39,6 @@ final class ContainerClaimWorkload implements Workload {
   private final Requests requests;
   private Folder folder = Folder.ABSENT;
   private boolean hasCounter;
-  private int level;
 
   ContainerClaimWorkload(Requests requests) {
     this.requests = requests;
@@ -52,9 +46,7 @@ final class ContainerClaimWorkload implements Workload {
 
   @Override
   public void act(Node node) {
-    boolean isFinalized =
-        node.server().coordinator().state().level() >= RecipeZnodes.CLAIMED_CONTAINERS;
-    DefaultAcl acl = isFinalized && requests.oneIn(2) ? DefaultAcl.CREATOR : DefaultAcl.OPEN;
+    DefaultAcl acl = requests.oneIn(2) ? DefaultAcl.CREATOR : DefaultAcl.OPEN;
     Command command =
         switch (requests.random.nextInt(6)) {
           case 0 -> new Command.DeleteTree(FOLDER, Precondition.NONE);
@@ -84,9 +76,7 @@ final class ContainerClaimWorkload implements Workload {
   public void onCommand(Submission submission, Outcome outcome) {
     Command command = submission.command();
     ZPath path = command.path();
-    if (command instanceof Command.RaiseLevel raise) {
-      level = Math.max(level, raise.level());
-    } else if (path != null && path.isWithin(FOLDER)) {
+    if (path != null && path.isWithin(FOLDER)) {
       boolean succeeds = apply(submission);
       Requests.checkError(command, outcome, succeeds ? null : ErrorCode.NONODE);
     }
@@ -102,8 +92,8 @@ final class ContainerClaimWorkload implements Workload {
         return true;
       }
       case Command.Multi kazoo -> {
-        if (isContainer() && level >= RecipeZnodes.CLAIMED_CONTAINERS) {
-          folder = folder == Folder.MARKED ? Folder.MARKED_AND_KEPT : Folder.UNMARKED_AND_KEPT;
+        if (isContainer()) {
+          folder = Folder.MARKED_AND_KEPT;
         }
         return hadFolder;
       }
@@ -126,7 +116,7 @@ final class ContainerClaimWorkload implements Workload {
 
   private void onCounted(Author author) {
     if (folder == Folder.ABSENT) {
-      folder = level >= FormatLevel.RECIPE_ZNODES ? Folder.MARKED : Folder.UNMARKED;
+      folder = Folder.MARKED;
     }
     boolean isMarked = folder == Folder.MARKED || folder == Folder.MARKED_AND_KEPT;
     if (!hasCounter && isMarked && author.defaultAcl() == DefaultAcl.CREATOR) {
@@ -136,7 +126,7 @@ final class ContainerClaimWorkload implements Workload {
   }
 
   private boolean isContainer() {
-    return folder == Folder.MARKED || folder == Folder.UNMARKED;
+    return folder == Folder.MARKED;
   }
 
   private boolean isUnused() {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.simulation.RecipeTree.Content;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
@@ -74,8 +73,7 @@ final class CounterWorkload implements Workload {
 
   /** Returns null if the znode is not a counter. */
   private @Nullable Long numberAt(ZPath path) {
-    if (!tree.exists(path)
-        || (tree.content(path) == Content.EMPTY && tree.hasLevel(FormatLevel.RECIPE_ZNODES))) {
+    if (!tree.exists(path) || tree.content(path) == Content.EMPTY) {
       return 0L;
     }
     String text = Registers.text(tree.data(path));

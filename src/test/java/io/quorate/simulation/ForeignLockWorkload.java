@@ -25,8 +25,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Shares one lock between Quorate's requests and the lock nodes that Curator and kazoo create,
- * downgrade and delete. The holders must be those of the model at every format level, and a wait
- * must end once the model grants it.
+ * downgrade and delete. The holders must be those of the model, and a wait must end once the model
+ * grants it.
  */
 final class ForeignLockWorkload implements Workload {
   private static final ZPath PATH = ZPath.of("/foreign-lock");
@@ -63,14 +63,12 @@ final class ForeignLockWorkload implements Workload {
 
   private final Requests requests;
   private final SessionWorkload sessions;
-  private final RecipeTree tree;
   private final List<Waiter> queue = new ArrayList<>();
   private final Set<Long> grantedTokens = new HashSet<>();
 
-  ForeignLockWorkload(Requests requests, SessionWorkload sessions, RecipeTree tree) {
+  ForeignLockWorkload(Requests requests, SessionWorkload sessions) {
     this.requests = requests;
     this.sessions = sessions;
-    this.tree = tree;
   }
 
   /** Whether only {@link #onOwnCommand} models this submission. */
@@ -184,7 +182,7 @@ final class ForeignLockWorkload implements Workload {
     if (mode.equals(LockNode.Mode.LOCK)) {
       return other.is(READ) || other.is(WRITE);
     }
-    return other.is(MUTEX) || (other.is(KAZOO_WRITE) && !honorsForeignReaders());
+    return other.is(MUTEX);
   }
 
   @Override
@@ -200,7 +198,7 @@ final class ForeignLockWorkload implements Workload {
         .map(LockNode::name)
         .as("holders among %s", queue)
         .containsExactlyInAnyOrderElementsOf(holders.stream().map(Waiter::name).toList());
-    if (honorsForeignReaders() && holders.stream().anyMatch(holder -> !holder.reads())) {
+    if (holders.stream().anyMatch(holder -> !holder.reads())) {
       assertThat(holders.stream().map(Waiter::digits).distinct())
           .as("a writer shares only with its own downgrade: %s", holders)
           .hasSize(1);
@@ -208,8 +206,7 @@ final class ForeignLockWorkload implements Workload {
   }
 
   private boolean holds(Waiter waiter) {
-    boolean isKnown = honorsForeignReaders() || !waiter.is(KAZOO_READ);
-    return isKnown && queue.stream().noneMatch(other -> blocks(other, waiter));
+    return queue.stream().noneMatch(other -> blocks(other, waiter));
   }
 
   private boolean blocks(Waiter other, Waiter waiter) {
@@ -217,9 +214,6 @@ final class ForeignLockWorkload implements Workload {
       return false;
     }
     boolean isEarlier = other.token < waiter.token;
-    if (!honorsForeignReaders()) {
-      return isEarlier && !other.is(KAZOO_READ) && other.isOfMutex() == waiter.isOfMutex();
-    }
     boolean hasSmallerSequence = other.digits().compareTo(waiter.digits()) < 0;
     if (other.reads() && hasSmallerSequence && !isEarlier) {
       requests.trace.count(RareBranch.WRITER_AWAITS_DOWNGRADE);
@@ -228,9 +222,5 @@ final class ForeignLockWorkload implements Workload {
       return isEarlier || hasSmallerSequence;
     }
     return isEarlier && (hasSmallerSequence || !waiter.reads());
-  }
-
-  private boolean honorsForeignReaders() {
-    return tree.hasLevel(WaitQueue.FOREIGN_READERS);
   }
 }

@@ -6,10 +6,8 @@ import io.quorate.server.recipes.RecipeService;
 import io.quorate.state.Command;
 import io.quorate.state.CommandTraversal;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.LockNode;
 import io.quorate.state.Outcome;
-import io.quorate.state.Precondition;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.tree.Bytes;
@@ -25,28 +23,27 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Repeats keyed requests for one lock at any member and any later time. Once the log shows a
- * request as granted, it creates no other lock node, and is rejected exactly if its own is gone.
- * From level 10, no duplicate replaces the owner that a later request has set.
+ * request as granted, it creates no other lock node, and is rejected exactly if its own is gone. No
+ * duplicate replaces the owner that a later request has set.
  */
 final class KeyedLockWorkload implements Workload {
   private static final ZPath PATH = ZPath.of("/keyed-lock");
+  private static final int MAX_GRANTS = 12_500;
 
   private final Requests requests;
   private final SessionWorkload sessions;
-  private final RecipeTree tree;
   private final List<Submission> sent = new ArrayList<>();
   private final List<Waiter> queue = new ArrayList<>();
   private final SequencedMap<Submission.IdempotencyKey, Waiter> grants = new LinkedHashMap<>();
 
-  /** The requests that were queued at a level that records them. */
+  /** The requests that were queued. */
   private final Set<Submission.IdempotencyKey> queued = new HashSet<>();
 
   private record Waiter(long session, long token) {}
 
-  KeyedLockWorkload(Requests requests, SessionWorkload sessions, RecipeTree tree) {
+  KeyedLockWorkload(Requests requests, SessionWorkload sessions) {
     this.requests = requests;
     this.sessions = sessions;
-    this.tree = tree;
   }
 
   /** Whether only {@link #onOwnCommand} models this submission. */
@@ -94,7 +91,7 @@ final class KeyedLockWorkload implements Workload {
     if (key == null) {
       queue.removeIf(waiter -> waiter.session == session && !outcome.isRejection());
     } else if (grants.containsKey(key)) {
-      checkReplay(grants.get(key), submission.command(), outcome);
+      checkReplay(grants.get(key), outcome);
     } else if (!outcome.isRejection()) {
       if (outcome instanceof Outcome.Created created) {
         queue.add(new Waiter(session, created.stat().czxid()));
@@ -102,42 +99,19 @@ final class KeyedLockWorkload implements Workload {
       assertThat(queued.contains(key) && outcome instanceof Outcome.Updated)
           .as("a waiter's duplicate writes")
           .isFalse();
-      if (queue.getFirst().session != session && hasReadOnlyReplays()) {
+      if (queue.getFirst().session != session) {
         queued.add(key);
-      }
-      if (queue.getFirst().session == session && tree.hasLevel(FormatLevel.LATE_RETRIES)) {
+      } else {
         grants.put(key, queue.getFirst());
-        if (grants.size() > maxGrants()) {
+        if (grants.size() > MAX_GRANTS) {
           grants.pollFirstEntry();
         }
       }
     }
   }
 
-  private boolean hasReadOnlyReplays() {
-    return tree.hasLevel(FormatLevel.SEQUENCED_KEYS);
-  }
-
-  private int maxGrants() {
-    return tree.hasLevel(FormatLevel.CONFIGURABLE_KEY_CAPACITY)
-        ? 12_500
-        : requests.settings.maxKeys() / 8;
-  }
-
-  private void checkReplay(Waiter granted, Command command, Outcome outcome) {
-    if (queue.contains(granted)
-        && !hasReadOnlyReplays()
-        && command instanceof Command.Guarded guarded
-        && !guarded
-            .conditions()
-            .getFirst()
-            .precondition()
-            .equals(new Precondition.Holding(granted.token))) {
-      // An earlier attempt lost its lock node before it could record and report its grant.
-      assertThat(Requests.errorOf(outcome)).isEqualTo(ErrorCode.FENCED);
-    } else if (outcome instanceof Outcome.Updated updated && !hasReadOnlyReplays()) {
-      assertThat(updated.stat().czxid()).isEqualTo(granted.token);
-    } else if (queue.contains(granted)) {
+  private void checkReplay(Waiter granted, Outcome outcome) {
+    if (queue.contains(granted)) {
       assertThat(outcome)
           .as("retry of a held grant")
           .isInstanceOfSatisfying(

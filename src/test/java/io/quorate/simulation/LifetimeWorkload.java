@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.protocol.http.znode.RestorePlans;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
@@ -50,9 +49,6 @@ final class LifetimeWorkload implements Workload {
   @Override
   public void act(Node node) {
     State state = node.server().coordinator().state();
-    if (state.level() < FormatLevel.LIFETIME_CHANGES) {
-      return;
-    }
     if (state.find(FIXED_CHILD) == null) {
       requests.write(
           node, Author.ANYONE, ZnodeWorkload.put(FIXED_CHILD, Bytes.EMPTY, Lifetime.PERSISTENT));

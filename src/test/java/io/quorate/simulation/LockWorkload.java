@@ -6,7 +6,6 @@ import io.quorate.server.recipes.RecipeService;
 import io.quorate.simulation.RecipeTree.Waiter;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.LockNode;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
@@ -123,7 +122,7 @@ final class LockWorkload implements Workload {
       requests.trace.count(RareBranch.LOCK_HOLDER_FENCED);
       return true;
     }
-    if (!isCandidate(owner) && tree.hasLevel(FormatLevel.HOLDERS_ONLY)) {
+    if (!isCandidate(owner)) {
       requests.trace.count(RareBranch.NON_CANDIDATE_FENCED);
       return true;
     }

@@ -2,7 +2,6 @@ package io.quorate.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.state.FormatLevel;
 import io.quorate.state.LockNode;
 import io.quorate.state.State;
 import io.quorate.state.WaitQueue;
@@ -34,9 +33,7 @@ final class RecipeTree {
   private enum Retention {
     PERSISTENT,
     /** Becomes persistent with a value or a restricted ACL. */
-    RECIPE_CONTAINER,
-    /** Was created before the upgrade, and is reaped even with a value. */
-    PLAIN_CONTAINER
+    RECIPE_CONTAINER
   }
 
   private static final class Entry {
@@ -143,11 +140,7 @@ final class RecipeTree {
 
   /** Creates a znode and its ancestors, where missing, as a recipe does. */
   void createContainers(ZPath path) {
-    create(
-        path,
-        hasLevel(FormatLevel.RECIPE_ZNODES)
-            ? Retention.RECIPE_CONTAINER
-            : Retention.PLAIN_CONTAINER);
+    create(path, Retention.RECIPE_CONTAINER);
   }
 
   private void create(ZPath path, Retention retention) {
@@ -164,12 +157,11 @@ final class RecipeTree {
 
   /** Whether a non-empty value is rejected, because it would replace the state of a recipe. */
   boolean rejectsValues(ZPath path) {
-    return hasLevel(FormatLevel.RECIPE_ZNODES)
-        && switch (content(path)) {
-          case VALUE -> false;
-          case QUEUE_SETTINGS -> true;
-          case EMPTY, BARRIER_ROUND -> parties(path).findAny().isPresent();
-        };
+    return switch (content(path)) {
+      case VALUE -> false;
+      case QUEUE_SETTINGS -> true;
+      case EMPTY, BARRIER_ROUND -> parties(path).findAny().isPresent();
+    };
   }
 
   private Stream<Waiter> parties(ZPath path) {

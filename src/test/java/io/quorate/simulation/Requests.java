@@ -121,9 +121,9 @@ final class Requests {
   private void countFailure(Throwable failure) {
     if (failure instanceof NotAppliedException rejection) {
       switch (rejection.reason()) {
-        case HEAP_FULL, DISK_FULL, STALLED, UPGRADING ->
+        case HEAP_FULL, DISK_FULL, STALLED ->
             trace.count(RareBranch.valueOf(rejection.reason().name()));
-        case NO_QUORUM, OVERLOADED, STOPPING -> {}
+        case NO_QUORUM, OVERLOADED, STOPPING, UPGRADING -> {}
         case DIVERGED, READ_ONLY -> throw new AssertionError("unexpected rejection", failure);
       }
     } else if (failure instanceof IndeterminateException) {

@@ -7,7 +7,6 @@ import io.quorate.simulation.SequencedClient.Write;
 import io.quorate.state.ClientRecord;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
@@ -47,15 +46,13 @@ final class SequencedKeyWorkload implements Workload {
   private static final class Execution {
     final Outcome outcome;
     final long timeMs;
-    final boolean isInRecord;
 
     /** Whether it has reached the minimum age, or lost its age when log time moved back. */
     boolean mayBeEvicted;
 
-    Execution(Outcome outcome, long timeMs, boolean isInRecord) {
+    Execution(Outcome outcome, long timeMs) {
       this.outcome = outcome;
       this.timeMs = timeMs;
-      this.isInRecord = isInRecord;
     }
   }
 
@@ -108,25 +105,23 @@ final class SequencedKeyWorkload implements Workload {
     return new Submission(Author.ANYONE, key, INCREMENT);
   }
 
-  void onOwnCommand(Submission submission, Outcome outcome, long timeMs, int level) {
+  void onOwnCommand(Submission submission, Outcome outcome, long timeMs) {
     markEvictable(timeMs);
     Write write = writeOf(requireNonNull(submission.idempotencyKey()));
     Execution earlier = executions.get(write);
-    boolean hasRecords = level >= FormatLevel.SEQUENCED_KEYS;
     ErrorCode error = Requests.errorOf(outcome);
     if (earlier != null && earlier.outcome.equals(outcome)) {
-      if (hasRecords && !earlier.isInRecord) {
-        requests.trace.count(RareBranch.RETRIED_ACROSS_FINALIZATION);
-      }
-    } else if (error == ErrorCode.KEYSTALE) {
-      checkStale(write, earlier);
+      return; // replayed
+    }
+    if (error == ErrorCode.KEYSTALE) {
+      checkStale(write);
     } else {
       checkEvaluated(write, earlier, error);
       if (error == null) {
         value++;
         assertThat(outcome).isEqualTo(new Outcome.Counted(COUNTER, value, value - 1));
-        executions.put(write, new Execution(outcome, timeMs, hasRecords));
-      } else if (error == ErrorCode.KEYSFULL && hasRecords) {
+        executions.put(write, new Execution(outcome, timeMs));
+      } else if (error == ErrorCode.KEYSFULL) {
         requests.trace.count(RareBranch.CLIENT_RECORDS_FULL);
         assertThat(retainedWrites().filter(other -> other.clientId() == write.clientId()))
             .as("writes in the record of a client that was rejected for capacity")
@@ -148,13 +143,10 @@ final class SequencedKeyWorkload implements Workload {
     }
   }
 
-  private void checkStale(Write write, @Nullable Execution earlier) {
+  private void checkStale(Write write) {
     boolean isAcknowledged = recordedWrites().anyMatch(other -> other.acknowledges(write));
     boolean isTaken = recordedWrites().anyMatch(other -> other.conflictsWith(write));
     assertThat(isAcknowledged || isTaken).as("%s has a reason to be stale", write).isTrue();
-    if (earlier != null && !earlier.isInRecord) {
-      assertThat(earlier.mayBeEvicted).as("%s may have left the key cache", write).isTrue();
-    }
     requests.trace.count(
         isAcknowledged
             ? RareBranch.ACKNOWLEDGED_WRITE_REPEATED
@@ -168,9 +160,7 @@ final class SequencedKeyWorkload implements Workload {
         .isIn(null, ErrorCode.KEYSFULL, ErrorCode.NOAUTH, ErrorCode.THROTTLEDOP);
     if (earlier != null) {
       assertThat(earlier.mayBeEvicted).as("%s, applied before, may be evicted", write).isTrue();
-      if (earlier.isInRecord) {
-        requests.trace.count(RareBranch.CLIENT_RECORD_EVICTED);
-      }
+      requests.trace.count(RareBranch.CLIENT_RECORD_EVICTED);
     }
     assertThat(retainedWrites().filter(other -> makesStale(other, write)))
         .as("applied writes that make %s stale", write)
@@ -196,8 +186,7 @@ final class SequencedKeyWorkload implements Workload {
 
   /** The writes that were ever applied to a record. */
   private Stream<Write> recordedWrites() {
-    return executions.keySet().stream()
-        .filter(write -> requireNonNull(executions.get(write)).isInRecord);
+    return executions.keySet().stream();
   }
 
   /** The writes whose record cannot have been evicted since. */

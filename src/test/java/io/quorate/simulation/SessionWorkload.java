@@ -6,7 +6,6 @@ import io.quorate.server.overload.OverloadCause;
 import io.quorate.server.overload.OverloadState;
 import io.quorate.server.session.SessionService;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
@@ -140,8 +139,7 @@ final class SessionWorkload implements Workload {
   private CompletableFuture<SessionService.SessionHandle> open(Node node) {
     SessionService sessions = node.server().sessions();
     int timeoutMs = requests.random.nextInt(5_000);
-    if (node.server().coordinator().state().level() < FormatLevel.LATE_RETRIES
-        || !requests.oneIn(3)) {
+    if (!requests.oneIn(3)) {
       return sessions.open(timeoutMs);
     }
     byte[] seed = new byte[32];

@@ -2,33 +2,28 @@ package io.quorate.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.state.ClusterSettings.Access;
 import io.quorate.state.tree.ZPath;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class CommandTest {
-  private static final ZPath A = ZPath.of("/a");
+  private static final ClusterSettings INITIAL =
+      ClusterSettings.DEFAULT.withRevision(ClusterSettings.BOOTSTRAP_REVISION);
 
-  /**
-   * Otherwise the command could enter the log of a cluster whose older members cannot decode it.
-   */
   @Test
-  void guardedCommandRequiresLevelOfWrappedCommand() {
-    var once = new Command.EnterOnce(A, null, 1_000);
-    var holding = new Command.Condition(A, new Precondition.Holding(7));
-
-    var guarded = new Command.Guarded(List.of(holding), once);
-
-    assertThat(guarded.requiredLevel()).isEqualTo(once.requiredLevel());
+  void commandsOfTheBootstrapNeedNoLevel() {
+    assertThat(new Command.Configure(INITIAL).requiredLevel()).isZero();
+    assertThat(new Command.RaiseLevel(FormatLevel.NEWEST).requiredLevel()).isZero();
   }
 
-  /** Members at the first format level do not support conditions. */
+  /** The first release could decode the deletion, but would apply it by its own rules. */
   @Test
-  void guardRaisesRequiredLevel() {
-    var delete = new Command.Delete(A, Precondition.NONE);
-
-    var guarded = new Command.Guarded(List.of(), delete);
-
-    assertThat(guarded.requiredLevel()).isGreaterThan(delete.requiredLevel());
+  void commandsOfClientsNeedTheMinimumLevel() {
+    assertThat(new Command.Delete(ZPath.of("/a"), Precondition.NONE).requiredLevel())
+        .isEqualTo(FormatLevel.MIN_SERVING);
+    assertThat(new Command.Configure(INITIAL.withRevision(1)).requiredLevel())
+        .isEqualTo(FormatLevel.MIN_SERVING);
+    assertThat(new Command.Configure(INITIAL.withAccess(Access.CLOSED)).requiredLevel())
+        .isEqualTo(FormatLevel.MIN_SERVING);
   }
 }

@@ -53,6 +53,10 @@ public final class QuorumHealthIndicator implements HealthIndicator {
     if (divergence.isPresent()) {
       return Health.down().withDetail("diverged", divergence.get()).build();
     }
+    Optional<String> levelProblem = coordinator.formatLevelProblem();
+    if (levelProblem.isPresent()) {
+      return Health.outOfService().withDetail("upgrade", levelProblem.get()).build();
+    }
     Replicator replicator = coordinator.replicator();
     Replicator.Leadership leadership = replicator.leadership();
     OptionalLong lag = cluster.lagEntries();

@@ -23,25 +23,22 @@ public final class ClusterUpgrade {
    * @param version empty if it is unknown
    * @param formatLevel the highest level that it supports
    */
-  public record Build(String version, int formatLevel) {}
+  public record Build(String version, int formatLevel) {
+    /** Returns the running build. */
+    public static Build ofVersion(String version) {
+      return new Build(version, FormatLevel.NEWEST);
+    }
+  }
 
   ClusterUpgrade(Coordinator coordinator, MemberStatusTable statusTable) {
     this.coordinator = coordinator;
     this.statusTable = statusTable;
   }
 
-  /**
-   * Sets what this member reports. Call before startup.
-   *
-   * @param startsEmpty whether its data directory has never taken part in a cluster
-   */
-  public void configure(String version, Finalization finalization, boolean startsEmpty) {
+  /** Sets what this member reports. Call before startup. */
+  public void configure(Build build, Finalization finalization) {
     statusTable.setLocalUpgrade(
-        () ->
-            new UpgradeStatus(
-                version,
-                finalization == Finalization.MANUAL,
-                startsEmpty && formatLevel() == FormatLevel.FIRST));
+        build.formatLevel, new UpgradeStatus(build.version, finalization == Finalization.MANUAL));
   }
 
   /** Returns the cluster's format level, as far as this member has applied the log. */
@@ -52,7 +49,7 @@ public final class ClusterUpgrade {
   /** Returns the build of a member; empty if it has sent no recent report. */
   public Optional<Build> buildOf(int id) {
     return id == coordinator.replicator().membership().localId()
-        ? Optional.of(new Build(statusTable.localUpgrade().version(), FormatLevel.NEWEST))
+        ? Optional.of(new Build(statusTable.localUpgrade().version(), statusTable.localLevel()))
         : statusTable
             .recentReport(id)
             .map(report -> new Build(report.upgrade().version(), report.level()));

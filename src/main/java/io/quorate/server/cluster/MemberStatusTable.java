@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +46,8 @@ public final class MemberStatusTable {
   private AdvertisedAddresses localAdvertised = AdvertisedAddresses.NONE;
   private Ports ports = Ports.UNKNOWN;
   private String zone = "";
-  private volatile Supplier<UpgradeStatus> localUpgrade = () -> UpgradeStatus.UNKNOWN;
+  private int localLevel = FormatLevel.NEWEST;
+  private UpgradeStatus localUpgrade = UpgradeStatus.UNKNOWN;
   private int localId;
   private boolean stalled;
   private boolean logFull;
@@ -192,12 +192,18 @@ public final class MemberStatusTable {
     authorizedStop.onShutdown();
   }
 
-  void setLocalUpgrade(Supplier<UpgradeStatus> status) {
+  synchronized void setLocalUpgrade(int supportedLevel, UpgradeStatus status) {
+    localLevel = supportedLevel;
     localUpgrade = status;
   }
 
-  UpgradeStatus localUpgrade() {
-    return localUpgrade.get();
+  /** Returns the highest format level that the local member supports. */
+  synchronized int localLevel() {
+    return localLevel;
+  }
+
+  synchronized UpgradeStatus localUpgrade() {
+    return localUpgrade;
   }
 
   /**
@@ -223,7 +229,7 @@ public final class MemberStatusTable {
               replicator.membership().commitIndex(),
               replicator.headroom().hasReserve(),
               ports,
-              FormatLevel.NEWEST,
+              localLevel,
               localLocation(replicator.membership()),
               stalled,
               localUpgrade());

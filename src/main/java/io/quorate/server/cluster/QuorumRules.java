@@ -166,30 +166,72 @@ public final class QuorumRules {
   }
 
   /**
-   * Returns the {@link FormatLevel} to which the leader may raise the cluster by itself: the
-   * highest that every member supports. It is the first level while any member has no recent
-   * report, or any voter wants manual finalization. A new cluster has nothing to roll back to, and
-   * does not wait.
+   * Returns the {@link FormatLevel} to which the leader may raise the cluster by itself, which may
+   * be its current one.
+   *
+   * <ul>
+   *   <li>Any cluster gets the highest level that all members support, unless a member is absent or
+   *       a voter wants manual finalization.
+   *   <li>A cluster below the minimum serves no client, so it waits for neither. It gets the
+   *       minimum once a majority runs this version and no reachable member runs an older one.
+   *   <li>A new cluster has nothing to roll back to, and then gets the newest level instead.
+   * </ul>
+   *
+   * @param state the state with all entries of earlier terms
    */
-  public int commonLevel(MembershipView cluster) {
-    int common = FormatLevel.NEWEST;
-    boolean manual = table.localUpgrade().manual();
-    boolean bootstrapping = table.localUpgrade().bootstrapping();
-    for (Replicator.Progress progress : cluster.progress()) {
-      if (progress.member().id() == cluster.localId()) {
-        continue;
-      }
-      StatusReport report = table.recentReport(progress.member().id()).orElse(null);
-      if (report == null) {
-        return FormatLevel.FIRST;
-      }
-      common = Math.min(common, report.level());
-      if (progress.member().role() == Replicator.Role.VOTER) {
-        manual |= report.upgrade().manual();
-        bootstrapping &= report.upgrade().bootstrapping();
-      }
+  int targetLevel(MembershipView cluster, State state) {
+    int target = Math.max(state.level(), unanimousLevel(cluster));
+    if (state.level() >= FormatLevel.MIN_SERVING || !isRunByThisVersion(cluster)) {
+      return target;
     }
-    return manual && !bootstrapping ? FormatLevel.FIRST : common;
+    return isNew(state) ? FormatLevel.NEWEST : Math.max(target, FormatLevel.MIN_SERVING);
+  }
+
+  private static boolean isNew(State state) {
+    return state.zxid() == 0 && state.level() == 0;
+  }
+
+  /** Returns 0 unless all members report, and no voter wants manual finalization. */
+  private int unanimousLevel(MembershipView cluster) {
+    boolean isManual = votersOf(cluster).anyMatch(voter -> isManual(voter, cluster));
+    return isManual
+        ? 0
+        : cluster.progress().stream()
+            .mapToInt(member -> supportedLevel(member, cluster))
+            .reduce(FormatLevel.NEWEST, Math::min);
+  }
+
+  private boolean isRunByThisVersion(MembershipView cluster) {
+    long upgradedCount = votersOf(cluster).filter(voter -> isUpgraded(voter, cluster)).count();
+    return upgradedCount > votersOf(cluster).count() / 2
+        && reachableOlderMembers(cluster).isEmpty();
+  }
+
+  /** Returns the IDs of the reachable members that have not reported this version's level. */
+  List<Integer> reachableOlderMembers(MembershipView cluster) {
+    return cluster.progress().stream()
+        .filter(member -> member.reachable() && !isUpgraded(member, cluster))
+        .map(member -> member.member().id())
+        .toList();
+  }
+
+  private boolean isUpgraded(Replicator.Progress member, MembershipView cluster) {
+    return supportedLevel(member, cluster) >= FormatLevel.NEWEST;
+  }
+
+  /** Returns 0 for a member without a recent report. */
+  private int supportedLevel(Replicator.Progress member, MembershipView cluster) {
+    int id = member.member().id();
+    return id == cluster.localId()
+        ? table.localLevel()
+        : table.recentReport(id).map(StatusReport::level).orElse(0);
+  }
+
+  private boolean isManual(Replicator.Progress member, MembershipView cluster) {
+    int id = member.member().id();
+    return id == cluster.localId()
+        ? table.localUpgrade().manual()
+        : table.recentReport(id).filter(report -> report.upgrade().manual()).isPresent();
   }
 
   /** Returns the voters with their zone and eligibility, as input for {@link LeaderPlacement}. */

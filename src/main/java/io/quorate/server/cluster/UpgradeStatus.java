@@ -6,22 +6,22 @@ import java.nio.charset.StandardCharsets;
 /**
  * The part of a member's status report that concerns upgrades, besides its format level.
  *
- * @param version empty if unknown: earlier releases neither report nor relay it
+ * @param version empty if unknown
  * @param manual whether the member has {@code quorate.upgrade.finalize=manual}
- * @param bootstrapping whether it started without data and is still at the first format level
  */
-public record UpgradeStatus(String version, boolean manual, boolean bootstrapping) {
-  static final UpgradeStatus UNKNOWN = new UpgradeStatus("", false, false);
+public record UpgradeStatus(String version, boolean manual) {
+  static final UpgradeStatus UNKNOWN = new UpgradeStatus("", false);
 
   private static final int MAX_VERSION_BYTES = 64;
+
+  /** A flag. The next one, 2, is reserved: members of format level 10 set it. */
   private static final int MANUAL = 1;
-  private static final int BOOTSTRAPPING = 2;
 
   byte[] encode() {
     byte[] text = version.getBytes(StandardCharsets.US_ASCII);
     int length = Math.min(text.length, MAX_VERSION_BYTES);
     return ByteBuffer.allocate(2 + length)
-        .put((byte) ((manual ? MANUAL : 0) | (bootstrapping ? BOOTSTRAPPING : 0)))
+        .put((byte) (manual ? MANUAL : 0))
         .put((byte) length)
         .put(text, 0, length)
         .array();
@@ -34,7 +34,6 @@ public record UpgradeStatus(String version, boolean manual, boolean bootstrappin
     int length = Math.clamp(bytes[offset + 1], 0, bytes.length - offset - 2);
     return new UpgradeStatus(
         new String(bytes, offset + 2, length, StandardCharsets.US_ASCII),
-        (bytes[offset] & MANUAL) != 0,
-        (bytes[offset] & BOOTSTRAPPING) != 0);
+        (bytes[offset] & MANUAL) != 0);
   }
 }

@@ -35,10 +35,12 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.storage.encryption.Encryption;
+import io.quorate.testing.States;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -69,6 +71,10 @@ final class ServerScenario implements ServerSetup {
   private final FaultInjector injector;
   private final List<Fault> faults = new ArrayList<>(List.of(Fault.CHECKPOINT));
   private final int voterCount;
+
+  /** The level of the data from which the members start; 0 for a new cluster. */
+  private final int initialLevel;
+
   private boolean hasSmallHeaps;
   private boolean hasLearner;
 
@@ -112,6 +118,11 @@ final class ServerScenario implements ServerSetup {
         oneIn(3)
             ? ClusterConfiguration.Finalization.MANUAL
             : ClusterConfiguration.Finalization.AUTO;
+    initialLevel =
+        finalization == ClusterConfiguration.Finalization.MANUAL || oneIn(4)
+            ? pick(0, 1 + random.nextInt(FormatLevel.MIN_SERVING - 1), FormatLevel.MIN_SERVING)
+            : 0;
+    clients.startAt(initialLevel);
     int rarity = pick(2, 4, 8);
     Stream.of(Fault.values()).filter(fault -> oneIn(rarity)).forEach(faults::add);
     simulation.scenario = this;
@@ -120,7 +131,9 @@ final class ServerScenario implements ServerSetup {
         voterCount
             + " voters of "
             + simulation.members.size()
-            + " members, smallHeaps="
+            + " members, initialLevel="
+            + initialLevel
+            + ", smallHeaps="
             + hasSmallHeaps
             + ", "
             + faults
@@ -162,6 +175,11 @@ final class ServerScenario implements ServerSetup {
   }
 
   @Override
+  public Optional<State> initialState() {
+    return initialLevel == 0 ? Optional.empty() : Optional.of(States.atLevel(initialLevel));
+  }
+
+  @Override
   public Observer observer() {
     return new Observer() {
       @Override
@@ -196,12 +214,9 @@ final class ServerScenario implements ServerSetup {
   /** Returns the number of acknowledged writes. */
   int run(int steps) {
     try {
-      // The format level rises only once every member has started, which may be under load.
+      // Old data stays at the minimum level until every member has started, maybe under load.
       simulation.members.stream().filter(member -> !oneIn(12)).forEach(SimMember::start);
       simulation.runFor(1_500);
-      if (finalization == ClusterConfiguration.Finalization.MANUAL && oneIn(2)) {
-        startAtPreviousLevel();
-      }
       if (hasSmallHeaps && oneIn(2)) {
         servers()
             .limit(1)
@@ -338,14 +353,6 @@ final class ServerScenario implements ServerSetup {
                 == 1);
 
     simulation.checkLogs();
-  }
-
-  /** The previous release's apply rules then hold until the upgrade is finalized, under load. */
-  private void startAtPreviousLevel() {
-    var raise = Submission.of(Author.CLUSTER, new Command.RaiseLevel(FormatLevel.NEWEST - 1));
-    servers()
-        .limit(1)
-        .forEach(node -> node.schedule(() -> node.server().coordinator().submit(raise), 0));
   }
 
   private void finalizeUpgrade() {

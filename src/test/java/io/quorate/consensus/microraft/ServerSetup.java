@@ -4,6 +4,7 @@ import io.quorate.config.ClusterConfiguration.Finalization;
 import io.quorate.consensus.microraft.Simulation.SimMember;
 import io.quorate.server.limit.HeapSize;
 import io.quorate.state.ClusterSettings;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
@@ -42,9 +43,14 @@ interface ServerSetup {
 
   HeapSize heapOf(int id);
 
+  /** Returns the highest format level that a member reports from its next start. */
+  default int supportedLevelOf(int id) {
+    return FormatLevel.NEWEST;
+  }
+
   boolean expectsFailure(SimMember member, Throwable failure);
 
-  /** Returns the state before the first log entry, if the cluster was restored from a backup. */
+  /** Returns the state before the first log entry, unless the cluster is new. */
   default Optional<State> initialState() {
     return Optional.empty();
   }

@@ -8,6 +8,7 @@ import io.quorate.server.CommittedEntry;
 import io.quorate.server.GuardedClock;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.RestoredState;
+import io.quorate.server.cluster.ClusterUpgrade;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.server.recipes.RecipeService;
 import io.quorate.simulation.Node;
@@ -98,7 +99,8 @@ final class SimServer implements Node, AppliedEntryListener, ServerMetrics {
         new RecipeService(server.coordinator(), server.sessions(), server.watches(), requestThread);
     server.setRevisionRetention(scenario.options().retention());
     server.coordinator().stallDetector().setTimeout(STALL_TIMEOUT);
-    server.cluster().upgrade().configure("simulated", scenario.options().finalization(), false);
+    var build = new ClusterUpgrade.Build("simulated", scenario.supportedLevelOf(member.id));
+    server.cluster().upgrade().configure(build, scenario.options().finalization());
     server.setEntryListener(simulation.entryListeners.apply(this));
     server.start();
   }

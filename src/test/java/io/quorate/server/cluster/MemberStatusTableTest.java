@@ -12,6 +12,7 @@ import io.quorate.server.Coordinator;
 import io.quorate.state.FormatLevel;
 import io.quorate.testing.Clocks;
 import io.quorate.testing.InMemoryReplicator;
+import io.quorate.testing.States;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -28,16 +29,25 @@ class MemberStatusTableTest {
   private final MemberStatusTable leader = new MemberStatusTable(Clocks.of(() -> nowMs));
 
   @Test
-  void commonLevelRisesWhenLastMemberSupportsIt() {
+  void levelRisesWhenLastMemberSupportsIt() {
     MembershipView cluster = membership(1, 2, 3);
     report(2);
-    assertThat(leader.rules().commonLevel(cluster)).isEqualTo(FormatLevel.FIRST);
-
-    leader.handleRequest(firstFormatReport(3));
-    assertThat(leader.rules().commonLevel(cluster)).isEqualTo(FormatLevel.FIRST);
+    assertThat(targetLevel(cluster, FormatLevel.MIN_SERVING)).isEqualTo(FormatLevel.MIN_SERVING);
 
     report(3);
-    assertThat(leader.rules().commonLevel(cluster)).isEqualTo(FormatLevel.NEWEST);
+    assertThat(targetLevel(cluster, FormatLevel.MIN_SERVING)).isEqualTo(FormatLevel.NEWEST);
+  }
+
+  @Test
+  void memberOfTheFirstReleaseIsKnownToBeOlder() {
+    MembershipView cluster = membership(1, 2, 3);
+    report(2);
+
+    leader.handleRequest(firstFormatReport(3));
+
+    assertThat(leader.recentReport(3).orElseThrow().level()).isZero();
+    assertThat(leader.rules().reachableOlderMembers(cluster)).containsExactly(3);
+    assertThat(targetLevel(cluster, 0)).isZero();
   }
 
   @Test
@@ -68,27 +78,17 @@ class MemberStatusTableTest {
 
   @Test
   void anyVoterWithManualFinalizationHoldsTheLevel() {
-    var manual = new UpgradeStatus("1.2.3", true, false);
+    int previous = FormatLevel.MIN_SERVING;
+    var manual = new UpgradeStatus("1.2.3", true);
     report(2, false, manual);
-    assertThat(leader.rules().commonLevel(membership(1, 2))).isEqualTo(FormatLevel.FIRST);
+    assertThat(targetLevel(membership(1, 2), previous)).isEqualTo(previous);
     assertThat(leader.recentReport(2).orElseThrow().upgrade()).isEqualTo(manual);
 
     report(2);
-    assertThat(leader.rules().commonLevel(membership(1, 2))).isEqualTo(FormatLevel.NEWEST);
+    assertThat(targetLevel(membership(1, 2), previous)).isEqualTo(FormatLevel.NEWEST);
 
-    leader.setLocalUpgrade(() -> manual);
-    assertThat(leader.rules().commonLevel(membership(1, 2))).isEqualTo(FormatLevel.FIRST);
-  }
-
-  @Test
-  void manualFinalizationHoldsARebuiltMemberButNoNewCluster() {
-    var empty = new UpgradeStatus("1.2.3", true, true);
-    leader.setLocalUpgrade(() -> empty);
-    report(2);
-    assertThat(leader.rules().commonLevel(membership(1, 2))).isEqualTo(FormatLevel.FIRST);
-
-    report(2, false, empty);
-    assertThat(leader.rules().commonLevel(membership(1, 2))).isEqualTo(FormatLevel.NEWEST);
+    leader.setLocalUpgrade(FormatLevel.NEWEST, manual);
+    assertThat(targetLevel(membership(1, 2), previous)).isEqualTo(previous);
   }
 
   @Test
@@ -123,7 +123,7 @@ class MemberStatusTableTest {
 
   @Test
   void singleMemberUsesNewestLevel() {
-    assertThat(leader.rules().commonLevel(membership(1))).isEqualTo(FormatLevel.NEWEST);
+    assertThat(targetLevel(membership(1), FormatLevel.MIN_SERVING)).isEqualTo(FormatLevel.NEWEST);
   }
 
   /** A leader that merged the response to its own report would keep every report fresh forever. */
@@ -140,6 +140,10 @@ class MemberStatusTableTest {
 
     assertThat(leader.recentReport(1)).isPresent();
     assertThat(leader.recentReport(2)).isEmpty();
+  }
+
+  private int targetLevel(MembershipView cluster, int level) {
+    return leader.rules().targetLevel(cluster, States.atLevel(level));
   }
 
   /** Returns a state machine that only handles status report RPCs. */

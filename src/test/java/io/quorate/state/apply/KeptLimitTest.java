@@ -247,13 +247,6 @@ class KeptLimitTest {
     assertThat(KeptBytes.of(scope, machine.state)).isZero();
   }
 
-  @Test
-  void onlyRulesWithALimitNeedItsFormatLevel() {
-    assertThat(rule(subtree("/a"), 1, 1).requiredLevel()).isEqualTo(FormatLevel.KEPT_BYTES_LIMIT);
-    assertThat(rule(subtree("/a"), 1, Quota.UNLIMITED).requiredLevel())
-        .isEqualTo(FormatLevel.RULES);
-  }
-
   private void asOperator(Command command) {
     assertThat(errorOf(machine.apply(Submission.of(Author.CLUSTER, command)))).isNull();
   }

@@ -84,7 +84,7 @@ public final class KeyWorkload {
       submissions.addAll(rules.administration());
     } else {
       Submission write = random.nextInt(4) == 0 ? maintenance() : write();
-      submissions.add(fromCluster(new Command.RaiseLevel(write.command().requiredLevel())));
+      submissions.add(fromCluster(new Command.RaiseLevel(FormatLevel.MIN_SERVING)));
       submissions.add(write);
     }
     submissions.add(rules.write());

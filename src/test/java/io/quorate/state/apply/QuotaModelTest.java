@@ -225,14 +225,6 @@ class QuotaModelTest {
     assertThat(machine.state.quotaUsage().of(set)).isEqualTo(new Usage(1, 0));
   }
 
-  @Test
-  void onlyRulesWithAQuotaNeedItsFormatLevel() {
-    assertThat(new Command.SetRules(prefix("a"), List.of(Rule.of(new Quota(1, 1)))).requiredLevel())
-        .isEqualTo(FormatLevel.QUOTAS);
-    assertThat(new Command.SetRules(prefix("a"), List.of(Rule.of(Quota.NONE))).requiredLevel())
-        .isEqualTo(FormatLevel.RULES);
-  }
-
   private static State reloaded(State state) {
     try {
       var out = new ByteArrayOutputStream();
