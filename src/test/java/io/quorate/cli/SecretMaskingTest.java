@@ -1,6 +1,5 @@
 package io.quorate.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.cli.CliTestBase.Result;
@@ -367,7 +366,7 @@ class SecretMaskingTest {
   }
 
   @Test
-  void exportWorksWithAMemberOfAnEarlierRelease() throws IOException {
+  void rejectedExportIsNotRepeatedWithoutMasking() throws IOException {
     var unknown = MockResponse.of(400, "{\"code\":\"BADARGUMENTS\",\"detail\":\"any wording\"}");
     var tree = MockResponse.of(200, "{\"data\":\"blue\",\"stat\":{}}");
     try (var member = new MockMember(request -> request.contains("reveal=") ? unknown : tree)) {
@@ -375,8 +374,9 @@ class SecretMaskingTest {
 
       Result result = CliTestBase.runAt(member.url(), "export", "/shop", file.toString());
 
-      assertThat(result.status()).as(result.err()).isZero();
-      assertThat(Files.readString(file, UTF_8)).contains("blue");
+      assertThat(result.status()).isOne();
+      assertThat(result.err()).contains("any wording");
+      assertThat(file).doesNotExist();
     }
   }
 }

@@ -25,23 +25,14 @@ public enum Secrets {
   }
 
   /**
-   * Sends a request with the {@code reveal} parameter. Repeats it without the parameter for a
-   * member of an earlier release, whose cluster has no rules. A request that is malformed in
-   * another way fails again.
+   * Sends a request with the {@code reveal} parameter.
    *
    * @param target the URL-encoded path and query
    * @param sender sends the request for a target, and throws if the response is an error
    */
   public Response send(String target, Function<String, Response> sender) {
-    try {
-      return sender.apply(
-          target + (target.contains("?") ? "&" : "?") + "reveal=" + (this == REVEALED));
-    } catch (CliException e) {
-      if (e.httpStatus() != 400) {
-        throw e;
-      }
-      return sender.apply(target);
-    }
+    return sender.apply(
+        target + (target.contains("?") ? "&" : "?") + "reveal=" + (this == REVEALED));
   }
 
   /** Reads the JSON document at {@code target}. */
@@ -57,12 +48,8 @@ public enum Secrets {
     for (int from = 0; from < paths.size(); from += MAX_PATHS_PER_REQUEST) {
       List<String> chunk =
           paths.subList(from, Math.min(paths.size(), from + MAX_PATHS_PER_REQUEST));
-      Response response =
-          client.sendUnchecked(
-              Request.of("POST", "/secrets/match").readOnly().json(Map.of("paths", chunk)));
-      if (response.status() != 404) { // an earlier release has neither the route nor rules
-        response.requireSuccess().json().path("secret").forEach(p -> secret.add(p.asString("")));
-      }
+      Request match = Request.of("POST", "/secrets/match").readOnly().json(Map.of("paths", chunk));
+      client.send(match).json().path("secret").forEach(path -> secret.add(path.asString("")));
     }
     return secret;
   }
