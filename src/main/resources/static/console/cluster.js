@@ -14,13 +14,13 @@ export function healthLabel(health) {
 }
 
 /**
- * Reads the members, with the last known HTTP address of those that are unreachable. An earlier release may reject that parameter.
+ * Reads the members, with the last known HTTP address of those that are unreachable. A member of format level 10 needs the parameter.
  *
  * @param {import('./client.js').Client} client
  * @return {Promise<{members: object[]}>}
  */
 export function readCluster(client) {
-  return client.status('cluster?last-known=true').catch((failure) => (failure.status === 400 ? client.status('cluster') : Promise.reject(failure)));
+  return client.status('cluster?last-known=true');
 }
 
 export function keepCluster(client) {

@@ -91,7 +91,7 @@ function memberCard(client, { clusterId, formatLevel, members }) {
 function upgradeText(level, members) {
   const upgraded = members.filter(({ formatLevel }) => formatLevel > level).length;
   if (upgraded === 0) {
-    return level === undefined ? '' : `Format level ${level}.`;
+    return `Format level ${level}.`;
   }
   return upgraded < members.length
     ? `Format level ${level}: ${upgraded} of ${members.length} members are upgraded.`

@@ -30,9 +30,7 @@ export function overviewPage(client, page) {
     } catch (failure) {
       // A member that is down or has no quorum fails every request. Only the health section reports that.
       const isReported = container !== health && client.access.clusterReadable && (failure.status === 0 || failure.status === 503);
-      // During an upgrade, a load balancer may choose a member of a release that lacks the route.
-      const isMissingRoute = container !== health && failure.status === 404;
-      container.replaceChildren(...(isReported || isMissingRoute || isDenied(failure) ? [] : [refusal(failure)]));
+      container.replaceChildren(...(isReported || isDenied(failure) ? [] : [refusal(failure)]));
     }
   };
   const updateStatus = (fields) => {

@@ -8,6 +8,8 @@ import { card, pathLink, table } from './table.js';
 
 const POLL_INTERVAL_MS = 2_000;
 const MAX_ROWS = 500;
+/** A member of format level 10 omits maintenance without the parameter. */
+const HEALTH_QUERY = 'view=health&maintenance=true';
 const STATUS_CLASSES = { passing: 'badge leads', failing: 'badge failing', drained: 'badge' };
 
 /**
@@ -72,7 +74,7 @@ export function servicesPage(client, page, selected) {
         { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ enabled: !enabled }) });
       notice(`${enabled ? 'Drained' : 'Enabled'} ${id}`, 'good');
     } catch (failure) {
-      if (enabled && maintenance && (failure.status === 400 || failure.status === 409)) {
+      if (enabled && maintenance && failure.status === 409) {
         confirmPlainDrain(id, failure.message, () => sendToggle(service, instance, false));
       } else {
         notice(failure.message, 'bad');
@@ -128,7 +130,7 @@ function confirmLastDrain(service, id, drain) {
 }
 
 /**
- * Offers a plain drain if the cluster cannot record maintenance, such as before an upgrade is finalized.
+ * Offers a plain drain if the cluster cannot record maintenance.
  *
  * @param {string} id
  * @param {string} reason
@@ -173,34 +175,7 @@ function drainable({ instances }, access) {
  * @return {Promise<Service>}
  */
 async function readService(client, name) {
-  const resource = `services/${encodeURIComponent(name)}`;
-  return readHealth(client, `${resource}?view=health`, `${resource}?all=true`, (service) => ({
-    ...service,
-    instances: service.instances.map((/** @type {{enabled: boolean}} */ instance) => ({ ...instance, status: instance.enabled ? 'passing' : 'drained' })),
-  }));
-}
-
-/**
- * During an upgrade, a load balancer may choose a member that has no maintenance, or no health view.
- *
- * @template T
- * @param {import('./client.js').Client} client
- * @param {string} resource
- * @param {string} fallback
- * @param {(document: any) => T} convert turns the fallback's document into that of the health view
- * @return {Promise<T>}
- */
-async function readHealth(client, resource, fallback, convert) {
-  for (const target of [`${resource}&maintenance=true`, resource]) {
-    try {
-      return (await client.read(target)).document;
-    } catch (failure) {
-      if (failure.status !== 400) {
-        throw failure;
-      }
-    }
-  }
-  return convert((await client.read(fallback)).document);
+  return (await client.read(`services/${encodeURIComponent(name)}?${HEALTH_QUERY}`)).document;
 }
 
 /**
@@ -212,10 +187,7 @@ async function readHealth(client, resource, fallback, convert) {
 async function listServices(client) {
   const names = client.access.readableServices;
   if (!names) {
-    const list = await readHealth(client, 'services?view=health', 'services', ({ services }) => ({
-      services: services.map((/** @type {{instances: number}} */ summary) => ({ ...summary, passing: summary.instances, failing: 0 })),
-    }));
-    return list.services;
+    return (await client.read(`services?${HEALTH_QUERY}`)).document.services;
   }
   return Promise.all(names.map(async (name) => {
     const { instances, unreadable } = await readService(client, name);

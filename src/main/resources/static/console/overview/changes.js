@@ -15,11 +15,6 @@ const MAX_PREVIEW_CHARS = 60;
  *   isSecret: boolean, recipe: string | null, description: string | null}} Change
  */
 
-/** The table, without the bookkeeping of locks, queues and barriers. */
-const DESCRIBED = 'recipe, description FROM described_changes WHERE (recipe IS NULL OR description IS NOT NULL) AND';
-/** During an upgrade, a load balancer may choose a member of a release that lacks that table. */
-const UNDESCRIBED = 'NULL, NULL FROM changes WHERE';
-
 /** Tracks the latest changes. The first query scans the whole history; later queries read only newer zxids. */
 export class LatestChanges {
   #client;
@@ -34,7 +29,7 @@ export class LatestChanges {
 
   /** @return {Promise<Change[]>} one change per path, newest first */
   async read() {
-    const { zxid, rows } = await this.#query(DESCRIBED).catch((failure) => (failure.status === 400 ? this.#query(UNDESCRIBED) : Promise.reject(failure)));
+    const { zxid, rows } = await this.#query();
     this.#lastZxid = zxid;
     const added = rows.map(([time, kind, path, text, by, isSecret, recipe, description]) => ({ time, kind, path, text, by, isSecret, recipe, description }));
     /** @type {Map<string, Change>} */
@@ -45,12 +40,10 @@ export class LatestChanges {
     return this.#changes;
   }
 
-  /**
-   * @param {string} source
-   * @return {Promise<{zxid: string, rows: any[][]}>}
-   */
-  #query(source) {
-    const sql = `SELECT time, kind, path, text_after, by, secret, ${source} zxid > ${this.#lastZxid} AND kind <> 'acl'
+  /** @return {Promise<{zxid: string, rows: any[][]}>} the changes, without the bookkeeping of locks, queues and barriers */
+  #query() {
+    const sql = `SELECT time, kind, path, text_after, by, secret, recipe, description FROM described_changes
+      WHERE (recipe IS NULL OR description IS NOT NULL) AND zxid > ${this.#lastZxid} AND kind <> 'acl'
       AND path NOT LIKE '/zookeeper/%' ORDER BY zxid DESC LIMIT ${MAX_QUERIED_CHANGES}`;
     return this.#client.ask({ headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ sql }) });
   }

@@ -126,7 +126,7 @@ class ConsoleListsIT extends ConsoleTestBase {
         """
         const realFetch = window.fetch;
         window.fetch = async (url, options) => String(url).endsWith('two?maintenance=true')
-          ? Response.json({ code: 'BADARGUMENTS', detail: 'unknown query parameter' }, { status: 400 }) : realFetch(url, options);
+          ? Response.json({ code: 'CONFLICT', detail: 'the drain cannot be stored' }, { status: 409 }) : realFetch(url, options);
         """);
 
     browser.click("[aria-label='Drain two']");
