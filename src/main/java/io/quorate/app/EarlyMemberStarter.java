@@ -92,10 +92,7 @@ final class EarlyMemberStarter
 
   private RunningMember open(ConfigValues values, boolean hasConfigDirectory) {
     MemberConfiguration configuration = MemberConfiguration.from(values);
-    EtcdSettingsGuard.checkEnvironment(
-        environment,
-        ForeignDataDirectory.isOwn(configuration.dataDir()),
-        configuration.tls().files().isPresent());
+    EtcdSettingsGuard.checkEnvironment(environment);
     ForeignDataDirectory.reject(configuration.dataDir());
     StandaloneDataCheck.run(configuration, hasConfigDirectory);
     if (configuration.tls().files().isPresent()

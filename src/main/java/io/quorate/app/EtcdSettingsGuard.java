@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import org.slf4j.LoggerFactory;
 
 /**
  * Detects etcd's server flags and their {@code ETCD_*} variables. If they were ignored, a member
@@ -33,13 +32,11 @@ final class EtcdSettingsGuard {
   }
 
   /**
-   * Rejects etcd's variables. A member that has data only warns, because earlier releases started
-   * with them. It still fails if they require client certificates and TLS is off, since the data
-   * may have just been restored from etcd.
+   * Rejects etcd's variables.
    *
    * @throws StartupException with the equivalent of each variable
    */
-  static void checkEnvironment(Map<String, String> environment, boolean hasData, boolean hasTls) {
+  static void checkEnvironment(Map<String, String> environment) {
     var settings = new TreeMap<>(environment);
     settings
         .keySet()
@@ -47,17 +44,6 @@ final class EtcdSettingsGuard {
             name -> !name.startsWith("ETCD_") || !EtcdFlags.isKnown(EtcdFlags.ofVariable(name)));
     settings.values().removeIf(String::isEmpty); // as in etcd
     if (settings.isEmpty()) {
-      return;
-    }
-    boolean requiresCertificates =
-        settings.containsKey("ETCD_TRUSTED_CA_FILE")
-            || settings.getOrDefault("ETCD_CLIENT_CERT_AUTH", "").matches("(?i)1|t|true");
-    if (hasData && (hasTls || !requiresCertificates)) {
-      LoggerFactory.getLogger("quorate")
-          .warn(
-              "Ignoring settings of etcd in the environment: names={}. {}",
-              settings.keySet(),
-              REMEDY);
       return;
     }
     var lines = new StringBuilder();

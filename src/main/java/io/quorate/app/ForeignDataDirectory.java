@@ -51,7 +51,7 @@ final class ForeignDataDirectory {
   }
 
   /** Whether a member or a restore has used the directory. */
-  static boolean isOwn(Path dataDir) {
+  private static boolean isOwn(Path dataDir) {
     return Files.isRegularFile(dataDir.resolve("boot"));
   }
 

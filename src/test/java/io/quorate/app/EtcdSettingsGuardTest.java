@@ -33,7 +33,7 @@ class EtcdSettingsGuardTest {
             "ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL",
             "5s");
 
-    assertThatThrownBy(() -> EtcdSettingsGuard.checkEnvironment(environment, false, true))
+    assertThatThrownBy(() -> EtcdSettingsGuard.checkEnvironment(environment))
         .hasMessageContainingAll(
             "quorate.etcd.progress-interval",
             "ETCD_INITIAL_CLUSTER_TOKEN: use quorate.members-secret")
@@ -41,14 +41,10 @@ class EtcdSettingsGuardTest {
   }
 
   @Test
-  void memberWithDataStartsUnlessClientAuthenticationWouldBeLost() {
+  void clientAuthenticationIsNotSilentlyLost() {
     var certificates = Map.of("ETCD_CLIENT_CERT_AUTH", "true");
 
-    assertThatCode(() -> EtcdSettingsGuard.checkEnvironment(Map.of("ETCD_NAME", "a"), true, false))
-        .doesNotThrowAnyException();
-    assertThatCode(() -> EtcdSettingsGuard.checkEnvironment(certificates, true, true))
-        .doesNotThrowAnyException();
-    assertThatThrownBy(() -> EtcdSettingsGuard.checkEnvironment(certificates, true, false))
+    assertThatThrownBy(() -> EtcdSettingsGuard.checkEnvironment(certificates))
         .hasMessageContaining("quorate.tls.clients=need");
   }
 
@@ -68,13 +64,13 @@ class EtcdSettingsGuardTest {
         "ETCD_DISCOVERY_SERVICE_PORT"
       })
   void variableThatIsNoServerSettingIsAccepted(String name) {
-    assertThatCode(() -> EtcdSettingsGuard.checkEnvironment(Map.of(name, "x"), false, false))
+    assertThatCode(() -> EtcdSettingsGuard.checkEnvironment(Map.of(name, "x")))
         .doesNotThrowAnyException();
   }
 
   @Test
   void emptyVariableIsAccepted() {
-    assertThatCode(() -> EtcdSettingsGuard.checkEnvironment(Map.of("ETCD_NAME", ""), false, false))
+    assertThatCode(() -> EtcdSettingsGuard.checkEnvironment(Map.of("ETCD_NAME", "")))
         .doesNotThrowAnyException();
   }
 
