@@ -80,7 +80,7 @@ final class Doctor {
   private final DoctorEncryptionChecks encryptionChecks;
   private final DoctorSubjectChecks subjectChecks = new DoctorSubjectChecks(this::advise);
   private final DoctorSecurityChecks securityChecks =
-      new DoctorSecurityChecks(this::report, this::advise, this::warn);
+      new DoctorSecurityChecks(this::report, this::advise);
   private final Set<Integer> lowOnDisk = new HashSet<>();
 
   /** The responses to {@code GET /diagnostics/setup}, by member ID. */
@@ -105,7 +105,7 @@ final class Doctor {
     boolean hasLeader = checkMembers(cluster);
     client.servers().forEach(this::checkServer);
     encryptionChecks.checkCluster();
-    runCheck("the members' operators", () -> securityChecks.checkCluster(client));
+    securityChecks.checkCluster();
     checkHugePages();
     runCheck("overload", () -> DoctorOverloadCheck.run(client, this::report, this::warn));
     if (hasLeader) {
@@ -165,7 +165,7 @@ final class Doctor {
       hasLeader |= member.path("role").asString("").equals("leader");
       voters += member.path("role").asString("").equals("observer") ? 0 : 1;
       String http = member.path("addresses").path("http").asString("");
-      // A stopped member has no HTTP address.
+      // The address of an unreachable member may be unknown.
       isExposed |= !http.isEmpty() && !isLoopback(http.replaceFirst("^https?://", ""));
       etcdAddress = member.path("addresses").path("etcd").asString(etcdAddress);
       String health = member.path("health").asString("");
@@ -244,11 +244,9 @@ final class Doctor {
     if (response.status() == 401 || response.status() == 403) {
       securityChecks.onDenied(server);
     }
-    if (response.status() != 404) { // an earlier release lacks the route
-      JsonNode setup = response.requireSuccess().json();
-      setups.put(setup.path("id").asInt(0), setup);
-      securityChecks.checkServer(server, member, lowOnDisk.contains(setup.path("id").asInt(0)));
-    }
+    JsonNode setup = response.requireSuccess().json();
+    setups.put(setup.path("id").asInt(0), setup);
+    securityChecks.checkServer(server, member, lowOnDisk.contains(setup.path("id").asInt(0)));
   }
 
   private void checkHealth(ActuatorClient actuator, URI server) {
@@ -257,12 +255,6 @@ final class Doctor {
     JsonNode components = health.json().path("components");
     for (var component : components.properties()) {
       checkComponent(server + ": " + component.getKey(), component.getValue());
-    }
-    // Older releases have no "disk" health component.
-    if (!components.has("disk") && !components.at("/quorum/details/diskRoom").asBoolean(true)) {
-      report(
-          "the disk of " + server + " is low on free space, so writes are rejected",
-          "free up disk space; see docs/operating/recovery.md");
     }
     // The Date header is truncated to whole seconds, which loses 500 ms on average.
     long serverTimeMs = parseHttpDate(health.header("Date")) + 500;
@@ -393,11 +385,8 @@ final class Doctor {
   }
 
   private void checkQuotas() {
-    Response rules = client.sendUnchecked(Request.of("GET", "/rules"));
-    if (rules.status() == 404) {
-      return; // a release without rules
-    }
-    for (QuotaReport quota : QuotaReport.of(rules.requireSuccess().json().path("rules"))) {
+    JsonNode rules = client.send(Request.of("GET", "/rules")).json().path("rules");
+    for (QuotaReport quota : QuotaReport.of(rules)) {
       if (quota.percent() >= MAX_QUOTA_PERCENT) {
         report(
             "%s uses %d %% of its quota (%d of %s %d)"

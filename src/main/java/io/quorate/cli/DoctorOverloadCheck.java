@@ -2,7 +2,6 @@ package io.quorate.cli;
 
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
-import io.quorate.cli.client.CliClient.Response;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -11,8 +10,6 @@ import tools.jackson.databind.JsonNode;
 
 /** The check of {@link Doctor} for overloaded members. */
 final class DoctorOverloadCheck {
-  private static final String TROUBLESHOOTING = "see docs/operating/troubleshooting.md";
-
   private DoctorOverloadCheck() {}
 
   /**
@@ -20,11 +17,7 @@ final class DoctorOverloadCheck {
    * @param warner receives what does not change the exit status
    */
   static void run(CliClient client, BiConsumer<String, String> reporter, Consumer<String> warner) {
-    Response response = client.sendUnchecked(Request.of("GET", "/diagnostics/overload"));
-    if (response.status() == 404) {
-      return; // an earlier release lacks the route
-    }
-    JsonNode overload = response.requireSuccess().json();
+    JsonNode overload = client.send(Request.of("GET", "/diagnostics/overload")).json();
     int suspended = overload.path("expirySuspended").asInt(0);
     for (JsonNode member : overload.path("members")) {
       List<String> causes = member.path("causes").valueStream().map(JsonNode::asString).toList();
@@ -37,9 +30,7 @@ final class DoctorOverloadCheck {
                       ? ""
                       : "; sessions and leases whose expiry is suspended: " + suspended);
       String remedy =
-          causes.isEmpty()
-              ? TROUBLESHOOTING
-              : causes.stream().map(DoctorOverloadCheck::remedy).collect(Collectors.joining("; "));
+          causes.stream().map(DoctorOverloadCheck::remedy).collect(Collectors.joining("; "));
       // A start or a short CPU spike can coincide with any run, and is no fault by itself.
       if (causes.contains("connections") || causes.contains("memory")) {
         reporter.accept(finding, remedy);
@@ -50,9 +41,6 @@ final class DoctorOverloadCheck {
   }
 
   private static String describe(List<String> causes) {
-    if (causes.isEmpty()) { // an earlier release reports no cause
-      return "overloaded or starting";
-    }
     return causes.equals(List.of("starting"))
         ? "starting"
         : "overloaded (" + String.join(", ", causes) + ")";
@@ -65,7 +53,7 @@ final class DoctorOverloadCheck {
       case "connections" ->
           "raise the limit that its log names, or spread the clients over more members";
       case "memory" -> "raise -Xmx, or spread the clients over more members";
-      default -> TROUBLESHOOTING;
+      default -> "see docs/operating/troubleshooting.md";
     };
   }
 }

@@ -51,8 +51,7 @@ final class DoctorProductionChecks {
     if (!unchecked.isEmpty()) {
       reporter.accept(
           "the setup of the members " + unchecked + " was not checked",
-          "run doctor as an operator, list all members in --server, and upgrade those"
-              + " of an earlier release");
+          "run doctor as an operator, and list all members in --server");
     }
     long archives = setups.values().stream().filter(setup -> isSet(setup, "archive")).count();
     if (archives + unchecked.size() < Math.min(MIN_ARCHIVES, members.size())) {

@@ -500,7 +500,7 @@ final class OperatorCommands {
 
     private JsonNode status() {
       CliClient.Response response = statusResponse();
-      if (response.status() == 204 || response.status() == 404) {
+      if (response.status() == 204) {
         throw CliException.failed("no migration is in progress; start one with --from SERVERS");
       }
       return response.requireSuccess().json();

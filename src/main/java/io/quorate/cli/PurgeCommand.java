@@ -55,7 +55,7 @@ final class PurgeCommand extends CliCommand {
     String parameter = path != null ? "path" : key != null ? "key" : "prefix";
     String query = parameter + "=" + CliClient.urlEncode(target);
     JsonNode result = client().send(Request.of("DELETE", "/history?" + query)).json();
-    int erased = result.path("erased").asInt(-1); // not in replays, or from earlier releases
+    int erased = result.path("erased").asInt(-1); // absent from a replay
     if (erased == 0) {
       if (cli.isJson()) {
         printer().json(result);

@@ -18,7 +18,7 @@ class DoctorHeapCheckTest {
   }
 
   @Test
-  void freeBudgetAndMembersOfEarlierReleasesAreNoFinding() {
+  void freeBudgetAndMembersWithoutAHeapReportAreNoFinding() {
     assertThat(findings(member(1, 256, 120), Map.of("id", 2))).isEmpty();
   }
 

@@ -42,7 +42,7 @@ class DoctorSecurityChecksTest {
   }
 
   @Test
-  void earlierReleaseIsComparedAndLargeAuditLogIsNamed(@TempDir Path directory) throws IOException {
+  void differentRevocationsAndLargeAuditLogAreReported(@TempDir Path directory) throws IOException {
     var ca = new TestCertificateAuthority("authority");
     Path crl = directory.resolve("revoked.crl");
     assertThat(CrlSummary.of(Files.write(crl, ca.crl()))).isEqualTo(CrlSummary.NONE);
@@ -52,17 +52,13 @@ class DoctorSecurityChecksTest {
         {"operators":["x509:CN=new"],"revoked":"%s","auditBytes":9437184,"freeBytes":0}
         """
             .formatted(CrlSummary.of(crl));
-    String operator = "{\"because\":[\"the ACL of / grants everything to operators\"]}";
+    String initial =
+        "{\"operators\":[\"x509:CN=admin\"],\"revoked\":\"%s\"}".formatted(CrlSummary.NONE);
     try (var current = new MockMember(request -> MockResponse.of(200, facts));
-        var earlier =
-            new MockMember(
-                request ->
-                    MockResponse.of(
-                        request.endsWith("/security") ? 404 : 200,
-                        request.endsWith("admin") ? operator : "{}"))) {
-      CliTestBase.Result result = CliTestBase.runAt(current.url() + "," + earlier.url(), "doctor");
+        var stale = new MockMember(request -> MockResponse.of(200, initial))) {
+      CliTestBase.Result result = CliTestBase.runAt(current.url() + "," + stale.url(), "doctor");
       assertThat(result.out())
-          .contains("[x509:CN=admin] on " + earlier.url(), "different certificates (1 with");
+          .contains("[x509:CN=admin] on " + stale.url(), "different certificates (1 with");
       assertThat(result.err()).contains("the audit log of " + current.url() + " takes 9 MB");
     }
   }

@@ -24,7 +24,7 @@ class DoctorUpgradeCheckTest {
   }
 
   @Test
-  void finalizedUpgradeAndEarlierReleasesAreNoFinding() {
+  void finalizedUpgradeAndUnreachableMembersAreNoFinding() {
     assertThat(finding(6, NEW, UNREACHABLE)).isEmpty();
     assertThat(finding(0, UNREACHABLE)).isEmpty();
   }

@@ -155,7 +155,7 @@ class OperatorCommandsTest extends CliTestBase {
     byte[] health =
         """
         {"components":{
-          "quorum":{"status":"UP","details":{"diskRoom":false}},
+          "quorum":{"status":"UP"},
           "clock":{"status":"DOWN","details":{"differenceMs":14189,"action":"Set it."}}}}
         """
             .getBytes(StandardCharsets.UTF_8);
@@ -174,7 +174,6 @@ class OperatorCommandsTest extends CliTestBase {
 
       assertThat(result.out())
           .contains("! " + mockUrl + ": clock is unhealthy (differenceMs 14189): Set it.")
-          .contains("! the disk of " + mockUrl + " is low on free space")
           .doesNotContain("majority");
     } finally {
       unhealthy.stop(0);

@@ -76,7 +76,6 @@ public final class QuorumHealthIndicator implements HealthIndicator {
         .withDetail("stalled", coordinator.stallDetector().isStalled())
         .withDetail("warmingUp", warmUp.isRunning())
         .withDetail("clockDifferenceMs", clock.skewMs())
-        .withDetail("diskRoom", replicator.headroom().hasReserve())
         .build();
   }
 
