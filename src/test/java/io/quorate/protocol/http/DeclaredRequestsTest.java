@@ -199,8 +199,7 @@ class DeclaredRequestsTest extends WebServerTestBase {
     assertSoftly(
         softly -> {
           for (Operation operation : operations.stream().filter(Operation::hasJsonBody).toList()) {
-            RawResponse response =
-                operation.sendWithField(unknownName(operation, "addMember", "transferLeadership"));
+            RawResponse response = operation.sendWithField("no-such");
 
             if (operation.id().equals("updateMember")) {
               softly.assertThat(detail(response)).isEqualTo("only \"address\" can be changed");
@@ -260,7 +259,7 @@ class DeclaredRequestsTest extends WebServerTestBase {
           POST | /txn                | {"if":[{"holding":"/a","fence":"1","exists":true}],"then":[]}     | exists
           POST | /txn                | {"if":[{"path":"/a","exists":false,"fence":"1"}],"then":[]}       | fence
           POST | /rules/validate-all | {"values":[{"path":"/a","data":"x","dataBase64":"eQ=="}]}         | data
-          POST | /cluster/members    | {"id":4,"address":"localhost:1","rol":"observer"}                 | role
+          POST | /cluster/members    | {"id":4,"address":"localhost:1","rol":"observer"}                 | rol
           PUT  | /acl?path=/app      | [{"scheme":"world","user":"ann","perms":["all"]}]                 | user
           PUT  | /policies?path=/a   | {"grants":[{"who":"world:anyone","perms":["all"],"path":"/a/b"}]} | path
           """)
@@ -294,13 +293,21 @@ class DeclaredRequestsTest extends WebServerTestBase {
     assertThat(response.status()).as(response.toString()).isBetween(200, 204);
   }
 
-  @Test
-  void memberOfTheClusterResponseCanBeNamedAsLeader() {
-    var transfer = new Operation("POST", "/cluster/leader", api);
-    String member = http().get("/cluster").json().at("/members/0").toString();
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          /cluster/members | {"id":4,"address":"localhost:1","voting":false}    | voting
+          /cluster/members | {"id":4,"address":"localhost:1","role":"follower"} | role
+          /cluster/leader  | {"id":1,"force":true}                              | force
+          """)
+  void misspelledMembershipRequestChangesNothing(String path, String json, String field) {
+    RawResponse response = new Operation("POST", path, api).send("", json);
 
-    assertThat(detail(transfer.send("", member)))
-        .isEqualTo(detail(transfer.send("", "{\"id\":1}")));
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(detail(response)).contains('"' + field + '"');
+    assertThat(http().get("/cluster").json().path("members")).hasSize(1);
   }
 
   @ParameterizedTest

@@ -172,15 +172,11 @@ class ClusterController implements ClusterApi {
   @Override
   public Response add(HttpServletRequest request) {
     requireOperator(request);
-    JsonNode body = readBody(request);
-    var member = JsonRecords.read(body, "the body", ClusterSchemas.NewMember.class);
-    if (member.role() == null && body.toString().matches("(?i).*\"(is_?)?(observer|learner)\".*")) {
-      throw Problem.badArguments("without \"role\":\"observer\", the member would be a voter");
-    }
+    var member = JsonRecords.read(readBody(request), "the body", ClusterSchemas.NewMember.class);
     String address = parseAddress(member.address());
     ClusterAdmin.Role role =
         switch (requireNonNullElse(member.role(), "voter")) {
-          case "voter", "follower" -> ClusterAdmin.Role.FOLLOWER;
+          case "voter" -> ClusterAdmin.Role.FOLLOWER;
           case "observer" -> ClusterAdmin.Role.OBSERVER;
           default -> throw Problem.badArguments("\"role\" must be voter or observer");
         };

@@ -1,6 +1,5 @@
 package io.quorate.protocol.http.cluster;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.JsonRecords.OrInteger;
 import io.swagger.v3.oas.annotations.media.Schema;
@@ -146,7 +145,6 @@ final class ClusterSchemas {
 
   @Api.Sample(name = "voter", value = "{\"id\":4,\"address\":\"host4:9641\",\"role\":\"voter\"}")
   @Schema(name = "NewMember")
-  @JsonIgnoreProperties(ignoreUnknown = true)
   record NewMember(
       @Schema(implementation = int.class) JsonNode id,
       @Schema(example = "host3:9641") String address,
@@ -158,6 +156,5 @@ final class ClusterSchemas {
 
   @Api.Sample(name = "to member 1", value = "{\"id\":1}")
   @Schema(name = "Leader")
-  @JsonIgnoreProperties(ignoreUnknown = true)
   record Leader(@Schema(example = "1", implementation = int.class) JsonNode id) {}
 }

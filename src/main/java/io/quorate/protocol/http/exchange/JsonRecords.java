@@ -28,7 +28,7 @@ import tools.jackson.databind.node.ObjectNode;
  * if its component is {@link Nullable}, and otherwise empty, false or 0; a {@code long} is
  * required. A {@link JsonNode} component gets the field as it is, for a handler that parses it
  * itself. {@link JsonIgnoreProperties} names the fields of a response that may be sent back,
- * without effect, or accepts unknown fields other than a dry run.
+ * without effect.
  */
 public final class JsonRecords {
   private static final ClassValue<Binding> BINDINGS =
@@ -40,7 +40,6 @@ public final class JsonRecords {
               BeanUtils.getResolvableConstructor(type),
               Arrays.stream(type.getRecordComponents()).map(JsonRecords::field).toList(),
               ignored == null ? List.of() : List.of(ignored.value()),
-              ignored != null && ignored.ignoreUnknown(),
               new ConcurrentHashMap<>());
         }
       };
@@ -63,7 +62,6 @@ public final class JsonRecords {
       Constructor<?> constructor,
       List<Field> fields,
       List<String> ignored,
-      boolean ignoresUnknown,
       Map<String, Set<String>> namesByKind) {}
 
   private record Field(
@@ -98,15 +96,10 @@ public final class JsonRecords {
 
   public static void requireFields(
       JsonNode object, String description, Class<? extends Record> type) {
-    Binding binding = BINDINGS.get(type);
-    Set<String> names = names(type);
     if (object instanceof ObjectNode fields) {
-      fields.remove(binding.ignored);
-      if (binding.ignoresUnknown && fields.propertyNames().stream().noneMatch(Route::isDryRun)) {
-        return;
-      }
+      fields.remove(BINDINGS.get(type).ignored);
     }
-    JsonFields.requireObject(object, description, names);
+    JsonFields.requireObject(object, description, names(type));
   }
 
   public static Set<String> names(Class<? extends Record> type) {
