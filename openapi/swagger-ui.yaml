@@ -5095,7 +5095,8 @@ paths:
       parameters:
       - name: last-known
         in: query
-        description: Includes the last known HTTP address of an unreachable member.
+        description: "Has no effect: an unreachable member always has its last known\
+          \ HTTP address."
         schema:
           type: boolean
       responses:
@@ -5441,6 +5442,9 @@ paths:
                     minSessionTimeout: 4s
                     maxSessionTimeout: 40s
                     enforceQuota: false
+                    closed: false
+                    idempotencyKeys: 100000
+                    idempotencySize: 32MB
       x-position: 80
     get:
       tags:
@@ -5450,7 +5454,7 @@ paths:
       parameters:
       - name: view
         in: query
-        description: "`all` adds `closed`, `idempotencyKeys` and `idempotencySize`."
+        description: "Has no effect: the response has every setting."
         schema:
           type: string
           enum:
@@ -5473,6 +5477,9 @@ paths:
                     minSessionTimeout: 4s
                     maxSessionTimeout: 40s
                     enforceQuota: false
+                    closed: false
+                    idempotencyKeys: 100000
+                    idempotencySize: 32MB
       x-position: 81
   /cluster/upgrade:
     post:
@@ -6296,6 +6303,7 @@ components:
       properties:
         http:
           type: string
+          description: The last known one if the member is unreachable.
         zookeeper:
           type: string
         etcd:
@@ -6564,20 +6572,18 @@ components:
           type: boolean
         closed:
           type: boolean
-          description: "Whether the cluster is closed. Returned only with `view=all`,\
-            \ or if the update has it."
+          description: Whether the cluster is closed.
         idempotencyKeys:
           type: integer
           format: int32
           description: "The most idempotency keys, and separately client records,\
-            \ that are kept. Returned only with `view=all`, or if the update has it."
+            \ that are kept."
           maximum: 10000000
           minimum: 100
         idempotencySize:
           type: string
           description: "The total size of the idempotency keys with their results,\
-            \ and separately of the client records. Returned only with `view=all`,\
-            \ or if the update has it."
+            \ and separately of the client records."
           example: 32MB
     Condition:
       type: object
@@ -7704,8 +7710,8 @@ components:
           $ref: "#/components/schemas/Heap"
         version:
           type: string
-          description: Absent if the member is unreachable; `unknown` for earlier
-            releases.
+          description: Absent if the member is unreachable; `unknown` if it reports
+            none.
         formatLevel:
           type: integer
           format: int32

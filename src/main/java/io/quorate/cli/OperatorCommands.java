@@ -51,9 +51,10 @@ final class OperatorCommands {
 
     private Request request() {
       if (leader == null) {
+        // A member of format level 10 needs the parameter.
         return shouldFinalize
             ? Request.of("POST", "/cluster/upgrade")
-            : Request.of("GET", "/cluster");
+            : Request.of("GET", "/cluster?last-known=true");
       }
       if (shouldFinalize) {
         throw CliException.failed("--lead and --finalize-upgrade are mutually exclusive");
@@ -73,7 +74,7 @@ final class OperatorCommands {
         return Cli.EXIT_OK;
       }
       var rows = new ArrayList<List<String>>();
-      for (JsonNode member : withLastKnownAddresses(cluster).path("members")) {
+      for (JsonNode member : cluster.path("members")) {
         rows.add(
             List.of(
                 member.path("id").asString(""),
@@ -84,18 +85,6 @@ final class OperatorCommands {
       }
       printer().table(List.of("ID", "ROLE", "LAG", "HEALTH", "HTTP"), rows);
       return Cli.EXIT_OK;
-    }
-
-    private JsonNode withLastKnownAddresses(JsonNode cluster) {
-      if (cluster
-          .path("members")
-          .valueStream()
-          .allMatch(member -> member.path("addresses").has("http"))) {
-        return cluster;
-      }
-      CliClient.Response response =
-          client().sendUnchecked(Request.of("GET", "/cluster?last-known=true"));
-      return response.status() == 200 ? response.json() : cluster; // earlier releases reject it
     }
 
     private static String addressOf(JsonNode addresses) {

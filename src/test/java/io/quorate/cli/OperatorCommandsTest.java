@@ -109,14 +109,9 @@ class OperatorCommandsTest extends CliTestBase {
                 request ->
                     MockResponse.of(
                         200, request.contains("last-known=true") ? lastKnown : cluster));
-        var earlier =
-            new MockMember(
-                request ->
-                    request.contains("last-known")
-                        ? MockResponse.of(400, "{\"code\":\"BADARGUMENTS\"}")
-                        : MockResponse.of(200, cluster))) {
+        var restarted = new MockMember(request -> MockResponse.of(200, cluster))) {
       assertThat(runAt(current.url(), "cluster").out()).contains("two:8080");
-      assertThat(runAt(earlier.url(), "cluster").out()).contains("two:9641 (replication)");
+      assertThat(runAt(restarted.url(), "cluster").out()).contains("two:9641 (replication)");
     }
   }
 

@@ -33,6 +33,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Rolling restart of 3 member processes that are configured as in docker-compose.yml. */
 @NullUnmarked // its maps are populated before they are read
@@ -195,6 +197,21 @@ class ClusterIT {
       assertThat(send(id, "GET", "/znodes/e", "", Map.of()).statusCode()).isEqualTo(200);
     }
     System.out.println("ClusterIT: " + written + " writes during the TLS rollout");
+    assertStoppedMemberKeepsItsAddress();
+  }
+
+  private void assertStoppedMemberKeepsItsAddress() throws Exception {
+    String address = thirdMember().at("/addresses/http").asString();
+
+    members.get(3).terminate(Waits.TIMEOUT);
+
+    await().until(() -> thirdMember().path("health").asString().equals("unreachable"));
+    assertThat(thirdMember().at("/addresses/http").asString("")).isNotEmpty().isEqualTo(address);
+  }
+
+  private JsonNode thirdMember() throws Exception {
+    String cluster = send(1, "GET", "/cluster", "", Map.of()).body();
+    return JsonMapper.shared().readTree(cluster).at("/members/2");
   }
 
   /** Waits until new connections see the renewed certificate. */

@@ -323,13 +323,13 @@ class ClosedClusterTest {
 
   @Test
   void sessionTokenOutlivesClosing() {
-    assertThat(patchSettings("{\"closed\":false}").json().has("closed")).isTrue();
+    assertThat(patchSettings("{\"closed\":false}").text()).contains("\"closed\":false");
     JsonNode session = web.http().post("/sessions", "{}").json();
     RawHttpClient owner = web.http().with("Quorate-Session", session.path("token").asString());
     String url = "/sessions/" + session.path("id").asString();
 
     patchSettings("{\"closed\":true}");
-    assertThat(patchSettings("{\"enforceQuota\":false}").json().has("closed")).isFalse();
+    assertThat(patchSettings("{\"enforceQuota\":false}").text()).contains("\"closed\":true");
 
     assertThat(operator().get("/cluster/settings?view=all").text()).contains("\"closed\":true");
     assertThat(owner.get("/znodes").status()).isEqualTo(401);

@@ -19,7 +19,7 @@ interface ClusterApi {
   @Operation(operationId = "cluster", summary = "List the cluster members")
   @Api.Param(
       name = "last-known",
-      description = "Includes the last known HTTP address of an unreachable member.",
+      description = "Has no effect: an unreachable member always has its last known HTTP address.",
       type = "boolean")
   @Api.Returns(
       description = "The membership as seen by the responding member.",

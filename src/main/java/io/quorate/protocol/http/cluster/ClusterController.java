@@ -33,7 +33,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -69,9 +68,8 @@ class ClusterController implements ClusterApi {
 
   @Override
   public Response cluster(HttpServletRequest request) {
-    boolean includesLastKnown = RequestTarget.of(request).flag("last-known");
-    return clusterResponse(
-        cluster.view(), 200, includesLastKnown ? cluster::lastHttpAddress : MemberView::http);
+    RequestTarget.of(request).flag("last-known"); // validates the parameter, which has no effect
+    return clusterResponse(cluster.view(), 200);
   }
 
   @Override
@@ -111,20 +109,12 @@ class ClusterController implements ClusterApi {
   }
 
   private Response clusterResponse(ClusterAdmin.View view, int status) {
-    return clusterResponse(view, status, MemberView::http);
-  }
-
-  private Response clusterResponse(
-      ClusterAdmin.View view, int status, Function<MemberView, String> httpAddress) {
-    List<Member> members =
-        view.members().stream()
-            .map(member -> memberDocument(member, httpAddress.apply(member)))
-            .toList();
+    List<Member> members = view.members().stream().map(this::memberDocument).toList();
     return Response.of(status)
         .json(new ClusterDocument(view.clusterId(), cluster.upgrade().formatLevel(), members));
   }
 
-  private Member memberDocument(MemberView member, String httpAddress) {
+  private Member memberDocument(MemberView member) {
     var build = cluster.upgrade().buildOf(member.id());
     return new Member(
         member.id(),
@@ -134,7 +124,7 @@ class ClusterController implements ClusterApi {
         member.committed(),
         member.lagEntries(),
         new Addresses(
-            emptyToNull(httpAddress),
+            emptyToNull(cluster.lastHttpAddress(member)),
             emptyToNull(member.zookeeper()),
             emptyToNull(member.etcd()),
             emptyToNull(member.address())),

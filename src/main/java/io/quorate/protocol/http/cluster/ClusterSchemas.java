@@ -61,7 +61,8 @@ final class ClusterSchemas {
       name = "defaults",
       value =
           "{\"maxDataSize\":\"1MB\",\"historyEvents\":100000,\"historySize\":\"64MB\","
-              + "\"minSessionTimeout\":\"4s\",\"maxSessionTimeout\":\"40s\",\"enforceQuota\":false}")
+              + "\"minSessionTimeout\":\"4s\",\"maxSessionTimeout\":\"40s\",\"enforceQuota\":false,"
+              + "\"closed\":false,\"idempotencyKeys\":100000,\"idempotencySize\":\"32MB\"}")
   @Schema(name = "ClusterSettings")
   record ClusterSettings(
       @Schema(example = "1MB") @OrInteger String maxDataSize,
@@ -70,28 +71,25 @@ final class ClusterSchemas {
       @Schema(example = "4s") @OrInteger @Nullable String minSessionTimeout,
       @Schema(example = "40s") @OrInteger @Nullable String maxSessionTimeout,
       @Nullable Boolean enforceQuota,
+      @Schema(description = "Whether the cluster is closed.") @Nullable Boolean closed,
       @Schema(
               description =
-                  "Whether the cluster is closed. Returned only with `view=all`, or if the update has it.")
-          @Nullable Boolean closed,
-      @Schema(
-              description =
-                  "The most idempotency keys, and separately client records, that are kept. Returned"
-                      + " only with `view=all`, or if the update has it.",
+                  "The most idempotency keys, and separately client records, that are kept.",
               minimum = "100",
               maximum = "10000000")
           @Nullable Integer idempotencyKeys,
       @Schema(
               description =
                   "The total size of the idempotency keys with their results, and separately of the"
-                      + " client records. Returned only with `view=all`, or if the update has it.",
+                      + " client records.",
               example = "32MB")
           @OrInteger
           @Nullable String idempotencySize) {}
 
   @Schema(name = "Addresses")
   record Addresses(
-      @Nullable String http,
+      @Schema(description = "The last known one if the member is unreachable.")
+          @Nullable String http,
       @Nullable String zookeeper,
       @Nullable String etcd,
       @Nullable String replication) {}
@@ -111,7 +109,7 @@ final class ClusterSchemas {
       @Schema(description = "Round-trip time in ms from this member to the others, by member ID.")
           Map<String, Double> roundTripMs,
       @Nullable Heap heap,
-      @Schema(description = "Absent if the member is unreachable; `unknown` for earlier releases.")
+      @Schema(description = "Absent if the member is unreachable; `unknown` if it reports none.")
           @Nullable String version,
       @Schema(description = "The highest format level that it supports; absent if unreachable.")
           @Nullable Integer formatLevel) {}

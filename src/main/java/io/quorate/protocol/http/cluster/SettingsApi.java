@@ -15,7 +15,7 @@ interface SettingsApi {
   @Operation(operationId = "settings", summary = "Get the cluster-wide settings")
   @Api.Param(
       name = "view",
-      description = "`all` adds `closed`, `idempotencyKeys` and `idempotencySize`.",
+      description = "Has no effect: the response has every setting.",
       oneOf = {"limits", "all"})
   @Api.Returns(description = "The settings.", json = ClusterSchemas.ClusterSettings.class)
   Response settings(HttpServletRequest request);

@@ -11,17 +11,13 @@ import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.protocol.http.handler.StateReader;
-import io.quorate.server.NotAppliedException;
 import io.quorate.server.WriteResult;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.ClusterSettings.Access;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.State;
 import jakarta.servlet.http.HttpServletRequest;
-import java.util.EnumSet;
 import java.util.OptionalLong;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
 
@@ -39,12 +35,6 @@ class SettingsController implements SettingsApi {
   private static final int MAX_TIMEOUT_MS = 1_200_000;
   private static final long MIN_KEY_BYTES = 64 << 10;
   private static final long MAX_KEY_BYTES = 1L << 35;
-
-  /** Fields that a response has only on request, because older generated clients reject them. */
-  private enum OptionalField {
-    CLOSED,
-    KEY_CAPACITY
-  }
 
   private final BodyReader bodyReader;
   private final StateReader stateReader;
@@ -65,9 +55,8 @@ class SettingsController implements SettingsApi {
   @Override
   public Response settings(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
-    boolean showsAll = target.choice("view", "limits").equals("all");
-    Set<OptionalField> fields = showsAll ? EnumSet.allOf(OptionalField.class) : Set.of();
-    return Response.of(200).json(document(stateReader.state(request, target), fields));
+    target.choice("view", "all"); // validates the parameter, which has no effect
+    return Response.of(200).json(document(stateReader.state(request, target)));
   }
 
   @Override
@@ -76,9 +65,7 @@ class SettingsController implements SettingsApi {
     operatorAuthorizer.require(request, "changes the cluster settings");
     byte[] body = bodyReader.readJson(request, MAX_BODY_BYTES);
     var patch = JsonRecords.read(body, ClusterSchemas.ClusterSettings.class);
-    State state = stateReader.linearizableState();
-    ClusterSettings updated = applyPatch(state.settings(), patch);
-    requireLevelForKeyCapacity(state, updated);
+    ClusterSettings updated = applyPatch(stateReader.linearizableState(), patch);
     CommandSubmitter.WriteOptions options = submitter.writeOptions(request, target, body);
     if (updated.isClosed() && !options.caller().isSuper()) {
       throw new Problem(
@@ -88,32 +75,11 @@ class SettingsController implements SettingsApi {
               + " key on every member, and send this request with such an identity");
     }
     WriteResult result = submitter.submit(options, new Command.Configure(updated));
-    return Response.of(200, result).json(document(result.state(), optionalFieldsOf(patch)));
+    return Response.of(200, result).json(document(result.state()));
   }
 
-  /** At an earlier format level, a lower capacity would also evict the grants of locks. */
-  private static void requireLevelForKeyCapacity(State state, ClusterSettings updated) {
-    boolean lowersCapacity = updated.maxKeys() < state.settings().maxKeys();
-    if (lowersCapacity && state.level() < FormatLevel.CONFIGURABLE_KEY_CAPACITY) {
-      throw new NotAppliedException(
-          NotAppliedException.Reason.UPGRADING,
-          "idempotencyKeys can be lowered once the upgrade is finalized");
-    }
-  }
-
-  private static Set<OptionalField> optionalFieldsOf(ClusterSchemas.ClusterSettings patch) {
-    Set<OptionalField> fields = EnumSet.noneOf(OptionalField.class);
-    if (patch.closed() != null) {
-      fields.add(OptionalField.CLOSED);
-    }
-    if (patch.idempotencyKeys() != null || patch.idempotencySize() != null) {
-      fields.add(OptionalField.KEY_CAPACITY);
-    }
-    return fields;
-  }
-
-  private static ClusterSettings applyPatch(
-      ClusterSettings current, ClusterSchemas.ClusterSettings patch) {
+  private static ClusterSettings applyPatch(State state, ClusterSchemas.ClusterSettings patch) {
+    ClusterSettings current = state.settings();
     int minTimeoutMs =
         parseTimeoutMs(
             patch.minSessionTimeout(), "minSessionTimeout", current.minSessionTimeoutMs());
@@ -145,16 +111,22 @@ class SettingsController implements SettingsApi {
             MIN_KEY_BYTES,
             MAX_KEY_BYTES),
         requireNonNullElse(patch.enforceQuota(), current.quotaEnforced()),
-        access(patch.closed()),
+        access(patch.closed(), state),
         current.revision());
   }
 
-  /** An omitted value is not copied from the state, which could undo a concurrent change. */
-  private static Access access(@Nullable Boolean closed) {
+  /**
+   * An omitted value is not copied from the state, which could undo a concurrent change. Opening
+   * overrides {@code quorate.closed} for good, so settings that are merely sent back must not open.
+   */
+  private static Access access(@Nullable Boolean closed, State state) {
     if (closed == null) {
       return Access.UNSET;
     }
-    return closed ? Access.CLOSED : Access.OPEN;
+    if (closed) {
+      return Access.CLOSED;
+    }
+    return state.policies().isClosed() ? Access.OPEN : Access.UNSET;
   }
 
   private static int parseTimeoutMs(@Nullable String text, String name, int defaultValue) {
@@ -188,9 +160,8 @@ class SettingsController implements SettingsApi {
   }
 
   /** Formats the settings in the same format that an update request accepts. */
-  private static ClusterSchemas.ClusterSettings document(State state, Set<OptionalField> fields) {
+  private static ClusterSchemas.ClusterSettings document(State state) {
     ClusterSettings settings = state.settings();
-    boolean showsKeyCapacity = fields.contains(OptionalField.KEY_CAPACITY);
     return new ClusterSchemas.ClusterSettings(
         size(settings.maxDataBytes()),
         settings.historyMaxEvents(),
@@ -198,9 +169,9 @@ class SettingsController implements SettingsApi {
         formatDuration(settings.minSessionTimeoutMs()),
         formatDuration(settings.maxSessionTimeoutMs()),
         settings.quotaEnforced(),
-        fields.contains(OptionalField.CLOSED) ? state.policies().isClosed() : null,
-        showsKeyCapacity ? settings.maxKeys() : null,
-        showsKeyCapacity ? size(settings.maxKeyBytes()) : null);
+        state.policies().isClosed(),
+        settings.maxKeys(),
+        size(settings.maxKeyBytes()));
   }
 
   private static String size(long bytes) {

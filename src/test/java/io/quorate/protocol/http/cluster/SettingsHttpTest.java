@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.WebServer;
+import io.quorate.server.Coordinator;
 import io.quorate.state.ClusterSettings;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
@@ -57,10 +58,24 @@ class SettingsHttpTest {
       patch(server, "{\"idempotencyKeys\":200,\"idempotencySize\":\"2MB\"}");
 
       assertThat(putWithKey(server, "next").status()).isEqualTo(200);
-      JsonNode all = server.http().get("/cluster/settings?view=all").json();
+      JsonNode all = server.http().get("/cluster/settings").json();
       assertThat(all.path("idempotencyKeys").asInt()).isEqualTo(200);
       assertThat(all.path("idempotencySize").asString()).isEqualTo("2MB");
-      assertThat(server.http().get("/cluster/settings").json().has("idempotencyKeys")).isFalse();
+    }
+  }
+
+  @Test
+  void everyViewHasAllSettingsAndCanBeSentBack() {
+    try (WebServer server = WebServer.start()) {
+      JsonNode settings = server.http().get("/cluster/settings").json();
+
+      assertThat(settings.propertyNames()).contains("closed", "idempotencyKeys", "idempotencySize");
+      assertThat(server.http().get("/cluster/settings?view=all").json()).isEqualTo(settings);
+      assertThat(server.http().get("/cluster/settings?view=limits").json()).isEqualTo(settings);
+      assertThat(patch(server, settings.toString()).json()).isEqualTo(settings);
+      assertThat(server.bean(Coordinator.class).state().settings().access())
+          .as("quorate.closed can still close the cluster")
+          .isEqualTo(ClusterSettings.Access.UNSET);
     }
   }
 
