@@ -2900,8 +2900,8 @@ paths:
       parameters:
       - name: maintenance
         in: query
-        description: "Marks the instances under maintenance, and includes the absent\
-          \ ones."
+        description: "Has no effect: instances under maintenance are always included,\
+          \ even if absent."
         schema:
           type: boolean
       - name: reveal
@@ -2981,8 +2981,8 @@ paths:
         example: shop
       - name: maintenance
         in: query
-        description: "Marks the instances under maintenance, and includes the absent\
-          \ ones."
+        description: "Has no effect: instances under maintenance are always included,\
+          \ even if absent."
         schema:
           type: boolean
       - name: metadata
@@ -7121,10 +7121,10 @@ components:
             \ Empty for a caller who may only read it, and only as world:anyone."
         maintenance:
           type: boolean
-          description: "With ?maintenance=true: true if it is under maintenance."
+          description: True if it is under maintenance.
         absent:
           type: boolean
-          description: "With ?maintenance=true: true if it has no process."
+          description: True if it is under maintenance and has no process.
     InstanceRequest:
       type: object
       properties:

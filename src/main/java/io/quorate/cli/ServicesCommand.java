@@ -27,14 +27,10 @@ final class ServicesCommand extends CliCommand {
       description = "List this service's instances, including drained and failing ones.")
   @Nullable String name;
 
-  @Option(
-      names = "--health",
-      description = "Include failing instances in json and raw output too, as the table does.")
-  boolean showsHealth;
+  @Option(names = "--health", description = "Print the column OUTPUT even if no check fails.")
+  boolean showsOutput;
 
-  @Option(
-      names = "--maintenance",
-      description = "Like --health, and also show maintenance, as the table does.")
+  @Option(names = "--maintenance", description = "Show maintenance. This is the default.")
   boolean showsMaintenance;
 
   @Override
@@ -43,35 +39,23 @@ final class ServicesCommand extends CliCommand {
       requireName("NAME", name);
     }
     String resource = name == null ? "/services" : "/services/" + name;
-    Optional<JsonNode> health;
     JsonNode document;
     try {
-      health = readHealth(resource);
-      document =
-          health.orElseGet(
-              () ->
-                  client()
-                      .send(name == null ? get(resource) : get(resource, "all", "true"))
-                      .json());
+      document = readHealth(resource);
     } catch (CliException e) {
       if (name != null || (e.httpStatus() != 401 && e.httpStatus() != 403)) {
         throw e;
       }
       document = listOwnServices().orElseThrow(() -> e);
-      health = includesHealth() ? Optional.of(document) : Optional.empty();
     }
     if (cli.isJson()) {
       printer().json(document);
     } else if (name == null) {
-      printServices(document, health.isPresent());
+      printServices(document);
     } else {
       printInstances(document);
     }
     return Cli.EXIT_OK;
-  }
-
-  private boolean includesHealth() {
-    return showsHealth || showsMaintenance || cli.output == Printer.OutputFormat.TABLE;
   }
 
   /** Builds the listing for a client that may read some services, but not their parent. */
@@ -83,9 +67,7 @@ final class ServicesCommand extends CliCommand {
     ObjectNode listing = JsonNodeFactory.instance.objectNode();
     ArrayNode summaries = listing.putArray("services");
     for (JsonNode own : access.json().path("readableServices")) {
-      String resource = "/services/" + own.asString("");
-      JsonNode service =
-          readHealth(resource).orElseGet(() -> client().send(get(resource, "all", "true")).json());
+      JsonNode service = readHealth("/services/" + own.asString(""));
       listing.put("path", service.path("path").asString("").replaceFirst("/[^/]*$", ""));
       if (!service.path("instances").isEmpty() || service.path("unreadable").asInt(0) > 0) {
         summaries.add(summarize(service));
@@ -94,55 +76,29 @@ final class ServicesCommand extends CliCommand {
     return Optional.of(listing);
   }
 
-  private JsonNode summarize(JsonNode service) {
-    List<String> states =
-        service.path("instances").valueStream().map(ServicesCommand::state).toList();
-    ObjectNode summary =
-        JsonNodeFactory.instance
-            .objectNode()
-            .put("name", service.path("name").asString(""))
-            .put(
-                includesHealth() ? "passing" : "instances",
-                Collections.frequency(states, "enabled"))
-            .put("drained", Collections.frequency(states, "drained"))
-            .put("unreadable", service.path("unreadable").asInt(0));
-    return includesHealth()
-        ? summary.put("failing", Collections.frequency(states, "failing"))
-        : summary;
+  private static JsonNode summarize(JsonNode service) {
+    List<String> statuses =
+        service.path("instances").valueStream().map(ServicesCommand::status).toList();
+    return JsonNodeFactory.instance
+        .objectNode()
+        .put("name", service.path("name").asString(""))
+        .put("passing", Collections.frequency(statuses, "passing"))
+        .put("failing", Collections.frequency(statuses, "failing"))
+        .put("drained", Collections.frequency(statuses, "drained"))
+        .put("unreadable", service.path("unreadable").asInt(0));
   }
 
-  private Optional<JsonNode> readHealth(String resource) {
-    if (!includesHealth()) {
-      return Optional.empty();
-    }
-    if (showsMaintenance || cli.output == Printer.OutputFormat.TABLE) {
-      CliClient.Response marked =
-          client().sendUnchecked(get(resource, "view", "health", "maintenance", "true"));
-      // Members of earlier releases reject the parameter, and have no maintenance.
-      if (marked.status() != 400 || showsMaintenance) {
-        return Optional.of(marked.requireSuccess().json());
-      }
-    }
-    CliClient.Response response = client().sendUnchecked(get(resource, "view", "health"));
-    // Members of earlier releases reject the view.
-    return response.status() == 400 && !showsHealth
-        ? Optional.empty()
-        : Optional.of(response.requireSuccess().json());
+  private JsonNode readHealth(String resource) {
+    // A member of format level 10 omits maintenance without the parameter.
+    String target = CliClient.target("", resource, "view", "health", "maintenance", "true");
+    return client().send(Request.of("GET", target)).json();
   }
 
-  private static Request get(String resource, String... options) {
-    return Request.of("GET", CliClient.target("", resource, options));
-  }
-
-  private void printServices(JsonNode document, boolean hasHealth) {
-    List<String> fields =
-        hasHealth
-            ? List.of("name", "passing", "drained", "unreadable", "failing")
-            : List.of("name", "instances", "drained", "unreadable");
+  private void printServices(JsonNode document) {
+    List<String> fields = List.of("name", "passing", "drained", "unreadable", "failing");
     printer()
         .table(
-            List.of("NAME", "INSTANCES", "DRAINED", "UNREADABLE", "FAILING")
-                .subList(0, fields.size()),
+            List.of("NAME", "INSTANCES", "DRAINED", "UNREADABLE", "FAILING"),
             document
                 .path("services")
                 .valueStream()
@@ -156,7 +112,7 @@ final class ServicesCommand extends CliCommand {
     JsonNode instances = document.path("instances");
     var headings =
         new ArrayList<>(List.of("ID", "ADDRESS", "PORT", "STATE", "REGISTERED", "METADATA"));
-    if (showsHealth || instances.valueStream().anyMatch(instance -> instance.has("output"))) {
+    if (showsOutput || instances.valueStream().anyMatch(instance -> instance.has("output"))) {
       headings.add("OUTPUT");
     }
     printer()
@@ -181,19 +137,18 @@ final class ServicesCommand extends CliCommand {
     }
   }
 
-  private static String state(JsonNode instance) {
-    String status =
-        instance
-            .path("status")
-            .asString(instance.path("enabled").asBoolean(true) ? "passing" : "drained");
-    return status.equals("passing") ? "enabled" : status;
+  private static String status(JsonNode instance) {
+    return instance.path("status").asString("");
   }
 
   private static String detailedState(JsonNode instance) {
     if (instance.path("absent").asBoolean(false)) {
       return "maintenance,absent";
     }
-    return instance.path("maintenance").asBoolean(false) ? "maintenance" : state(instance);
+    if (instance.path("maintenance").asBoolean(false)) {
+      return "maintenance";
+    }
+    return status(instance).equals("passing") ? "enabled" : status(instance);
   }
 
   private static List<String> instanceRow(JsonNode instance) {

@@ -79,7 +79,9 @@ class RegisterCommandTest extends CliTestBase {
     json().delete("/services/db/a");
 
     assertThat(runOk("services", "db")).contains("maintenance,absent");
-    assertThat(runOk("services", "db", "--health", "-o", "raw")).isEmpty();
+    assertThat(runOk("services", "db", "--maintenance", "-o", "raw"))
+        .contains("maintenance,absent");
+    assertThat(runOk("services", "db", "-o", "json")).contains("\"absent\"");
     runOk("enable", "db", "a");
     assertThat(runOk("services", "db")).doesNotContain("maintenance");
     assertThat(runFailing("drain", "db", "a/b")).contains("without slashes");
@@ -296,6 +298,6 @@ class RegisterCommandTest extends CliTestBase {
 
     assertThat(instances.out()).startsWith("a\t127.0.0.1\t8000\tenabled\t").endsWith("zone=a\n");
     assertThat(instances.err()).contains("skipped 1");
-    assertThat(runOk("services", "-o", "raw")).isEqualTo("web\t1\t0\t1\n");
+    assertThat(runOk("services", "-o", "raw")).isEqualTo("web\t1\t0\t1\t0\n");
   }
 }

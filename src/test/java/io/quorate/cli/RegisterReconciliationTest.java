@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.cli.CliTestBase.Result;
-import io.quorate.cli.MockMember.MockResponse;
 import io.quorate.clients.PlayerProxy;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.WebServer;
@@ -194,8 +193,8 @@ class RegisterReconciliationTest {
       await()
           .untilAsserted(
               () -> assertThat(services("sick")).contains("failing", "exit status 2: disk full"));
-      assertThat(services("sick", "--output=raw")).isEmpty();
-      assertThat(services("--health", "--output=raw")).contains("sick\t0\t0\t0\t1\n");
+      assertThat(services("sick", "--output=raw")).contains("failing");
+      assertThat(services("--output=raw")).contains("sick\t0\t0\t0\t1\n");
       byte[] drain = "{\"enabled\":false}".getBytes(StandardCharsets.UTF_8);
       assertThat(json().send("PATCH", "/services/sick/a", drain).status()).isEqualTo(200);
       Files.delete(broken);
@@ -216,20 +215,6 @@ class RegisterReconciliationTest {
       await().until(() -> json().get("/services/kept/a").status() == 404);
       Files.delete(broken);
       awaitInstance("kept", 8000);
-    }
-  }
-
-  @Test
-  void servicesFallsBackOnMemberWithoutHealthView() throws Exception {
-    try (var member =
-        new MockMember(
-            request ->
-                request.contains("view=health")
-                    ? MockResponse.of(400, "{\"code\":\"BADARGUMENTS\"}")
-                    : MockResponse.of(200, "{\"instances\":[{\"id\":\"a\",\"enabled\":false}]}"))) {
-
-      assertThat(CliTestBase.runAt(member.url(), "services", "web").out()).contains("drained");
-      assertThat(CliTestBase.runAt(member.url(), "services", "web", "--health").status()).isOne();
     }
   }
 

@@ -406,7 +406,8 @@ final class RegistrationModel implements AutoCloseable {
         }
         assertThat(entry.orElseThrow().path("output").asString()).startsWith("failure of 10.0.");
       } else if (slot.claimants.isEmpty()) {
-        assertThat(status).as(slot.id).isEqualTo("absent");
+        assertThat(status).as(slot.id).isEqualTo(slot.isUnderMaintenance ? "drained" : "absent");
+        entry.ifPresent(each -> assertThat(each.path("absent").asBoolean(false)).isTrue());
       }
     }
     Set<String> listed =

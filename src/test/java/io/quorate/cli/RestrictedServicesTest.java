@@ -21,7 +21,7 @@ class RestrictedServicesTest {
 
       assertThat(CliTestBase.runAt(url, "--user=shop:pw", "services").out()).isEqualTo(table);
       assertThat(CliTestBase.runAt(url, "--user=shop:pw", "services", "-o", "raw").out())
-          .isEqualTo("shop\t1\t0\t0\n");
+          .isEqualTo("shop\t1\t0\t0\t0\n");
       assertThat(CliTestBase.runAt(url, "services").status()).isNotZero();
     }
   }

@@ -66,13 +66,12 @@ public final class ServiceCatalog {
   }
 
   /**
-   * Returns the registered and the failing instances of a service, sorted by ID.
-   *
-   * @param includesAbsent whether to add the absent instances that are under maintenance
+   * Returns the registered and the failing instances of a service, and the absent ones that are
+   * under maintenance, sorted by ID.
    */
-  public List<InstanceHealth> health(ZPath service, boolean includesAbsent) {
+  public List<InstanceHealth> health(ZPath service) {
     Stream<InstanceHealth> absent =
-        includesAbsent && isVisibleOrAbsent(service)
+        isVisibleOrAbsent(service)
             ? DiscoveryTree.DRAINS.instances(state, service).stream()
                 .flatMap(path -> absent(path).stream())
             : Stream.empty();

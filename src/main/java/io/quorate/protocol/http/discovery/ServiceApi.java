@@ -59,7 +59,8 @@ interface ServiceApi {
 
   @Api.Param(
       name = MAINTENANCE,
-      description = "Marks the instances under maintenance, and includes the absent ones.",
+      description =
+          "Has no effect: instances under maintenance are always included, even if absent.",
       type = "boolean")
   @Retention(RetentionPolicy.RUNTIME)
   @interface MaintenanceListing {}

@@ -111,22 +111,22 @@ class ServiceController implements ServiceApi {
 
   private Response health(HttpServletRequest request, ZPath path) {
     Predicate<ServiceInstance> filter = metadataFilter(request);
-    boolean showsMaintenance = RequestTarget.of(request).flag(MAINTENANCE);
+    RequestTarget.of(request).flag(MAINTENANCE); // validates the parameter, which has no effect
     return listing(
         request,
         path,
         DiscoveryTree.subtreesOf(path),
-        catalog -> ServiceDocuments.health(catalog, path, filter, showsMaintenance));
+        catalog -> ServiceDocuments.health(catalog, path, filter));
   }
 
   @Override
   public Response listHealth(HttpServletRequest request) {
-    boolean showsMaintenance = RequestTarget.of(request).flag(MAINTENANCE);
+    RequestTarget.of(request).flag(MAINTENANCE); // validates the parameter, which has no effect
     return listing(
         request,
         base,
         List.of(DiscoveryTree.root()),
-        catalog -> ServiceDocuments.healthSummaries(catalog, base, showsMaintenance));
+        catalog -> ServiceDocuments.healthSummaries(catalog, base));
   }
 
   @Override

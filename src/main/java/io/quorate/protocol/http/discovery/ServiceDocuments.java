@@ -47,11 +47,8 @@ final class ServiceDocuments {
   }
 
   static ServiceSchemas.HealthOfService health(
-      ServiceCatalog catalog,
-      ZPath service,
-      Predicate<ServiceInstance> filter,
-      boolean showsMaintenance) {
-    List<InstanceHealth> instances = catalog.health(service, showsMaintenance);
+      ServiceCatalog catalog, ZPath service, Predicate<ServiceInstance> filter) {
+    List<InstanceHealth> instances = catalog.health(service);
     return new ServiceSchemas.HealthOfService(
         service.name(),
         service.toString(),
@@ -60,9 +57,7 @@ final class ServiceDocuments {
             .map(
                 health ->
                     instanceHealth(
-                        health,
-                        showsMaintenance
-                            && catalog.isUnderMaintenance(service.child(health.instance().id()))))
+                        health, catalog.isUnderMaintenance(service.child(health.instance().id()))))
             .toList(),
         unreadable(catalog, service, instances));
   }
@@ -83,11 +78,10 @@ final class ServiceDocuments {
         health.isAbsent() ? true : null);
   }
 
-  static ServiceSchemas.HealthList healthSummaries(
-      ServiceCatalog catalog, ZPath base, boolean showsMaintenance) {
+  static ServiceSchemas.HealthList healthSummaries(ServiceCatalog catalog, ZPath base) {
     var summaries = new ArrayList<ServiceSchemas.HealthSummary>();
     for (ZPath service : catalog.servicesWithHealth(base)) {
-      List<InstanceHealth> instances = catalog.health(service, showsMaintenance);
+      List<InstanceHealth> instances = catalog.health(service);
       List<Status> statuses = instances.stream().map(InstanceHealth::status).toList();
       int unreadable = unreadable(catalog, service, instances);
       if (!instances.isEmpty() || unreadable > 0) {

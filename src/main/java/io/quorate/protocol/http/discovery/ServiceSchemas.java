@@ -153,9 +153,8 @@ final class ServiceSchemas {
               description =
                   "Present while the check fails, also if the instance is drained. Empty for a caller who may only read it, and only as world:anyone.")
           @Nullable String output,
-      @Schema(description = "With ?maintenance=true: true if it is under maintenance.")
-          @Nullable Boolean maintenance,
-      @Schema(description = "With ?maintenance=true: true if it has no process.")
+      @Schema(description = "True if it is under maintenance.") @Nullable Boolean maintenance,
+      @Schema(description = "True if it is under maintenance and has no process.")
           @Nullable Boolean absent) {}
 
   @Api.Sample(

@@ -90,12 +90,11 @@ class InstanceLifecycleHttpTest extends WebServerTestBase {
     assertThat(send(200, second.client(), plain, ENABLE).text()).contains(json("'enabled':false"));
     send(200, http(), "PUT /services/works/a", INSTANCE);
     assertThat(http().get("/service-health/works").text())
-        .contains("drained")
-        .doesNotContain("maintenance");
+        .contains("drained", json("'maintenance':true"));
 
     second.loseSession();
-    assertThat(statuses("works")).isEmpty();
-    assertThat(http().get("/services/works?view=health&maintenance=true").text())
+    assertThat(statuses("works")).containsExactly("drained");
+    assertThat(http().get("/services/works?view=health").text())
         .contains("10.0.0.7", json("'maintenance':true,'absent':true}],'unreadable':0"));
     for (int retry = 0; retry < 2; retry++) {
       send(200, http().with("Idempotency-Key", "works"), maintenance, ENABLE);
