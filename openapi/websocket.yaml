@@ -478,5 +478,5 @@ components:
     bearer: {type: http, scheme: bearer}
   schemas:
     Id: {type: string, description: "Request ID, chosen by the client. Every frame that belongs to the request echoes it. It can be reused once the request's last frame has arrived.", maxLength: 200}
-    Warnings: {type: boolean, description: "Whether the response may have the field warning. Defaults to false."}
-    Warning: {type: string, description: "The text of HTTP's Quorate-Warning, as for a duration below 1000 without a unit. Sent only if the request had warnings."}
+    Warnings: {type: boolean, description: "Has no effect: a response has the field warning whenever one applies."}
+    Warning: {type: string, description: "The text of HTTP's Quorate-Warning, as for a duration below 1000 without a unit."}

@@ -114,7 +114,7 @@ final class SocketRequests {
     /** The cause of the request's error frame, if its command has failed without a result. */
     final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
-    /** The warnings about the request's fields, if the client has requested them. */
+    /** The warnings about the request's fields. */
     volatile List<String> warnings = List.of();
 
     /** The session in which the request runs; 0 before it starts, or without a session. */
@@ -193,15 +193,14 @@ final class SocketRequests {
 
   /**
    * Parses the fields of a request, and unregisters the request if the message is invalid. Keeps
-   * the parser's warnings only on request, because generated clients reject unknown fields.
+   * the parser's warnings for the response.
    */
   <T> T parse(Request request, JsonNode message, Supplier<T> parser) {
     RequestWarnings warnings = RequestWarnings.open();
     try {
       T parsed = parser.get();
-      if (JsonFields.flag(message, "warnings", false)) {
-        request.warnings = RequestWarnings.current();
-      }
+      JsonFields.flag(message, "warnings", true); // validates the field, which has no effect
+      request.warnings = RequestWarnings.current();
       return parsed;
     } catch (RuntimeException e) {
       finish(request);

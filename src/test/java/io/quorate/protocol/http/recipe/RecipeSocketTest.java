@@ -243,18 +243,18 @@ class RecipeSocketTest extends WebServerTestBase {
   }
 
   @Test
-  void durationWithoutAUnitGetsTheWarningOfHttpOnRequest() {
+  void durationWithoutAUnitGetsTheWarningOfHttp() {
     String leaseWarning =
         server.http().post("/queues/s/none?take=1&lease=30", "").header("Quorate-Warning");
     try (var client = new Client("20s")) {
       client.sendText("{'op':'put','id':'p','path':'/s/later','delay':30,'warnings':true}");
       assertThat(client.next().path("warning").asString()).contains("\"delay\" has no unit");
       client.sendText("{'op':'put','id':'p','path':'/s/later','delay':30}");
-      assertThat(client.next().propertyNames()).containsExactly("id", "op", "item");
+      assertThat(client.next().path("warning").asString()).contains("\"delay\" has no unit");
       client.sendText("{'op':'put','id':'p','path':'/s/short','delay':'0s','warnings':true}");
       assertThat(client.next().propertyNames()).containsExactly("id", "op", "item");
 
-      client.sendText("{'op':'take','id':'t','path':'/s/short','lease':30,'warnings':true}");
+      client.sendText("{'op':'take','id':'t','path':'/s/short','lease':30}");
 
       assertThat(client.next().path("warning").asString())
           .contains("30 ms")
