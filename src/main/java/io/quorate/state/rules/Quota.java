@@ -7,10 +7,7 @@ public record Quota(long maxCount, long maxBytes) {
   public static final long UNLIMITED = Long.MAX_VALUE;
   public static final Quota NONE = new Quota(UNLIMITED, UNLIMITED);
 
-  /**
-   * Starts the detail of a rejection by a rule's quota, but not by one of ZooKeeper's. Part of the
-   * stored format: nothing else distinguishes the two in the idempotency cache.
-   */
+  /** Starts the detail of a rejection by a rule's quota, as the idempotency cache stores it. */
   public static final String RULE_REJECTION_PREFIX = "quota exceeded: ";
 
   /** The system znodes, which count against no quota. */

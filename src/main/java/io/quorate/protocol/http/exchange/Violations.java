@@ -4,7 +4,6 @@ import io.quorate.server.WriteResult;
 import io.quorate.server.rules.InvalidValue;
 import io.quorate.server.rules.Violation;
 import io.quorate.state.Outcome;
-import io.quorate.state.rules.Quota;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
 import java.util.Map;
@@ -35,9 +34,7 @@ public final class Violations {
   public static int statusOf(Outcome.MultiRejected failed) {
     return switch (failed.rejection().code()) {
       case INVALIDVALUE -> 422;
-      // 409 is the published status for ZooKeeper's quotas.
-      case QUOTAEXCEEDED ->
-          failed.rejection().detail().startsWith(Quota.RULE_REJECTION_PREFIX) ? 507 : 409;
+      case QUOTAEXCEEDED -> 507;
       default -> 409;
     };
   }

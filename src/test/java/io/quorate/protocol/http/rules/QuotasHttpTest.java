@@ -129,7 +129,7 @@ class QuotasHttpTest extends WebServerTestBase {
   }
 
   @Test
-  void transactionGets409ForAZooKeeperQuotaAnd507ForARule() {
+  void transactionGets507ForAZooKeeperQuotaAndForARule() {
     try (WebServer own = WebServer.start()) {
       RawHttpClient client = own.http().as("admin:secret").with("Content-Type", "application/json");
       client.send(
@@ -145,8 +145,9 @@ class QuotasHttpTest extends WebServerTestBase {
                 .with("Content-Type", "application/json")
                 .with("Idempotency-Key", "a")
                 .post("/txn", create.formatted("/zk"));
-        assertThat(response.status()).isEqualTo(409);
+        assertThat(response.status()).isEqualTo(507);
         assertThat(response.code()).isEqualTo("QUOTAEXCEEDED");
+        assertThat(response.json().at("/results/0/code").asString()).isEqualTo("QUOTAEXCEEDED");
         assertExceeded(
             own.http()
                 .with("Content-Type", "application/json")
