@@ -1974,6 +1974,7 @@ paths:
                     ended:
                     - id: "0x100019e2f3a40000"
                       time: 2026-12-01T09:00:00Z
+                      expired: true
                       reason: nothing was heard from the client for 10 s (session
                         expired)
                       timeoutMs: 10000
@@ -6775,6 +6776,9 @@ components:
           type: string
         time:
           type: string
+        expired:
+          type: boolean
+          description: False if the session was closed.
         reason:
           type: string
           description: "Whether the session expired or was closed, as a message."
@@ -8409,6 +8413,15 @@ components:
           description: "With the code INVALIDVALUE: why the value violates its rules."
           items:
             $ref: "#/components/schemas/Violation"
+        fence:
+          type: string
+          description: "With a 412 FENCED: the rejected fencing token."
+          example: "0x2a"
+        resultTooLarge:
+          type: boolean
+          description: "With a 413: true if the result could be too large to cache\
+            \ under the Idempotency-Key, so that the request must be split or sent\
+            \ without one."
     PrometheusTarget:
       type: object
       additionalProperties: true

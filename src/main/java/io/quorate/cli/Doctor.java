@@ -364,10 +364,13 @@ final class Doctor {
 
   private void checkSessions() {
     JsonNode ended = client.send(Request.of("GET", "/sessions?limit=1")).json().path("ended");
+    if (!ended.valueStream().allMatch(session -> session.has("expired"))) {
+      throw CliException.failed("the member does not report which ones expired; upgrade it");
+    }
     var expiriesByAddress = new TreeMap<String, Integer>();
     for (JsonNode session : ended) {
       Instant time = Instant.parse(session.path("time").asString(""));
-      boolean isExpired = session.path("reason").asString("").startsWith("nothing was heard");
+      boolean isExpired = session.path("expired").asBoolean(false);
       if (isExpired && time.toEpochMilli() > System.currentTimeMillis() - FLAP_WINDOW_MS) {
         expiriesByAddress.merge(
             session.path("address").asString("an unknown address"), 1, Integer::sum);

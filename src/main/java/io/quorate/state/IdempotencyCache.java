@@ -46,6 +46,15 @@ public record IdempotencyCache(
   /** Maximum weight of a cached result, in bytes. */
   public static final int MAX_RESULT_BYTES = 16 << 10;
 
+  /** The libraries of format level 10 recognize this rejection by the header's name. */
+  public static final Outcome.Rejected RESULT_TOO_LARGE =
+      Outcome.Rejected.of(
+          ErrorCode.TOOLARGE,
+          null,
+          "the result could exceed the "
+              + MAX_RESULT_BYTES
+              + " bytes cached per Idempotency-Key: split the request, or omit the key");
+
   /** The grants that are kept even if the capacity for keys is lowered. */
   public static final int MIN_GRANTS = 12_500;
 

@@ -270,8 +270,19 @@ class OperatorCommandsTest extends CliTestBase {
 
   @Test
   void doctorCountsExpiredSessions() throws IOException {
-    String session =
-        "{'time':'2999-01-01T00:00:00Z','address':'client','reason':'nothing was heard'}";
+    assertThat(doctorWithEndedSessions("'expired':true").out())
+        .contains("20 sessions from client expired");
+    assertThat(doctorWithEndedSessions("'expired':false").out()).doesNotContain("sessions from");
+  }
+
+  @Test
+  void doctorSkipsSessionsIfTheMemberDoesNotReportExpiries() throws IOException {
+    assertThat(doctorWithEndedSessions("'reason':'nothing was heard'").err())
+        .contains("skipped the check of sessions");
+  }
+
+  private Result doctorWithEndedSessions(String field) throws IOException {
+    String session = "{'time':'2999-01-01T00:00:00Z','address':'client'," + field + "}";
     String sessions = ("{'ended':" + Collections.nCopies(20, session) + "}").replace('\'', '"');
     try (var proxy =
         new MockMember(
@@ -281,7 +292,7 @@ class OperatorCommandsTest extends CliTestBase {
                   response.status(),
                   request.startsWith("GET /sessions") ? sessions : response.text());
             })) {
-      assertThat(runAt(proxy.url(), "doctor").out()).contains("20 sessions from client expired");
+      return runAt(proxy.url(), "doctor");
     }
   }
 }

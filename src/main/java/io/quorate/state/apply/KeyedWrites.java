@@ -23,15 +23,6 @@ import java.util.function.Function;
 
 /** Applies the submissions that have an idempotency key, each at most once. Stateless. */
 final class KeyedWrites {
-  /** Client libraries recognize this rejection by the header's name: see clients/RULES.md. */
-  private static final Rejected RESULT_TOO_LARGE =
-      Rejected.of(
-          ErrorCode.TOOLARGE,
-          null,
-          "the result could exceed the "
-              + IdempotencyCache.MAX_RESULT_BYTES
-              + " bytes cached per Idempotency-Key: split the request, or omit the key");
-
   private static final Rejected CACHE_FULL =
       Rejected.of(
           ErrorCode.KEYSFULL, null, "too many idempotency keys are in use; try again later");
@@ -69,7 +60,7 @@ final class KeyedWrites {
       return KeyedGrants.apply(draft, submission, key);
     }
     if (isResultTooLarge(submission.command(), draft.level)) {
-      return StateMachine.rejectionResult(draft, RESULT_TOO_LARGE);
+      return StateMachine.rejectionResult(draft, IdempotencyCache.RESULT_TOO_LARGE);
     }
     return sequenced == null
         ? applyWithPlainKey(draft, submission, key)

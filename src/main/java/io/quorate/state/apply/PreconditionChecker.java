@@ -162,7 +162,7 @@ final class PreconditionChecker {
           addHeldLock(path);
           return null;
         }
-        // The detail must end with the token: client libraries identify the lost lock by it.
+        // The detail must end with the token: a cached rejection stores it nowhere else.
         return new Rejected(
             ErrorCode.FENCED,
             path,

@@ -54,5 +54,12 @@ public final class ApiSchemas {
               allowableValues = {"not-applied", "unknown"})
           String outcome,
       @Schema(description = "With the code INVALIDVALUE: why the value violates its rules.")
-          List<ViolationDocument> violations) {}
+          List<ViolationDocument> violations,
+      @Schema(description = "With a 412 FENCED: the rejected fencing token.", example = "0x2a")
+          String fence,
+      @Schema(
+              description =
+                  "With a 413: true if the result could be too large to cache under the"
+                      + " Idempotency-Key, so that the request must be split or sent without one.")
+          Boolean resultTooLarge) {}
 }

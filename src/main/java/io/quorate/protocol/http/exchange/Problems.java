@@ -7,6 +7,7 @@ import io.quorate.server.history.HistoricalTrees;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
+import io.quorate.state.IdempotencyCache;
 import io.quorate.state.Outcome;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.ZPath;
@@ -74,6 +75,7 @@ public final class Problems {
         switch (rejected.code()) {
           case NOAUTH -> noAuth(rejected.detail(), caller);
           case TOOLARGE -> tooLarge(rejected, limit);
+          case FENCED -> fenced(rejected);
           case KEYSFULL ->
               new Problem(429, "KEYSFULL", rejected.detail() + KEY_CAPACITY_HINT)
                   .header("Retry-After", LONG_RETRY_SECONDS);
@@ -131,10 +133,21 @@ public final class Problems {
    * limit is reported.
    */
   private static Problem tooLarge(Outcome.Rejected rejected, OptionalLong limit) {
-    var problem = new Problem(413, "TOOLARGE", rejected.detail());
+    var problem =
+        new Problem(413, "TOOLARGE", rejected.detail())
+            .with("resultTooLarge", rejected.equals(IdempotencyCache.RESULT_TOO_LARGE));
     return rejected.path() == null || limit.isEmpty()
         ? problem
         : problem.with("limit", limit.getAsLong());
+  }
+
+  /** The rejection of a lock's token ends with that token, also when it is replayed. */
+  private static Problem fenced(Outcome.Rejected rejected) {
+    String detail = rejected.detail();
+    var problem = new Problem(status(rejected), "FENCED", detail);
+    return rejected.precondition()
+        ? problem.with("fence", detail.substring(detail.lastIndexOf(' ') + 1))
+        : problem;
   }
 
   /** Returns a 401 for a missing or invalid session token. */

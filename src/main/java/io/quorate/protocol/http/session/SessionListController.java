@@ -82,7 +82,8 @@ class SessionListController implements SessionListApi {
     return new SessionSchemas.EndedSession(
         Json.hex(session.id()),
         Instant.ofEpochMilli(session.timeMs()).toString(),
-        // "nothing was heard" is part of the API: released doctor commands match it.
+        session.expired(),
+        // The doctor command of format level 10 matches "nothing was heard".
         session.expired()
             ? "nothing was heard from the client for "
                 + session.timeoutMs() / 1_000.0

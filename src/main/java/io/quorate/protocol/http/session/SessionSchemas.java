@@ -40,6 +40,7 @@ final class SessionSchemas {
   record EndedSession(
       String id,
       String time,
+      @Schema(description = "False if the session was closed.") boolean expired,
       @Schema(description = "Whether the session expired or was closed, as a message.")
           String reason,
       int timeoutMs,
@@ -54,7 +55,7 @@ final class SessionSchemas {
       name = "sessions",
       value =
           "{\"zxid\":\"0x2a\",\"total\":1,\"sessions\":[{\"id\":\"0x100019e2f3a40001\",\"timeoutMs\":30000,"
-              + "\"member\":1,\"ephemerals\":1,\"door\":\"zookeeper\",\"address\":\"10.0.0.7\",\"heard\":\"2026-12-01T10:00:00Z\"}],\"ended\":[{\"id\":\"0x100019e2f3a40000\",\"time\":\"2026-12-01T09:00:00Z\",\"reason\":\"nothing"
+              + "\"member\":1,\"ephemerals\":1,\"door\":\"zookeeper\",\"address\":\"10.0.0.7\",\"heard\":\"2026-12-01T10:00:00Z\"}],\"ended\":[{\"id\":\"0x100019e2f3a40000\",\"time\":\"2026-12-01T09:00:00Z\",\"expired\":true,\"reason\":\"nothing"
               + " was heard from the client for 10 s (session expired)\",\"timeoutMs\":10000,"
               + "\"member\":1,\"ephemerals\":1,\"paths\":[\"/app/workers/web-1\"]}]}")
   @Schema(name = "Sessions")

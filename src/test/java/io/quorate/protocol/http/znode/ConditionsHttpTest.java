@@ -293,11 +293,44 @@ class ConditionsHttpTest extends ZnodeTestBase {
     assertThat(http().get(target).status()).isEqualTo(404);
     assertThat(rejected.status()).isEqualTo(413);
     assertThat(rejected.json().path("limit").asInt()).isEqualTo(50);
+    assertThat(rejected.json().path("resultTooLarge").asBoolean(true)).isFalse();
     assertThat(rejected.outcome()).isEqualTo("not-applied");
     assertThat(http().get(big + "?view=stat").json().path("numChildren").asInt()).isEqualTo(50);
   }
 
   // Idempotency keys
+
+  @Test
+  void resultThatIsTooLargeForAKeyIsNamedInAField() {
+    String operations = ",{\"check\":\"/\",\"version\":0}".repeat(500).substring(1);
+
+    RawResponse rejected =
+        http()
+            .with("Content-Type", "application/json")
+            .with("Idempotency-Key", "large-result")
+            .post("/txn", "{\"then\":[" + operations + "]}");
+
+    assertThat(rejected.status()).isEqualTo(413);
+    assertThat(rejected.header("Quorate-Zxid")).isNotEmpty();
+    assertThat(rejected.json().path("resultTooLarge").asBoolean(false)).isTrue();
+    assertThat(rejected.json().path("detail").asString()).contains("Idempotency-Key");
+  }
+
+  @Test
+  void rejectedFencingTokenIsNamedInAFieldAlsoInAReplay() {
+    for (int attempt = 0; attempt < 2; attempt++) {
+      RawResponse rejected =
+          http()
+              .with("Quorate-Holding", "/not%20held@0x2a")
+              .with("Idempotency-Key", "stale-token")
+              .put("/znodes/fenced-write", "x");
+
+      assertThat(rejected.status()).isEqualTo(412);
+      assertThat(rejected.json().path("fence").asString()).isEqualTo("0x2a");
+      assertThat(rejected.json().path("path").asString()).isEqualTo("/not held");
+      assertThat(rejected.json().path("detail").asString()).endsWith(" 0x2a");
+    }
+  }
 
   @Test
   void repeatedIdempotencyKeyReplaysFirstResponse() {
