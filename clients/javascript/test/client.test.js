@@ -188,7 +188,7 @@ test('an error carries the zxid of the rejection', async () => {
 
 test('a write whose result is too large for an idempotency key is resent without one', async () => {
   const { q, requests } = await client((request) =>
-    request.headers['Idempotency-Key'] ? json(413, { detail: 'too long for an Idempotency-Key' }) : json(200, { copied: 7 }),
+    request.headers['Idempotency-Key'] ? json(413, { resultTooLarge: true }, { 'Quorate-Zxid': '0x1' }) : json(200, { copied: 7 }),
   );
 
   assert.equal((await q.request('POST', '/copy')).json().copied, 7);

@@ -125,13 +125,37 @@ test('a rejection after a lost response is definite only if it was checked again
 });
 
 test('a write without an idempotency key is retried only while it is known to be unapplied', async () => {
-  const tooLarge = () => json(413, { code: 'TOOLARGE', detail: 'too large for an Idempotency-Key' });
+  const tooLarge = () => json(413, { code: 'TOOLARGE', resultTooLarge: true }, { 'Quorate-Zxid': '0x1' });
   const noQuorum = () => json(503, { code: 'CONNECTIONLOSS', outcome: 'not-applied' });
   const { q, requests } = await client(inSequence(tooLarge, noQuorum, broken));
 
   await assert.rejects(q.transaction([{ set: '/a' }]), { outcome: 'unknown' });
 
   assert.deepEqual(requests.map(({ headers }) => 'Idempotency-Key' in headers), [true, false, false]);
+});
+
+test('another 413 is resent only if it checked the key and lacks the field', async () => {
+  const checked = { 'Quorate-Zxid': '0x1' };
+  for (const [resultTooLarge, headers, count] of [[false, checked, 1], [undefined, checked, 2], [undefined, {}, 1]]) {
+    const { q, requests } = await client(() => json(413, { code: 'TOOLARGE', detail: 'Idempotency-Key', resultTooLarge }, headers));
+
+    await assert.rejects(q.transaction([{ set: '/a' }]), { code: 'TOOLARGE', outcome: 'not-applied' });
+
+    assert.equal(requests.length, count);
+  }
+});
+
+test('a 412 loses the lock of its token or, without one, of its path', async () => {
+  for (const [path, fence, isLost] of [['/lock', HELD.fence, true], ['/lock', '0xfff', false], ['/lock', undefined, true], ['/other', undefined, false]]) {
+    const rejection = () => json(412, { code: 'FENCED', path, fence });
+    const { q } = await client(lockServer((request) => (request.path === '/znodes' ? rejection() : new Response(null, { status: 204 }))));
+    const lock = await q.lock('/lock');
+
+    await assert.rejects(lock.set('/a', 'x'), { code: 'FENCED' });
+
+    assert.equal(lock.lost.aborted, isLost);
+    await q.close();
+  }
 });
 
 test('throttling and a full queue keep their codes', async () => {

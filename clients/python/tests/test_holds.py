@@ -212,11 +212,20 @@ class HoldsTest(unittest.TestCase):
             cluster.fence = "0x30"
             other = held.enter_context(client.lock("/r"))  # as with shared locks or permits
             for status, is_lost in ((409, False), (412, True)):  # 409 is about an item of a queue on the same path
-                cluster.rejection = document(status, code="FENCED", detail="/r: token 0x2a", outcome="not-applied")
+                cluster.rejection = document(status, code="FENCED", path="/r", fence="0x2a", outcome="not-applied")
                 with self.assertRaises(quorate.LostError):
                     client.set("/a", "x")
 
                 self.assertEqual((lock.lost, other.lost), (is_lost, False))
+
+    def test_rejection_without_a_token_loses_the_lock_of_its_path(self) -> None:
+        with self.held_lock() as (cluster, client, lock, _), lock.guard():
+            for path, is_lost in (("/other", False), ("/r", True)):
+                cluster.rejection = document(412, code="FENCED", path=path, outcome="not-applied")
+                with self.assertRaises(quorate.LostError):
+                    client.set("/a", "x")
+
+                self.assertEqual(lock.lost, is_lost)
 
     def test_listener_that_acquires_again_leaves_the_guard_that_noticed_the_loss_fenced(self) -> None:
         async def scenario(address: str) -> None:

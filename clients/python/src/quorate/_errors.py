@@ -81,6 +81,7 @@ class QuorateError(Exception):
         super().__init__(detail)
         self.code: str = ErrorCode.__members__.get(code, code)
         self.status = status
+        self._fields: dict[str, Any] = {}  # of the member's problem document
 
 
 class NoNodeError(QuorateError):
@@ -145,6 +146,7 @@ class Problem:
         fields: dict[str, Any] = document if isinstance(document, dict) else {}
         code = fields.get("code")
         self.status = status
+        self.fields = fields
         self.is_from_member = isinstance(code, str) and code.isalpha() and code.isupper()  # gateways also send codes
         self.code = str(code) if self.is_from_member else f"HTTP{status}"
         self.detail = str(fields.get("detail", "")) or f"status {status}: check that the address leads to a member"

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import re
 import urllib.parse
 from collections.abc import Sequence
 
@@ -16,8 +15,6 @@ from ._session import Session
 
 # After this time, a release closes its session instead, which needs no bearer token and fails over.
 RELEASE_SECONDS = 2.0
-
-_REJECTED_TOKEN = re.compile(r" (0x[0-9a-f]+)")
 
 
 def lock_node(path: str, granted: Response) -> str:
@@ -34,9 +31,11 @@ def with_tokens(request: Request, grants: Sequence[Grant]) -> Request:
 def lose_rejected(grants: Sequence[Grant], failure: QuorateError) -> None:
     """Reports the loss of the grant whose fencing token a member has rejected, as after a forced release."""
     if failure.status == 412 and failure.code == "FENCED":
-        tokens = _REJECTED_TOKEN.findall(str(failure))[-1:]  # The path, which comes first, may contain anything.
+        token, path = failure._fields.get("fence"), failure._fields.get("path")
         for grant in grants:
-            if hex(grant.fence) in tokens:
+            # A member of format level 10 names only the path.
+            is_rejected = path == grant._path if token is None else token == hex(grant.fence)
+            if is_rejected:
                 grant.lose()
 
 

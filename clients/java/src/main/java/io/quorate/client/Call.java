@@ -297,7 +297,7 @@ final class Call {
       return Optional.of(response);
     }
     QuorateException error = QuorateException.of(response);
-    if (isTooLargeForKey(response, error)) {
+    if (isTooLargeForKey(response)) {
       mayBeApplied = false; // every attempt with the key is rejected the same way
       request.atMostOnce();
       lastFailure = error;
@@ -352,10 +352,13 @@ final class Call {
     return wasCheckedAgainstKey(response) ? error : withOutcome(error);
   }
 
-  private boolean isTooLargeForKey(Response response, QuorateException error) {
-    return response.status() == TOO_LARGE
+  /** A member of format level 10 omits the field, so each 413 that checked the key counts. */
+  private boolean isTooLargeForKey(Response response) {
+    return response.hasError(ErrorCode.TOOLARGE)
         && request.hasIdempotencyKey()
-        && reason(error).contains(Request.IDEMPOTENCY_KEY);
+        && response.status() == TOO_LARGE
+        && wasCheckedAgainstKey(response)
+        && !Boolean.FALSE.equals(response.json().get("resultTooLarge"));
   }
 
   /**

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Retries, error codes and the outcome of writes. */
@@ -233,7 +234,9 @@ class CallTest {
             request.drop();
           } else {
             request.respond(
-                413, Map.of(), "{\"code\":\"TOOLARGE\",\"detail\":\"Idempotency-Key\"}");
+                413,
+                Map.of("Quorate-Zxid", "0x1"),
+                "{\"code\":\"TOOLARGE\",\"resultTooLarge\":true}");
           }
         };
 
@@ -243,6 +246,22 @@ class CallTest {
           ErrorCode.OPERATIONTIMEOUT, Outcome.UNKNOWN, q.transaction().add("/a", 1)::commit);
 
       assertEquals(2, member.requests().size());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"Quorate-Zxid, resultTooLarge, 1", "Quorate-Zxid, other, 2", "Other, other, 1"})
+  void other413IsResentOnlyIfItCheckedTheKeyAndLacksTheField(
+      String header, String field, int requests) throws IOException {
+    String problem =
+        "{\"code\":\"TOOLARGE\",\"detail\":\"Idempotency-Key\",\"%s\":false}".formatted(field);
+
+    try (var member =
+            new FakeMember(request -> request.respond(413, Map.of(header, "0x1"), problem));
+        var q = connect(to(member), false)) {
+      assertFails(ErrorCode.TOOLARGE, Outcome.NOT_APPLIED, q.transaction().add("/a", 1)::commit);
+
+      assertEquals(requests, member.requests().size());
     }
   }
 
