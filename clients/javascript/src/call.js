@@ -288,7 +288,7 @@ export class Call {
     return { signal: controller.signal, unsubscribe, limit, end };
   }
 
-  /** The long-poll duration of the next attempt. An older member ignores `ms`, and waits for `seconds`. */
+  /** The long-poll duration of the next attempt. `ms` only shortens `seconds`, so the request has both. */
   #nextWait() {
     const { waitSeconds = 0, exactWaitMs } = this.#request;
     if (exactWaitMs === undefined) {

@@ -284,7 +284,7 @@ export class Connection extends EventTarget {
     signal.addEventListener('abort', abort);
     try {
       await within(timeoutMs, signal, received).catch(() => signal.throwIfAborted());
-      if (hasFailed() && frame?.status !== 400) { // Earlier releases do not know this frame.
+      if (hasFailed()) {
         handle.fail();
       }
       if (!isAlive()) {

@@ -53,7 +53,7 @@ async function seenByMember(members, limits) {
     const seen = identities.find((identity) => identity.startsWith('ip:'))?.slice('ip:'.length);
     return { seen, isProxied: response.headers.has('Quorate-Warning') };
   } catch (e) {
-    if (['NOAUTH', 'AUTHFAILED', 'NOROUTE'].includes(e?.code)) {
+    if (['NOAUTH', 'AUTHFAILED'].includes(e?.code)) {
       return {};
     }
     throw e;

@@ -19,7 +19,7 @@ export class Origin {
   }
 
   /**
-   * Checks that a new stream continues the previous ones. Earlier releases send neither value.
+   * Checks that a new stream continues the previous ones. A proxy may remove either value.
    *
    * @param {string | null | undefined} cluster
    * @param {string | null} [access]

@@ -3,7 +3,7 @@
  * registration returns after the first, but not after an operator's delete.
  *
  * A takeover is a deletion and a creation with the same zxid. If the watch has missed it, the field `process` shows it.
- * Members of earlier releases do not write that field.
+ * Other writers of the znode may omit that field.
  */
 export class Ownership {
   #process;

@@ -85,7 +85,7 @@ for (const [wait, ...expected] of [[0], [50, 'wait=1, wait-ms=50'], [1_000, 'wai
   test(`a take tries once, then leaves its wait of ${wait} ms to the member`, async (t) => {
     const clock = stoppedClock(t);
     const { q, requests } = await client(({ headers }) => {
-      clock.nowMs += 1000 * Number(/^wait=(\d+)/.exec(headers.Prefer)?.[1] ?? 0); // as an older member does
+      clock.nowMs += 1000 * Number(/^wait=(\d+)/.exec(headers.Prefer)?.[1] ?? 0); // the longest that the request may wait
       return empty();
     });
 

@@ -63,7 +63,7 @@ class ShortTakeTest(unittest.TestCase):
     def test_take_tries_once_then_leaves_its_wait_to_the_member(self) -> None:
         def handler(request: Received) -> Reply:
             whole_seconds = request.headers.get("Prefer", "wait=0").split(",")[0].removeprefix("wait=")
-            clock.elapsed += int(whole_seconds)  # as an older member does
+            clock.elapsed += int(whole_seconds)  # the longest that the request may wait
             return Reply(204)
 
         for timeout, waits in (

@@ -141,7 +141,7 @@ class EventStream:
         return await self._open(timeout)
 
     def _continues(self, head: Response) -> bool:
-        """Whether a new stream can continue the previous one. Earlier releases send neither header."""
+        """Whether a new stream can continue the previous one. A proxy may remove either header."""
         names = ("quorate-cluster", "quorate-access") if self._snapshot else ("quorate-cluster",)
         origin = {name: head.headers[name] for name in names if name in head.headers}
         if self.position and any(self._origin.get(name, value) != value for name, value in origin.items()):

@@ -49,7 +49,7 @@ async def _seen_by_member(members: Members, timeout: float) -> tuple[Optional[st
     try:
         response = await members.call(Request("GET", "/identity?consistency=local"), timeout)
     except QuorateError as e:
-        if e.code in ("NOAUTH", "AUTHFAILED", "NOROUTE"):
+        if e.code in ("NOAUTH", "AUTHFAILED"):
             return None, False
         raise
     identities: list[str] = response.field("identities")

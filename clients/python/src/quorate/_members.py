@@ -223,7 +223,7 @@ class Call:
 
     def _set_wait(self, seconds: float) -> None:
         self._wait_ms = max(1, round(seconds * 1000)) if seconds > 0 else 0
-        self._wait = math.ceil(self._wait_ms / 1000)  # An older member ignores wait-ms, and waits this long.
+        self._wait = math.ceil(self._wait_ms / 1000)  # wait-ms only shortens wait, so the request has both.
 
     @property
     def was_answered_at_once(self) -> bool:

@@ -9,7 +9,7 @@ class Ownership:
     """Follows the events of an instance's znode. A registration returns after a takeover, but not after a delete.
 
     A takeover is a deletion and a creation with the same zxid. If the watch has missed it, the field ``process`` shows
-    it. Members of earlier releases do not write that field.
+    it. Other writers of the znode may omit that field.
     """
 
     def __init__(self, process: str) -> None:

@@ -26,7 +26,7 @@ final class HostAddress {
         cluster.execute(
             Request.of("GET", "/identity")
                 .with("consistency", "local")
-                .accept(ErrorCode.NOAUTH, ErrorCode.AUTHFAILED, ErrorCode.NOROUTE));
+                .accept(ErrorCode.NOAUTH, ErrorCode.AUTHFAILED));
     Optional<String> seen = seenByMember(identity);
     ConnectionTracker tracker = cluster.connectionTracker;
     String member = tracker.addresses().get(tracker.currentMember()).base();

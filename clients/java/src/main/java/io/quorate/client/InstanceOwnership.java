@@ -8,7 +8,7 @@ import java.util.Map;
  * thread-safe.
  *
  * <p>A takeover is a deletion and a creation with the same zxid. If the watch has missed it, the
- * field {@code process} shows it. Members of earlier releases do not write that field.
+ * field {@code process} shows it. Other writers of the znode may omit that field.
  */
 final class InstanceOwnership {
   private enum State {

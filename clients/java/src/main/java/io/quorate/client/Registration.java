@@ -168,8 +168,8 @@ public final class Registration implements AutoCloseable {
   }
 
   /**
-   * Best effort: members reject it in earlier releases, and until an upgrade is finalized. An
-   * unchanged report costs no write, and restores one that has expired.
+   * Best effort: the instance is unlisted even if the report fails. An unchanged report costs no
+   * write, and restores one that has expired.
    */
   private void sendFailure(String latestOutput) {
     String output =

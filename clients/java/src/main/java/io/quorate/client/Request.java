@@ -141,8 +141,8 @@ final class Request {
   }
 
   /**
-   * As {@link #longPoll}, for a lock or an item. An older member ignores {@code wait-ms}, so the
-   * timeouts allow for whole seconds.
+   * As {@link #longPoll}, for a lock or an item. {@code wait-ms} only shortens {@code wait}, so the
+   * request has both.
    */
   Request longPollMs(long ms) {
     pollMs = ms;

@@ -235,7 +235,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     }
   }
 
-  /** False for a member of an earlier release, which does not send the header. */
+  /** False if the header is absent, as behind a proxy that removes it. */
   private boolean hasChanged(WatchStream current, String header) {
     return current
         .header(header)
