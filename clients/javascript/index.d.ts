@@ -239,7 +239,6 @@ export interface Znodes {
    * takes it over from its previous session. Otherwise an existing znode keeps its lifetime.
    *
    * @returns the new version
-   * @throws {QuorateError} `UNIMPLEMENTED` if the cluster is too old to take over a znode; it has then replaced only the data
    */
   set(path: string, data: Data, options?: CallOptions & { version?: number; ephemeral?: boolean; contentType?: string }): Promise<number>;
   /**

@@ -1,6 +1,6 @@
 import { Counter } from './counter.js';
 import { bytesOf, operationJson, requireData } from './data.js';
-import { QuorateError, ifAbsent } from './error.js';
+import { ifAbsent } from './error.js';
 import { Lease } from './lease.js';
 import { Queue } from './queue.js';
 import { Stopwatch, limitsOf, milliseconds } from './time.js';
@@ -114,12 +114,7 @@ export class Znodes {
           body: data,
         });
       const response = await (session && !ephemeral && version === undefined ? putOwnEphemeral(put) : put(operation.mode));
-      const newVersion = Number(response.header('Quorate-Version'));
-      if (ephemeral && response.headers.get('Quorate-Ephemeral-Owner') !== session.id) {
-        const message = `the cluster replaced the data of ${path} but kept its lifetime: upgrade the cluster, or delete the znode first`;
-        throw new QuorateError('UNIMPLEMENTED', message, { status: response.status, outcome: 'unknown', path });
-      }
-      return { version: newVersion };
+      return { version: Number(response.header('Quorate-Version')) };
     });
     return result.version;
   }

@@ -166,15 +166,6 @@ test('throttling and a full queue keep their codes', async () => {
   }
 });
 
-test('a takeover fails if the member keeps the owner', async () => {
-  const kept = () => json(200, {}, { 'Quorate-Version': '1', 'Quorate-Ephemeral-Owner': '0x9' });
-  const { q } = await client(({ path }) => (path === '/sessions' ? json(201, SESSION) : kept()));
-
-  await assert.rejects(q.set('/me', 'x', { ephemeral: true }), { code: 'UNIMPLEMENTED', outcome: 'unknown' });
-
-  await q.close();
-});
-
 test('a failing logger does not stop the failover', async () => {
   const { q } = await client(inSequence(broken, written), { logger: { debug: broken } });
 

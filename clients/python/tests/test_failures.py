@@ -146,14 +146,6 @@ class FailuresTest(unittest.TestCase):
 
                 self.assertEqual(self.failure(lambda: queue.put("x")), (code, "not-applied"))
 
-    def test_takeover_fails_if_the_member_keeps_the_owner(self) -> None:
-        kept = Reply(200, b"{}", (("Quorate-Version", "1"), ("Quorate-Ephemeral-Owner", "0x9")))
-        with FakeMember(in_sequence(session(60_000), kept, Reply(204))) as member:
-            with quorate.connect(member.address) as client:
-                failure = self.failure(lambda: client.set("/me", "x", ephemeral=True))
-
-            self.assertEqual(failure, ("UNIMPLEMENTED", "unknown"))
-
     def test_unavailable_members_are_each_tried_once_before_their_retry_after(self) -> None:
         handler = in_sequence(problem(503, "THROTTLEDOP")._replace(headers=(("Retry-After", "60"),)))
         with FakeMember(handler) as first, FakeMember(handler) as second:

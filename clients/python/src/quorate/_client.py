@@ -90,8 +90,7 @@ class Client:
         With ``version``, the write is a compare-and-set: it raises `BadVersionError` if the znode has another version.
 
         With ``ephemeral``, the znode becomes this client's ephemeral znode, whether or not it exists: a restarted
-        service takes it over from its previous session. A cluster that is too old for that replaces only the data, and
-        the call fails with the code ``UNIMPLEMENTED``. Without ``ephemeral``, an existing znode keeps its lifetime.
+        service takes it over from its previous session. Without ``ephemeral``, an existing znode keeps its lifetime.
         """
         return run(self._async.set(path, data, version=version, ephemeral=ephemeral, timeout=timeout))
 

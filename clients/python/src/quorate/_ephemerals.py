@@ -10,7 +10,7 @@ import re
 from collections.abc import AsyncIterator, Awaitable, Sequence
 from typing import Any, Callable, Literal, Optional
 
-from ._errors import QuorateError, UnavailableError, UnknownOutcomeError, closed_error, not_sent
+from ._errors import QuorateError, UnavailableError, closed_error, not_sent
 from ._http import Headers, Request, Response
 from ._locks import fences
 from ._members import JSON, Members, backoff
@@ -28,13 +28,6 @@ _DELETED = b'{"results": [{"op": "delete"}]}'
 
 def _is_takeover(operation: Operation) -> bool:
     return "set" in operation and operation.get("mode") == "ephemeral"
-
-
-def _require_ownership(path: str, session: Session, response: Response) -> None:
-    if response.headers.get("quorate-ephemeral-owner") != session.id:
-        detail = f"the cluster replaced the data of {path} but kept its lifetime"
-        remedy = "upgrade the cluster, or delete the znode first"
-        raise UnknownOutcomeError(f"{detail}: {remedy}", "UNIMPLEMENTED", response.status)
 
 
 def _mzxid(response: Response) -> int:
@@ -140,8 +133,6 @@ class Ephemerals:
         except BaseException:  # cancelled, with an unknown outcome
             self._record(operations, None, None)
             raise
-        if session is not None and "quorate-version" in response.headers and _is_takeover(operations[0]):
-            _require_ownership(operations[0]["set"], session, response)
         if not response.body or response.json().get("succeeded", True):  # skipped if a condition was false
             self._record(operations, session, response)
         return response

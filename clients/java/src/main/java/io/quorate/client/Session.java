@@ -497,19 +497,6 @@ final class Session implements AutoCloseable {
     return paths.get().contains(path) ? Optional.empty() : Optional.of(Cause.TAKEN);
   }
 
-  /** Checks that the write that got {@code response} left this session as the znode's owner. */
-  void requireOwnership(String path, Response response) {
-    if (!response.headers().allValues("Quorate-Ephemeral-Owner").contains(id)) {
-      throw new QuorateException(
-          ErrorCode.UNIMPLEMENTED.name(),
-          response.status(),
-          QuorateException.Outcome.UNKNOWN,
-          "the cluster replaced the data of %s but kept its lifetime: upgrade the cluster, or delete the znode first"
-              .formatted(path),
-          null);
-    }
-  }
-
   /** Stops the heartbeats and unregisters the session from the client. */
   void stop() {
     stopHeartbeats();

@@ -158,8 +158,6 @@ public abstract sealed class Znodes permits Quorate, Holding {
    * register a service: after a restart, it takes the znode over from the previous session.
    *
    * @return the new data version
-   * @throws QuorateException {@code UNIMPLEMENTED} if the cluster is too old to take over a znode;
-   *     it has then replaced only the data
    */
   public int setEphemeral(String path, byte[] data) {
     return withSession(
@@ -176,7 +174,6 @@ public abstract sealed class Znodes permits Quorate, Holding {
                       .fencedBy(holder())
                       .body(data));
           int version = version(response);
-          owner.requireOwnership(currentPath, response);
           onTakenOver(currentPath, data, owner);
           return version;
         });

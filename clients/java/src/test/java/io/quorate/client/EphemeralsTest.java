@@ -160,25 +160,6 @@ class EphemeralsTest {
   }
 
   @Test
-  void takeoverFailsIfTheMemberKeepsTheOwner() {
-    Map<String, String> headers = Map.of("Quorate-Version", "1", "Quorate-Ephemeral-Owner", "0x9");
-    q.create("/other", ONE, CreateMode.EPHEMERAL);
-    handler =
-        request -> {
-          if (request.path().equals("/znodes")) {
-            request.respond(200, headers, "{}");
-          } else {
-            respond(request);
-          }
-        };
-
-    var error = assertThrows(QuorateException.class, () -> q.setEphemeral("/me", ONE));
-
-    assertEquals(ErrorCode.UNIMPLEMENTED, error.errorCode());
-    assertEquals(QuorateException.Outcome.UNKNOWN, error.outcome());
-  }
-
-  @Test
   void transactionWithUnknownOutcomeIsNotRepeatedInANewSession() {
     var applied = new AtomicInteger();
     handler =
