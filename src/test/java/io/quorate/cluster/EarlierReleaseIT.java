@@ -28,24 +28,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.security.crypto.bcrypt.BCrypt;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Backward compatibility of the on-disk and peer formats: the data of each earlier release opens,
- * and its cluster survives a rolling upgrade while clients write.
+ * and a cluster of the last one survives a rolling upgrade while clients write.
  */
 @Tag("campaign")
 @NullUnmarked // members are started before they are accessed
@@ -287,55 +283,10 @@ class EarlierReleaseIT {
     assertThat(member.output()).doesNotContain("ERROR");
   }
 
-  @Test
-  @Tag("scheduled")
-  void lifetimeChangesOnlyOnceAllMembersOfLevelSixAreUpgraded(@TempDir Path dir) throws Exception {
-    List<String> options = startCluster(LEVEL_6_RELEASE, dir);
-    members.get(1).terminate(Waits.TIMEOUT);
-    start(1, dir.resolve("m1"), "", options).awaitReady();
-
-    await().until(() -> send(1, "PUT", "/znodes/job?ttl=1h", "1").statusCode() < 300);
-    assertThat(send(1, "PUT", "/znodes/job?ttl=1h", "2").statusCode()).isEqualTo(200);
-    assertThat(send(1, "PUT", "/znodes/job?ttl=2h", "3").statusCode()).isEqualTo(200);
-    assertThat(get(2, "/znodes/job").body()).isEqualTo("3");
-    assertThat(get(1, "/znodes/job?view=stat").body()).contains("3600000");
-
-    assertThat(refreshIdempotently(2)).isEqualTo(200);
-    assertThat(send(2, "DELETE", "/znodes/job", "").statusCode()).isEqualTo(204);
-    assertThat(send(2, "PUT", "/znodes/job", "persistent").statusCode()).isEqualTo(201);
-    assertThat(refreshIdempotently(1)).as("the retry, at the upgraded member").isEqualTo(200);
-    assertThat(get(1, "/znodes/job").body()).isEqualTo("persistent");
-
-    for (int id = 2; id <= 3; id++) {
-      members.get(id).terminate(Waits.TIMEOUT);
-      start(id, dir.resolve("m" + id), "", options).awaitReady();
-    }
-    await()
-        .until(
-            () ->
-                write("/znodes/job?ttl=2h", "5")
-                    && get(3, "/znodes/job?view=stat").body().contains("7200000"));
-    members.values().forEach(member -> assertThat(member.output()).doesNotContain("ERROR"));
-  }
-
-  private int refreshIdempotently(int id) throws IOException, InterruptedException {
-    return send(id, "PUT", "/znodes/job?ttl=1h", "4", "refresh").statusCode();
-  }
-
+  /** Old and new members accept each other's tokens, passwords and user changes. */
   @Test
   void etcdUsersWorkThroughoutARollingUpgrade(@TempDir Path dir) throws Exception {
-    assertEtcdUsersSurviveUpgrade(Releases.last(), dir);
-  }
-
-  @Test
-  @Tag("scheduled")
-  void etcdUsersOfLevelFourWorkThroughoutARollingUpgrade(@TempDir Path dir) throws Exception {
-    assertEtcdUsersSurviveUpgrade(LEVEL_4_RELEASE, dir);
-  }
-
-  /** Old and new members accept each other's tokens, passwords and user changes. */
-  private void assertEtcdUsersSurviveUpgrade(String release, Path dir) throws Exception {
-    List<String> options = startCluster(release, dir);
+    List<String> options = startCluster(Releases.last(), dir);
     await().ignoreExceptions().until(() -> etcd(1).put("ready", "yes") > 0);
     etcd(1).addUser("web", "password", "app/", "app0");
     String root = etcd(1).enableAuth("password").token();
@@ -356,14 +307,8 @@ class EarlierReleaseIT {
       new EtcdGateway(etcdPorts.get(3), root).call("auth/role/add", Map.of("name", "role" + id));
     }
 
-    // A bcrypt hash is accepted only at format level 5.
-    var hashed = Map.of("name", "new", "hashedPassword", BCrypt.hashpw("new", BCrypt.gensalt(4)));
-    await()
-        .ignoreExceptions()
-        .until(() -> login(1, "root", "password").call("auth/user/add", hashed) != null);
     for (int id = 1; id <= 3; id++) {
-      assertThat(etcd(id).login("web", "password").get("app/user1")).isEqualTo("written");
-      assertThat(etcd(id).login("new", "new").token()).isNotEmpty();
+      assertThat(login(id, "web", "password").get("app/user1")).isEqualTo("written");
       assertThat(members.get(id).output()).doesNotContain("ERROR");
     }
   }
@@ -421,69 +366,14 @@ class EarlierReleaseIT {
     return nodes;
   }
 
-  /** For the last release, {@link #rollbackFinalizationAndMoveLoseNoWriteOrSession} covers this. */
-  @ParameterizedTest
-  @Tag("scheduled")
-  @CsvSource({
-    LEVEL_0_RELEASE + ",321",
-    LEVEL_1_RELEASE + ",123",
-    LEVEL_3_RELEASE + ",231",
-    LEVEL_4_RELEASE + ",312"
-  })
-  void rollingUpgradeLosesNoWrite(String release, String order, @TempDir Path dir)
-      throws Exception {
-    List<String> options = startCluster(release, dir);
-    assertThat(write("/znodes/count?parents=true", "0")).isTrue();
-    var running = new AtomicBoolean(true);
-    var acknowledged = new AtomicInteger();
-    var writer =
-        Thread.ofVirtual()
-            .start(
-                () -> {
-                  while (running.get()) {
-                    if (write("/znodes/count", Integer.toString(acknowledged.get() + 1))) {
-                      acknowledged.incrementAndGet();
-                    }
-                  }
-                });
-
-    for (char next : order.toCharArray()) {
-      int id = next - '0';
-      members.get(id).terminate(Waits.TIMEOUT);
-      start(id, dir.resolve("m" + id), "", options).awaitReady();
-      int before = acknowledged.get();
-      awaitMoreWrites(acknowledged, before);
-    }
-    running.set(false);
-    writer.join(20_000);
-
-    for (int id = 1; id <= 3; id++) {
-      assertThat(get(id, "/znodes/count").body()).isEqualTo(Integer.toString(acknowledged.get()));
-      assertThat(members.get(id).output()).doesNotContain("ERROR");
-    }
-  }
-
-  @Test
-  @Tag("exclusive")
-  void rollbackFinalizationAndMoveLoseNoWriteOrSession(@TempDir Path dir) throws Exception {
-    assertRollbackFinalizationAndMoveLoseNothing(Releases.last(), dir);
-  }
-
-  @ParameterizedTest
-  @Tag("exclusive")
-  @Tag("scheduled")
-  @ValueSource(strings = {LEVEL_5_RELEASE, LEVEL_8_RELEASE})
-  void rollbackToAnEarlierReleaseLosesNoWriteOrSession(String release, @TempDir Path dir)
-      throws Exception {
-    assertRollbackFinalizationAndMoveLoseNothing(release, dir);
-  }
-
   /**
    * The cluster is encrypted, and has rules and kept versions. The test starts 13 JVMs under load,
    * and takes several times as long beside other clusters.
    */
-  private void assertRollbackFinalizationAndMoveLoseNothing(String release, Path dir)
-      throws Exception {
+  @Test
+  @Tag("exclusive")
+  void rollbackFinalizationAndMoveLoseNoWriteOrSession(@TempDir Path dir) throws Exception {
+    String release = Releases.last();
     List<String> options =
         startCluster(
             release,
@@ -503,20 +393,11 @@ class EarlierReleaseIT {
             List.copyOf(etcdPorts.values()))) {
       load.start();
       restart("", manual, dir, load, 2);
-      int releasedLevel = formatLevel(get(2, "/cluster")); // early releases do not report it
-      assertThat(send(2, "POST", "/cluster/upgrade", "").statusCode())
-          .isEqualTo(releasedLevel < FormatLevel.NEWEST ? 409 : 200);
+      assertThat(send(2, "POST", "/cluster/upgrade", "").statusCode()).isEqualTo(409);
       restart("", manual, dir, load, 1, 3);
-      writeWhatLevelSixStoresDifferently();
-      if (release.equals(LEVEL_5_RELEASE)) {
-        assertThat(releasedLevel).isEqualTo(5);
-        assertThat(send(1, "PUT", "/rules?path=/app", "{\"schema\":{\"$id\":\"a.json\"}}").body())
-            .contains("UPGRADING");
-        assertThat(send(1, "PATCH", "/cluster/members/3", "{\"address\":\"127.0.0.1:1\"}").body())
-            .contains("UPGRADING");
-      }
-      writeWhatLevelNineStoresDifferently(releasedLevel);
-      assertSequencedKeysAreOrdinaryKeys();
+      writePastACheckpoint();
+      writeRecipesThatShareAPath();
+      assertSequencedKeysAreDeduplicated();
       JsonNode recipes = recipeZnodes(1);
 
       // The old build reads a snapshot, the files of a crash, and those of a clean shutdown.
@@ -531,17 +412,17 @@ class EarlierReleaseIT {
       for (int id = 1; id <= 3; id++) {
         assertThat(recipeZnodes(id)).isEqualTo(recipes);
       }
-      assertSequencedKeysAreOrdinaryKeys();
+      assertSequencedKeysAreDeduplicated();
       assertRulesAndKeptVersions();
 
       restart("", manual, dir, load, 1, 2, 3);
-      assertThat(formatLevel(get(1, "/cluster"))).isEqualTo(releasedLevel);
+      assertThat(formatLevel(get(1, "/cluster"))).isEqualTo(FormatLevel.MIN_SERVING);
       await().until(() -> send(1, "POST", "/cluster/upgrade", "").statusCode() == 200);
       for (int id = 1; id <= 3; id++) {
         assertThat(formatLevel(send(id, "POST", "/cluster/upgrade", "")))
             .isEqualTo(FormatLevel.NEWEST);
       }
-      assertSequencedKeysAreOrdinaryKeys();
+      assertSequencedKeysAreDeduplicated();
 
       String address = "127.0.0.1:" + MemberProcess.freePort();
       etcd(3)
@@ -566,7 +447,7 @@ class EarlierReleaseIT {
   }
 
   /** A new rule, a purged deletion, and a mass delete whose checkpoint record is fragmented. */
-  private void writeWhatLevelSixStoresDifferently() throws Exception {
+  private void writePastACheckpoint() throws Exception {
     assertThat(write("/znodes/app/size", "2")).isTrue();
     assertThat(write("/znodes/other/gone?parents=true", "1")).isTrue();
     assertThat(write("/rules?path=/other", RULE)).isTrue();
@@ -581,28 +462,23 @@ class EarlierReleaseIT {
     }
   }
 
-  /** A value on a lock's path, and queue settings over a value. */
-  private void writeWhatLevelNineStoresDifferently(int level) throws Exception {
+  /** A value on a lock's path, and a queue on the path of a value. */
+  private void writeRecipesThatShareAPath() throws Exception {
     assertThat(send(1, "POST", "/locks/recipes/lock", "{\"ttl\":\"1h\"}").statusCode())
         .isEqualTo(201);
     assertThat(write("/znodes/recipes/lock", "value")).isTrue();
     assertThat(write("/znodes/recipes/queue", "value")).isTrue();
-    assertThat(write("/queues/recipes/queue", "{\"maxItems\":5}"))
-        .isEqualTo(level < FormatLevel.RECIPE_ZNODES);
+    assertThat(write("/queues/recipes/queue", "{\"maxItems\":5}")).isFalse();
     assertThat(send(1, "POST", "/queues/recipes/queue", "item").statusCode()).isEqualTo(201);
   }
 
-  /**
-   * The first call, below level 10, applies write 1 although write 2 has acknowledged it. Later
-   * calls are retries, and get the same results at every level.
-   */
-  private void assertSequencedKeysAreOrdinaryKeys() throws Exception {
+  /** Write 2 acknowledges write 1. Later calls are retries, and get the same results. */
+  private void assertSequencedKeysAreDeduplicated() throws Exception {
     String counter = "/counters/recipes/sequenced";
 
     assertThat(send(1, "POST", counter, ADD_ONE, sequencedKey("a", 2)).body())
         .contains("\"value\":1");
-    assertThat(send(2, "POST", counter, ADD_ONE, sequencedKey("a", 1)).body())
-        .contains("\"value\":2");
+    assertThat(send(2, "POST", counter, ADD_ONE, sequencedKey("a", 1)).body()).contains("KEYSTALE");
   }
 
   /** Returns a key that acknowledges all earlier writes of a client whose ID repeats one digit. */
@@ -644,22 +520,16 @@ class EarlierReleaseIT {
     return options;
   }
 
-  private static void awaitMoreWrites(AtomicInteger acknowledged, int before) {
-    await().until(acknowledged::get, count -> count >= before + 20);
-  }
-
   /** Starts an earlier release, or the current build if {@code release} is empty. */
   private MemberProcess start(int id, Path data, String release, List<String> options) {
     int port = httpPorts.computeIfAbsent(id, any -> MemberProcess.freePort());
     var allOptions = new ArrayList<>(options);
     allOptions.add("--quorate.id=" + id);
-    if (!List.of(LEVEL_0_RELEASE, LEVEL_1_RELEASE, LEVEL_3_RELEASE).contains(release)) {
-      allOptions.add(
-          "--quorate.zookeeper.port="
-              + zooKeeperPorts.computeIfAbsent(id, any -> MemberProcess.freePort()));
-      allOptions.add(
-          "--quorate.etcd.port=" + etcdPorts.computeIfAbsent(id, any -> MemberProcess.freePort()));
-    }
+    allOptions.add(
+        "--quorate.zookeeper.port="
+            + zooKeeperPorts.computeIfAbsent(id, any -> MemberProcess.freePort()));
+    allOptions.add(
+        "--quorate.etcd.port=" + etcdPorts.computeIfAbsent(id, any -> MemberProcess.freePort()));
     MemberProcess member =
         release.isEmpty()
             ? MemberProcess.start(data, port, allOptions)
