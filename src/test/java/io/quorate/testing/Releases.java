@@ -9,9 +9,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Data and builds of earlier releases. Builds come from the git history, so a test that uses one
- * must be tagged {@code campaign}, and also {@code scheduled} unless it is the {@link #last} one.
- * Thread-safe.
+ * The data of all releases, and the build of the {@link #last} one. That comes from the git
+ * history, so a test that uses it must be tagged {@code campaign}. Thread-safe.
  */
 public final class Releases {
   private Releases() {}
@@ -29,6 +28,21 @@ public final class Releases {
   /** Returns the directory with the files that the release wrote. */
   public static Path fixture(String commit) {
     return Path.of("src/test/resources/releases", commit).toAbsolutePath();
+  }
+
+  /**
+   * Extracts a fixture's {@code NAME.tar.gz} into the new directory {@code parent/NAME}, and
+   * returns that. Requires {@link Prerequisite#UNIX_TOOLS}.
+   */
+  public static Path unpack(Path fixture, String name, Path parent)
+      throws IOException, InterruptedException {
+    Path archive = fixture.resolve(name + ".tar.gz");
+    Path directory = Files.createDirectory(parent.resolve(name));
+    var tar = new ProcessBuilder("tar", "xzf", archive.toString(), "-C", directory.toString());
+    if (tar.inheritIO().start().waitFor() != 0) {
+      throw new IOException("failed to extract " + archive);
+    }
+    return directory;
   }
 
   /**
