@@ -3,6 +3,7 @@ package io.quorate.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.State;
+import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
@@ -57,6 +58,21 @@ class ReleasedLogReplayTest {
         .contains(Bytes.utf8("5"));
     assertThat(znode(replayed, "/log/released").numChildren()).as("its next holder").isEqualTo(1);
     assertThat(znode(replayed, "/log/held").lifetime()).isEqualTo(Lifetime.PERSISTENT);
+  }
+
+  /**
+   * Sequenced keys, claimed containers, and dead letters that are open although their queue is not.
+   */
+  @Test
+  void writesOfLevelTenReplayUnchanged() throws IOException {
+    State replayed = replay("6df058be", 10);
+
+    assertThat(replayed.history().size()).as("replayed writes").isGreaterThan(60);
+    assertThat(znode(replayed, "/log/sequenced").data()).contains(Bytes.utf8("3"));
+    assertThat(znode(replayed, "/log/claimed").acl()).isNotEqualTo(Acl.OPEN);
+    assertThat(znode(replayed, "/log/mail").acl()).isNotEqualTo(Acl.OPEN);
+    assertThat(znode(replayed, "/log/mail-dead/ready").acl()).isEqualTo(Acl.OPEN);
+    assertThat(znode(replayed, "/log/mail-dead/ready").numChildren()).isEqualTo(2);
   }
 
   private static State replay(String release, int level) throws IOException {
