@@ -7815,7 +7815,8 @@ paths:
       summary: Download a backup
       description: "Returns a consistent backup of the state at the zxid in the Quorate-Zxid\
         \ header: znodes, ACLs, sessions and settings, but not the history. Does not\
-        \ block writes. Any member can serve it. Operators only."
+        \ block writes. Any member can serve it. Operators only. Without quorate.operators,\
+        \ the client must be able to read every value outside /zookeeper."
       operationId: backup
       responses:
         "200":
@@ -9291,7 +9292,8 @@ paths:
         \ ensemble can start: unpack it in the dataDir of every server. With format=etcd,\
         \ returns the keys, leases, users and roles as a snapshot for etcdutl snapshot\
         \ restore. The Quorate-Zxid header gives the zxid of the export. Does not\
-        \ block writes. Operators only."
+        \ block writes. Operators only. Without quorate.operators, the client must\
+        \ be able to read every value outside /zookeeper."
       operationId: export
       parameters:
       - name: format

@@ -3,6 +3,7 @@ package io.quorate.app;
 import io.quorate.protocol.http.diagnostics.SetupInspector;
 import io.quorate.security.tls.SubjectName;
 import io.quorate.server.Coordinator;
+import io.quorate.state.tree.Identity;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,7 +56,8 @@ final class AccessWarnings implements AutoCloseable {
     } catch (InterruptedException shuttingDown) {
       return;
     }
-    List<String> writable = SetupInspector.anonymouslyWritable(coordinator.state());
+    List<String> writable =
+        SetupInspector.anonymouslyWritable(coordinator.state(), List.of(Identity.SUPER));
     if (!writable.isEmpty()) {
       LOG.warn(
           "Anyone who can reach this member can write without credentials: writable={}."

@@ -14,6 +14,7 @@ import io.quorate.protocol.etcd.BoundPort;
 import io.quorate.protocol.etcd.EtcdServer;
 import io.quorate.protocol.etcd.cluster.BackupSource;
 import io.quorate.protocol.etcd.cluster.ClusterView;
+import io.quorate.protocol.etcd.rpc.EtcdException;
 import io.quorate.protocol.etcd.rpc.MemberRaftStatus;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.server.QuorateServer;
@@ -23,12 +24,15 @@ import io.quorate.server.monitoring.AuditLog;
 import io.quorate.server.overload.ClientProtocol;
 import io.quorate.server.overload.OverloadState;
 import io.quorate.server.overload.RateLimiter;
+import io.quorate.state.BackupPermissions;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.RevisionRetention;
+import io.quorate.state.tree.Identity;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicLong;
@@ -246,20 +250,8 @@ final class EtcdLifecycle implements SmartLifecycle, WarmUp.EtcdPort {
     };
   }
 
-  private BackupSource.BackupStream backup(BackupSource.Scope scope) throws IOException {
-    State state = server.coordinator().state();
-    boolean isEtcdFormat = configuration.etcd().snapshotFormat() == SnapshotFormat.ETCD;
-    if (!isEtcdFormat && scope == BackupSource.Scope.ROOT && !state.policies().isEmpty()) {
-      LOG.warn(
-          "Snapshot for the etcd root user omits znodes because a policy protects them: zxid={}."
-              + " For full backups, configure an operator, such as quorate.operators=etcd:root",
-          state.zxid());
-      state = state.withoutZnodes();
-    }
-    BackupService.Backup backup =
-        isEtcdFormat
-            ? EtcdExport.create(state, backups)
-            : backups.create(state, server.cluster().view().clusterId());
+  private BackupSource.BackupStream backup(List<Identity> reader) throws IOException {
+    BackupService.Backup backup = createBackup(server.coordinator().state(), reader);
     var content =
         new FilterInputStream(backup.openStream()) {
           @Override
@@ -268,6 +260,22 @@ final class EtcdLifecycle implements SmartLifecycle, WarmUp.EtcdPort {
           }
         };
     return new BackupSource.BackupStream(content, backup.sizeBytes());
+  }
+
+  private BackupService.Backup createBackup(State state, List<Identity> reader) throws IOException {
+    var permissions = new BackupPermissions(state, reader);
+    if (configuration.etcd().snapshotFormat() != SnapshotFormat.ETCD) {
+      State copy = permissions.fullCopy().orElseThrow(EtcdLifecycle::snapshotDenial);
+      return backups.create(copy, server.cluster().view().clusterId());
+    }
+    if (!permissions.mayCopyKeys()) {
+      throw snapshotDenial();
+    }
+    return EtcdExport.create(state, backups);
+  }
+
+  private static EtcdException snapshotDenial() {
+    return EtcdException.permissionDenied(BackupPermissions.denialDetail("takes snapshots"));
   }
 
   @Override

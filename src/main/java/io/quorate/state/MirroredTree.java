@@ -5,6 +5,7 @@ import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.IllegalPathException;
+import io.quorate.state.tree.TreeDraft;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.nio.ByteBuffer;
@@ -45,6 +46,9 @@ public final class MirroredTree {
 
   private static final ZPath ZOOKEEPER = ZPath.of("/zookeeper");
 
+  /** Starts the JSON field in the last line that has the user name and password for the source. */
+  private static final String LOGIN_START = "\"user\":\"";
+
   private MirroredTree() {}
 
   /** Returns the root of the mirrored subtree; empty if there is no mirror. */
@@ -63,6 +67,32 @@ public final class MirroredTree {
     } catch (IllegalPathException e) {
       return null; // overwritten by an operator
     }
+  }
+
+  /** Returns {@code state} without the credentials with which its mirror reads the source. */
+  static State withoutLogin(State state) {
+    Znode mirror = state.find(MIRROR);
+    if (mirror == null || root(mirror) == null) {
+      return state;
+    }
+    Bytes data = Bytes.utf8(withoutLogin(textOf(mirror)));
+    var tree = new TreeDraft(state.tree());
+    tree.put(MIRROR, mirror.withData(data, CONTENT_TYPE, mirror.mzxid(), mirror.mtime()));
+    return new StateBuilder(state).build(tree.tree());
+  }
+
+  private static String withoutLogin(String text) {
+    int field = text.indexOf(LOGIN_START, text.lastIndexOf('\n'));
+    if (field < 0) {
+      return text;
+    }
+    int start = field + LOGIN_START.length();
+    for (int end = start; end < text.length(); end += text.charAt(end) == '\\' ? 2 : 1) {
+      if (text.charAt(end) == '"') {
+        return text.substring(0, start) + text.substring(end);
+      }
+    }
+    return text.substring(0, start);
   }
 
   private static String textOf(Znode mirror) {

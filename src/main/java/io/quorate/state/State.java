@@ -174,24 +174,6 @@ public record State(
         0);
   }
 
-  /**
-   * Returns a state with only the keys, their rules and the settings. Znodes, sessions, history and
-   * policies are omitted, since they contain hashes.
-   */
-  public State withoutZnodes() {
-    var parts = new StateBuilder(initial(settings));
-    parts.zxid = zxid;
-    parts.timeMs = timeMs;
-    parts.term = term;
-    parts.nextBatches = nextBatches;
-    parts.history = History.startingAfter(zxid);
-    parts.level = level;
-    parts.keys = keys;
-    parts.rules = rules.ofKeys();
-    parts.kept = kept.withoutZnodes();
-    return parts.assemble(initialTree().withDigestFunction(FormatLevel.digestFunction(level)));
-  }
-
   /** Returns how often the whole tree was replaced, without a history of the changes. */
   public int treeReplacements() {
     return migration.replacements();

@@ -21,7 +21,8 @@ interface ExportApi {
               + " unpack it in the dataDir of every server. With format=etcd, returns the keys,"
               + " leases, users and roles as a snapshot for etcdutl snapshot restore. The"
               + " Quorate-Zxid header gives the zxid of the export."
-              + " Does not block writes. Operators only.")
+              + " Does not block writes. Operators only. Without quorate.operators, the client must"
+              + " be able to read every value outside /zookeeper.")
   @Api.Param(
       name = "format",
       required = true,

@@ -61,16 +61,14 @@ class ExportController implements ExportApi {
   @Override
   public Response export(HttpServletRequest request) {
     Format format = validateRequest(request);
-    State state = stateReader.linearizableState();
-    operators.require(request, "exports the cluster", state);
-    return respond(format, state);
+    return respond(format, authorize(request, stateReader.linearizableState()));
   }
 
   @Override
   public Response leave(HttpServletRequest request) {
     Format format = validateRequest(request);
+    State state = authorize(request, stateReader.linearizableState());
     if (format == Format.ETCD) {
-      State state = stateReader.linearizableState();
       requireExportable(state);
       requireRootPassword(state.keys().accounts());
     }
@@ -78,12 +76,16 @@ class ExportController implements ExportApi {
     if (result.outcome() instanceof Outcome.Rejected rejected) {
       throw Problems.of(rejected, authenticator.authenticate(request), result.state().settings());
     }
-    return respond(format, result.state());
+    return respond(format, authorize(request, result.state()));
+  }
+
+  private State authorize(HttpServletRequest request, State state) {
+    return operators.requireForBackup(request, "exports the cluster", state);
   }
 
   private Format validateRequest(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
-    operators.require(request, "exports the cluster");
+    operators.requireForControl(request, "exports the cluster");
     if (request.getMethod().equals("HEAD")) {
       throw Problem.badArguments(
           "HEAD is not supported, because each request creates a new archive; use GET");

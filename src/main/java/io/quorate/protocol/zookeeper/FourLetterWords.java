@@ -7,6 +7,7 @@ import io.quorate.server.monitoring.AdminCommands;
 import io.quorate.server.monitoring.AdminCommands.CommandResponse;
 import io.quorate.state.Clearance;
 import io.quorate.state.ClusterSettings;
+import io.quorate.state.NamePermissions;
 import io.quorate.state.State;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
@@ -119,8 +120,8 @@ final class FourLetterWords {
       case "conf" -> configuration().format("", "=");
       case "cons" -> connections(false) + "\n";
       case "wchs" -> watches() + "\n";
-      case "wchc" -> watchesBySession() + "\n";
-      case "wchp" -> watchesByPath() + "\n";
+      case "wchc" -> watchesBySession(caller) + "\n";
+      case "wchp" -> watchesByPath(caller) + "\n";
       case "dirs" -> directories();
       case "srst" -> {
         server.traffic().reset();
@@ -130,7 +131,7 @@ final class FourLetterWords {
         server.connections().forEach(ZooKeeperConnection::resetCounts);
         yield "Connection stats reset.\n";
       }
-      case "dump" -> dump();
+      case "dump" -> dump(caller);
       // Kazoo reads the version from envi.
       case "envi" ->
           isRestricted ? "Environment:\nzookeeper.version=" + version + "\n" : environment();
@@ -415,9 +416,9 @@ final class FourLetterWords {
         + counts.total;
   }
 
-  private String watchesBySession() {
+  private String watchesBySession(List<Identity> caller) {
     var text = new StringBuilder();
-    watchedBySession()
+    watchedBySession(caller)
         .forEach(
             (id, paths) -> {
               text.append("0x").append(Long.toHexString(id)).append('\n');
@@ -426,9 +427,9 @@ final class FourLetterWords {
     return text.toString();
   }
 
-  private String watchesByPath() {
+  private String watchesByPath(List<Identity> caller) {
     var byPath = new TreeMap<ZPath, List<Long>>();
-    watchedBySession()
+    watchedBySession(caller)
         .forEach(
             (id, paths) ->
                 paths.forEach(
@@ -442,8 +443,18 @@ final class FourLetterWords {
     return text.toString();
   }
 
+  /** Returns the watched paths that {@code caller} may read. */
+  private Map<Long, List<ZPath>> watchedBySession(List<Identity> caller) {
+    State state = server.coordinator().state();
+    Map<Long, List<ZPath>> bySession = copyWatches();
+    bySession.replaceAll(
+        (id, paths) ->
+            paths.stream().filter(path -> NamePermissions.maySee(state, caller, path)).toList());
+    return bySession;
+  }
+
   /** Returns a copy, so that the watch table's lock is held only briefly. */
-  private Map<Long, List<ZPath>> watchedBySession() {
+  private Map<Long, List<ZPath>> copyWatches() {
     return server
         .watchTable()
         .atomically(
@@ -479,14 +490,16 @@ final class FourLetterWords {
     }
   }
 
-  private String dump() {
+  private String dump(List<Identity> caller) {
     State state = server.coordinator().state();
     var bySession = new TreeMap<Long, List<String>>();
     var cursor = state.ephemerals().cursor();
     for (int remaining = MAX_LINES; remaining > 0 && cursor.next(); remaining--) {
-      bySession
-          .computeIfAbsent(cursor.key().sessionId(), id -> new ArrayList<>())
-          .add(cursor.value().toString());
+      if (NamePermissions.maySee(state, caller, cursor.value())) {
+        bySession
+            .computeIfAbsent(cursor.key().sessionId(), id -> new ArrayList<>())
+            .add(cursor.value().toString());
+      }
     }
     var text = new StringBuilder("SessionTracker dump:\n");
     text.append("Global Sessions(").append(state.sessions().size()).append("):\n");

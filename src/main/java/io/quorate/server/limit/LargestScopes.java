@@ -3,12 +3,12 @@ package io.quorate.server.limit;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.quorate.state.KeyPermissions;
+import io.quorate.state.NamePermissions;
 import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeyValue;
 import io.quorate.state.rules.RuleScope;
-import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
@@ -67,18 +67,11 @@ public final class LargestScopes {
 
   private static boolean isVisible(RuleScope scope, List<Identity> identities, State state) {
     return switch (scope) {
-      case RuleScope.Subtree(ZPath path) -> mayListDownTo(path, identities, state);
+      case RuleScope.Subtree(ZPath path) ->
+          state.tree().contains(path) && NamePermissions.maySee(state, identities, path);
       case RuleScope.KeyPrefix(Bytes prefix) ->
           KeyPermissions.of(state, identities).mayRead(KeyRange.ofPrefix(prefix));
     };
-  }
-
-  /** A znode's name is protected by the ACL of its parent. */
-  private static boolean mayListDownTo(ZPath path, List<Identity> identities, State state) {
-    Znode node = state.find(path);
-    return node != null
-        && state.isAllowed(Acl.READ, identities, path, node)
-        && (path.isRoot() || mayListDownTo(path.parent(), identities, state));
   }
 
   private synchronized List<ScopeSize> of(State state) {

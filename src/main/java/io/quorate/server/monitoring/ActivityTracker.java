@@ -1,7 +1,11 @@
 package io.quorate.server.monitoring;
 
 import io.quorate.state.Command;
+import io.quorate.state.KeyPermissions;
+import io.quorate.state.NamePermissions;
+import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyCommand;
+import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.Txn;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
@@ -27,6 +31,7 @@ public final class ActivityTracker {
   private static final int MAX_SLOW_REQUESTS = 50;
   private static final int MAX_NAMES = 200;
   private static final int MAX_NAME_CHARS = 1_000;
+  private static final String KEY_PREFIX = "key:";
   private static final int SAMPLES_PER_SECOND = 500;
   private static final long WINDOW_MS = 5_000;
 
@@ -65,7 +70,30 @@ public final class ActivityTracker {
       List<RequestRate> paths,
       List<RequestRate> clients,
       List<SlowRequest> slowRequests,
-      List<RequestRateHistory.Interval> history) {}
+      List<RequestRateHistory.Interval> history) {
+
+    /** Returns this report without the paths and keys that {@code reader} may not read. */
+    public Report visibleTo(List<Identity> reader, State state) {
+      return new Report(
+          paths.stream().filter(rate -> isVisible(rate.name, reader, state)).toList(),
+          clients,
+          slowRequests.stream().filter(slow -> isVisible(slow.path, reader, state)).toList(),
+          history);
+    }
+
+    private static boolean isVisible(String name, List<Identity> reader, State state) {
+      if (name.startsWith(KEY_PREFIX)) {
+        // The name is not the exact key, so it cannot be checked against a narrower range.
+        return KeyPermissions.of(state, reader).mayRead(KeyRange.ALL);
+      }
+      // The last component of a truncated path may be invalid.
+      String path =
+          name.length() < MAX_NAME_CHARS
+              ? name
+              : name.substring(0, Math.max(1, name.lastIndexOf('/')));
+      return NamePermissions.maySee(state, reader, ZPath.of(path));
+    }
+  }
 
   private static final class Window {
     final long startMs;
@@ -91,7 +119,7 @@ public final class ActivityTracker {
   public void recordRequest(Kind kind, Txn txn, List<Identity> identities, long latencyNanos) {
     recordRequest(
         kind,
-        () -> "key:" + KeyNames.firstRange(txn).map(KeyNames::format).orElse(""),
+        () -> KEY_PREFIX + KeyNames.firstRange(txn).map(KeyNames::format).orElse(""),
         identities,
         latencyNanos);
   }

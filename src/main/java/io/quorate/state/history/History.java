@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,6 +104,11 @@ public final class History {
    */
   public @Nullable Acl lastAcl(ZPath path, EventPosition position) {
     return tombstones.find(path, position);
+  }
+
+  /** Whether {@code test} accepts every {@link #lastAcl} at {@code path}, at any position. */
+  public boolean allLastAclsMatch(ZPath path, Predicate<Acl> test) {
+    return tombstones.allMatch(path, test);
   }
 
   /** Retention limits: the maximum number of changes and their maximum total size. */

@@ -7,6 +7,7 @@ import io.quorate.state.tree.Znode;
 import io.quorate.state.tree.ZooVector;
 import java.util.Comparator;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,6 +100,17 @@ final class Tombstones {
               newestAcl);
     }
     return remaining;
+  }
+
+  /** Whether {@code test} accepts the last ACL of every znode that was deleted at {@code path}. */
+  boolean allMatch(ZPath path, Predicate<Acl> test) {
+    ZooVector.Cursor<Key, Tombstone> cursor = byPath.from(new Key(path, new EventPosition(0, 0)));
+    while (cursor.next() && cursor.key().path.equals(path)) {
+      if (!test.test(cursor.value().acl)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**

@@ -80,12 +80,6 @@ public record KeptVersions(
         : new KeptVersions(znodes, other, lastPurgeZxid, purges, promotionZxid);
   }
 
-  public KeptVersions withoutZnodes() {
-    List<PurgeRecord> ofKeys =
-        purges.stream().filter(PurgeRecord.OfKeys.class::isInstance).toList();
-    return new KeptVersions(NONE.znodes, keys, lastPurgeZxid, ofKeys, promotionZxid);
-  }
-
   public KeptVersions purgedAt(long zxid) {
     return new KeptVersions(znodes, keys, zxid, purges, promotionZxid);
   }

@@ -170,11 +170,6 @@ public final class Rules {
     return replace(scope, null);
   }
 
-  /** Returns these rules without those of subtrees. */
-  public Rules ofKeys() {
-    return new Rules(version, ScopeIndex.EMPTY, keyPrefixes);
-  }
-
   private Rules replace(RuleScope scope, @Nullable RuleSet set) {
     return scope instanceof RuleScope.Subtree
         ? new Rules(version + 1, subtrees.with(scope, set), keyPrefixes)

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
@@ -341,6 +342,17 @@ public final class ZnodeTree {
         count,
         (entry, weight) ->
             visitor.accept(new ZooVector.Entry<>(ZPath.ofKey(entry.key()), entry.value()), weight));
+  }
+
+  /** Whether {@code predicate} holds for every znode. Stops at the first for which it does not. */
+  public boolean allMatch(BiPredicate<ZPath, Znode> predicate) {
+    ZooVector.Cursor<byte[], Znode> cursor = nodes.cursor();
+    while (cursor.next()) {
+      if (!predicate.test(ZPath.ofKey(cursor.key()), cursor.value())) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Visits every znode, parents before their children. */

@@ -57,7 +57,9 @@ class EtcdMigrationHttpTest {
       assertThat(http.get("/migration").text())
           .contains("\"phase\":\"copying\"", "\"revision\":1", "auto-sync")
           .doesNotContain("s3cr3t", "zxid");
-      assertThat(http.get("/backup").text()).contains("quorate.operators").doesNotContain("s3cr3t");
+      assertThat(server.http().get("/backup").text())
+          .contains("quorate.operators")
+          .doesNotContain("s3cr3t");
       assertThat(http.post("/migration/finish", "{\"stopped\":[\"e2\"]}").text())
           .contains("e1 (ab)");
       assertThat(http.post("/migration/finish", "{\"stopped\":[\"ab\"]}").status()).isEqualTo(409);

@@ -124,7 +124,7 @@ public final class EtcdTestServer implements AutoCloseable {
                 rateLimiter,
                 memoryBudget,
                 new AuditLog(level, auditEvents::add),
-                scope ->
+                reader ->
                     new BackupSource.BackupStream(new ByteArrayInputStream(new byte[1000]), 1000),
                 () -> "quorate_up 1\n",
                 (service, method, type) -> new RecordingMetrics(method + " " + type),

@@ -219,7 +219,7 @@ class UserPermissionsTest {
             store,
             authenticator,
             headers,
-            scope -> {
+            reader -> {
               throw new IOException("no backup");
             },
             Runnable::run);

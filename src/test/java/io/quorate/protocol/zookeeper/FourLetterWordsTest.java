@@ -11,6 +11,8 @@ import java.net.Socket;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ClientInfo;
 import org.junit.jupiter.api.Test;
@@ -76,6 +78,20 @@ class FourLetterWordsTest extends RawClientTestBase {
     assertThat(sendWord("dirs")).matches("datadir_size: \\d+\nlogdir_size: \\d+\n");
     assertThat(sendWord("dump")).startsWith("SessionTracker dump:\n");
     assertThat(sendWord("envi")).startsWith("Environment:\nzookeeper.version=3.9");
+  }
+
+  @Test
+  void listsOmitPathsThatTheCallerMayNotRead() throws Exception {
+    ZooKeeper zk = rig.client();
+    zk.addAuthInfo("digest", "team:password".getBytes(UTF_8));
+    zk.create("/private", null, Ids.CREATOR_ALL_ACL, CreateMode.EPHEMERAL);
+    zk.create("/public", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+    zk.exists("/private", event -> {});
+    zk.exists("/public", event -> {});
+
+    for (String word : List.of("dump", "wchc", "wchp")) {
+      assertThat(sendWord(word)).contains("/public").doesNotContain("/private");
+    }
   }
 
   @Test

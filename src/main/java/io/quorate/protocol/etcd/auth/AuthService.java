@@ -47,6 +47,7 @@ import io.quorate.server.kv.KvStore;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.KeyError;
+import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.auth.AccountChange;
 import io.quorate.state.mvcc.auth.Accounts;
 import io.quorate.state.mvcc.auth.PasswordHash;
@@ -124,7 +125,9 @@ public final class AuthService {
   }
 
   private CompletableFuture<ResponseHeader> submitChange(EtcdCaller client, AccountChange change) {
-    boolean isLocalOperator = client.peer().privilege() == EtcdCaller.Privilege.LOCAL;
+    boolean isLocalOperator =
+        client.peer().privilege() == EtcdCaller.Privilege.LOCAL
+            && authenticator.storeFor(client).permissions().mayRead(KeyRange.ALL);
     return authenticator
         .storeFor(client)
         .changeAccounts(new KeyCommand.ChangeAccounts(change, isLocalOperator))

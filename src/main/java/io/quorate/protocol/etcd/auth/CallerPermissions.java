@@ -44,16 +44,16 @@ public record CallerPermissions(
   }
 
   /**
-   * Whether the client is an operator only because it is etcd's root, which has no access to
-   * znodes.
+   * Whether the client may change users and roles as an operator. It can then become root, so it
+   * must be able to read all keys already.
    */
-  public boolean isOperatorAsRoot() {
-    return isOperator && permissions.isRoot() && !identities.contains(Identity.SUPER);
+  boolean managesAccountsAsOperator() {
+    return isOperator && permissions.mayRead(KeyRange.ALL);
   }
 
   /** Required to read or change users and roles. */
   void requireAccountManager() {
-    require(permissions.mayManageAccounts() || isOperator);
+    require(permissions.mayManageAccounts() || managesAccountsAsOperator());
   }
 
   private void require(boolean allowed) {

@@ -194,8 +194,6 @@ public final class MaintenanceService {
       SnapshotRequest request, EtcdCaller client, ResponseStream<SnapshotResponse> responses) {
     CallerPermissions permissions = authenticator.permissionsOf(client);
     permissions.requireOperator();
-    BackupSource.Scope scope =
-        permissions.isOperatorAsRoot() ? BackupSource.Scope.ROOT : BackupSource.Scope.ALL;
-    return new SnapshotStream(backups, scope, responses, executor);
+    return new SnapshotStream(backups, permissions.identities(), responses, executor);
   }
 }

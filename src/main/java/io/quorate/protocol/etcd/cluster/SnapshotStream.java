@@ -6,10 +6,12 @@ import io.quorate.protocol.etcd.api.SnapshotResponse;
 import io.quorate.protocol.etcd.rpc.EtcdVersions;
 import io.quorate.protocol.etcd.rpc.ResponseStream;
 import io.quorate.protocol.etcd.rpc.RpcMethod;
+import io.quorate.state.tree.Identity;
 import java.io.IOException;
 import java.io.InputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +37,7 @@ final class SnapshotStream implements RpcMethod.ResponseProducer {
 
   SnapshotStream(
       BackupSource source,
-      BackupSource.Scope scope,
+      List<Identity> reader,
       ResponseStream<SnapshotResponse> responses,
       Executor executor) {
     this.responses = responses;
@@ -44,7 +46,7 @@ final class SnapshotStream implements RpcMethod.ResponseProducer {
     executor.execute(
         () -> {
           try {
-            BackupSource.BackupStream backup = source.open(scope);
+            BackupSource.BackupStream backup = source.open(reader);
             responses.execute(() -> onOpened(backup));
           } catch (IOException | RuntimeException e) {
             responses.execute(() -> responses.fail(e));

@@ -64,6 +64,12 @@ public final class EtcdException extends RuntimeException {
     };
   }
 
+  /** Creates a denial that has a remedy, and therefore not the exact text of etcd's. */
+  public static EtcdException permissionDenied(String detail) {
+    return serverError(GrpcStatus.PERMISSION_DENIED, "permission denied: " + detail)
+        .withDenial(ErrorCode.NOAUTH, "");
+  }
+
   public static EtcdException noLeader() {
     return serverError(GrpcStatus.UNAVAILABLE, "no leader");
   }

@@ -10,10 +10,10 @@ import io.quorate.security.auth.Authenticator;
 import io.quorate.security.auth.CertificateUser;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
-import io.quorate.state.EtcdMigration;
+import io.quorate.state.BackupPermissions;
 import io.quorate.state.KeyPermissions;
-import io.quorate.state.Migration;
 import io.quorate.state.State;
+import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.InetAddress;
@@ -27,9 +27,9 @@ import org.springframework.stereotype.Component;
  * Authorizes operator-only requests: those that change or copy the whole cluster.
  *
  * <p>If {@code quorate.operators} is not set, the operators are loopback clients while etcd
- * authentication is disabled, and the etcd root user while it is enabled. Root has no access to
- * znodes that a policy protects, so once a policy exists, root can only control and monitor the
- * cluster.
+ * authentication is disabled, and the etcd root user while it is enabled. These default operators
+ * are no superusers: a response must contain only what {@link #readerOf} may read. Once a policy
+ * exists, root can only control and monitor the cluster, and copy what it may read.
  */
 @Component
 public final class OperatorAuthorizer {
@@ -59,35 +59,53 @@ public final class OperatorAuthorizer {
     requireWithZnodeAccess(request, action, stateFor(request));
   }
 
-  /**
-   * Requires an operator for a request that returns data, using the state that the data is served
-   * from.
-   */
+  /** Like {@link #requireForKeys}. */
   public void require(HttpServletRequest request, String action, State state) {
+    requireForKeys(request, action, state);
+  }
+
+  /**
+   * Requires an operator who may read all of {@code state}.
+   *
+   * @return the state to write into the backup or export
+   */
+  public State requireForBackup(HttpServletRequest request, String action, State state) {
+    requireInState(request, action, state);
+    return new BackupPermissions(state, readerOf(request))
+        .fullCopy()
+        .orElseThrow(() -> restrictedData(action));
+  }
+
+  /** Requires an operator who may read all etcd keys of {@code state}. */
+  public void requireForKeys(HttpServletRequest request, String action, State state) {
     requireWithZnodeAccess(request, action, state);
-    if (!hasConfiguredOperators && holdsProtectedEtcdCopy(state)) {
-      throw new Problem(
-          403,
-          "NOAUTH",
-          "during a migration from an etcd cluster with authentication, only an operator in"
-              + " quorate.operators "
-              + action
-              + "; set that key, or wait until the migration has ended");
+    if (!new BackupPermissions(state, readerOf(request)).mayCopyKeys()) {
+      throw restrictedData(action);
     }
   }
 
-  /** Whether the state holds keys or credentials that etcd does not give to every local client. */
-  private static boolean holdsProtectedEtcdCopy(State state) {
-    Migration migration = state.migration();
-    EtcdMigration etcd = migration.etcd();
-    if (etcd == null || !migration.locksOutEtcdClients()) {
-      return false;
+  /** Requires an operator who may see and replace all policies of {@code state}. */
+  public void requireForPolicies(HttpServletRequest request, String action, State state) {
+    requireWithZnodeAccess(request, action, state);
+    List<Identity> reader = readerOf(request);
+    if (!state.policies().all().stream()
+        .allMatch(policy -> state.isAllowedAt(Acl.ADMIN, reader, policy.path()))) {
+      throw restrictedData(action);
     }
-    return state.keys().accounts().enabled() || hasSourceCredentials(migration, etcd);
   }
 
-  private static boolean hasSourceCredentials(Migration migration, EtcdMigration etcd) {
-    return !migration.source().user().isEmpty() || !etcd.tls().cert().isEmpty();
+  /**
+   * Returns the identities that decide what an operator's request may reveal. Only for a caller
+   * that one of the {@code require} methods has accepted.
+   */
+  public List<Identity> readerOf(HttpServletRequest request) {
+    return hasConfiguredOperators
+        ? List.of(Identity.SUPER)
+        : httpAuthenticator.authenticate(request).identities();
+  }
+
+  private static Problem restrictedData(String action) {
+    return new Problem(403, "NOAUTH", BackupPermissions.denialDetail(action));
   }
 
   private void requireWithZnodeAccess(HttpServletRequest request, String action, State state) {

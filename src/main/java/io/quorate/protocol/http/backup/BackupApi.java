@@ -17,7 +17,8 @@ interface BackupApi {
       description =
           "Returns a consistent backup of the state at the zxid in the Quorate-Zxid header: znodes,"
               + " ACLs, sessions and settings, but not the history. Does not block writes. Any"
-              + " member can serve it. Operators only.")
+              + " member can serve it. Operators only. Without quorate.operators, the client must be"
+              + " able to read every value outside /zookeeper.")
   @Api.Returns(
       description = "The checksummed backup file. Quorate-Backup-Bytes gives its size.",
       file = "application/octet-stream",

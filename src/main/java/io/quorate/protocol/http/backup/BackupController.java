@@ -37,14 +37,13 @@ class BackupController implements BackupApi {
 
   @Override
   public Response backup(HttpServletRequest request) {
-    operatorAuthorizer.require(request, "takes backups");
+    operatorAuthorizer.requireForControl(request, "takes backups");
     if (request.getMethod().equals("HEAD")) {
       throw Problem.badArguments(
           "HEAD is not supported because every request creates a new backup; use GET");
     }
     State state = stateReader.linearizableState();
-    operatorAuthorizer.require(request, "takes backups", state);
-    return backup(state);
+    return backup(operatorAuthorizer.requireForBackup(request, "takes backups", state));
   }
 
   private Response backup(State state) {

@@ -1,6 +1,5 @@
 package io.quorate.protocol.http.cluster;
 
-import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
 import io.quorate.protocol.http.cluster.ClusterSchemas.ActivityDocument;
 import io.quorate.protocol.http.cluster.ClusterSchemas.Busy;
@@ -15,7 +14,9 @@ import io.quorate.server.monitoring.ActivityTracker;
 import io.quorate.server.monitoring.ActivityTracker.RequestRate;
 import io.quorate.server.monitoring.ActivityTracker.SlowRequest;
 import io.quorate.server.monitoring.RequestRateHistory;
+import io.quorate.state.State;
 import io.quorate.state.rules.RuleScope;
+import io.quorate.state.tree.Identity;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Instant;
 import java.util.List;
@@ -32,15 +33,10 @@ class ActivityController implements ActivityApi {
 
   private final OperatorAuthorizer operatorAuthorizer;
   private final ActivityTracker activity;
-  private final HttpAuthenticator httpAuthenticator;
   private final Coordinator coordinator;
   private final LargestScopes largestScopes = new LargestScopes();
 
-  ActivityController(
-      OperatorAuthorizer operatorAuthorizer,
-      HttpAuthenticator httpAuthenticator,
-      Coordinator coordinator) {
-    this.httpAuthenticator = httpAuthenticator;
+  ActivityController(OperatorAuthorizer operatorAuthorizer, Coordinator coordinator) {
     this.coordinator = coordinator;
     this.operatorAuthorizer = operatorAuthorizer;
     this.activity = coordinator.activity();
@@ -49,10 +45,10 @@ class ActivityController implements ActivityApi {
   @Override
   public Response activity(HttpServletRequest request) {
     operatorAuthorizer.require(request, "views client activity");
-    ActivityTracker.Report report = activity.report(MAX_ENTRIES);
-    List<ScopeSize> largest =
-        largestScopes.visibleTo(
-            httpAuthenticator.authenticate(request).identities(), coordinator.state());
+    List<Identity> reader = operatorAuthorizer.readerOf(request);
+    State state = coordinator.state();
+    ActivityTracker.Report report = activity.report(MAX_ENTRIES).visibleTo(reader, state);
+    List<ScopeSize> largest = largestScopes.visibleTo(reader, state);
     var document =
         new ActivityDocument(
             report.paths().stream().map(ActivityController::rateDocument).toList(),

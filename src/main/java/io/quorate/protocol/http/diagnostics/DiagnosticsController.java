@@ -76,7 +76,8 @@ class DiagnosticsController implements DiagnosticsApi {
   @Override
   public Response setup(HttpServletRequest request) {
     operatorAuthorizer.requireForDiagnostics(request, "reads a member's setup");
-    return Response.of(200).json(inspector.describe(coordinator.state()));
+    return Response.of(200)
+        .json(inspector.describe(coordinator.state(), operatorAuthorizer.readerOf(request)));
   }
 
   @Override

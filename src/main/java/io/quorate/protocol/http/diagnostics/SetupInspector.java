@@ -8,6 +8,7 @@ import io.quorate.protocol.http.diagnostics.DiagnosticsApi.MemberSetup;
 import io.quorate.security.tls.CrlSummary;
 import io.quorate.security.tls.SubjectName;
 import io.quorate.state.KeyPermissions;
+import io.quorate.state.NamePermissions;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.tree.Acl;
@@ -52,9 +53,9 @@ public final class SetupInspector {
 
   /**
    * Returns examples of what a client without credentials may change: the root, policies' paths,
-   * keys.
+   * keys. Omits the paths that {@code reader} may not read.
    */
-  public static List<String> anonymouslyWritable(State state) {
+  public static List<String> anonymouslyWritable(State state, List<Identity> reader) {
     Stream<String> paths =
         Stream.concat(
                 Stream.of(ZPath.ROOT), state.policies().all().stream().map(policy -> policy.path()))
@@ -63,6 +64,7 @@ public final class SetupInspector {
                 path ->
                     Stream.of(Acl.WRITE, Acl.CREATE, Acl.DELETE, Acl.ADMIN)
                         .anyMatch(permission -> state.isAllowedAt(permission, STRANGER, path)))
+            .filter(path -> path.isRoot() || NamePermissions.maySee(state, reader, path))
             .limit(MAX_SCOPES)
             .map(ZPath::toString);
     boolean writesKeys = KeyPermissions.of(state, STRANGER).mayWrite(KeyRange.ALL);
@@ -79,7 +81,7 @@ public final class SetupInspector {
         .toList();
   }
 
-  MemberSetup describe(State state) {
+  MemberSetup describe(State state, List<Identity> reader) {
     var plaintextPorts = new ArrayList<String>();
     if (member.tls().plainHttpPort() >= 0) {
       plaintextPorts.add("quorate.tls.http-port");
@@ -95,7 +97,7 @@ public final class SetupInspector {
         member.auth().hasOperators(),
         unmatchableOperators(),
         state.settings().isClosed() || hasRootPolicy(state),
-        anonymouslyWritable(state),
+        anonymouslyWritable(state, reader),
         member.audit().level() != AuditLevel.OFF,
         member.archive().isPresent());
   }

@@ -11,13 +11,16 @@ import io.quorate.server.session.SessionDiagnostics;
 import io.quorate.server.session.SessionDiagnostics.Contact;
 import io.quorate.server.session.SessionDiagnostics.EndedSession;
 import io.quorate.server.session.SessionService;
+import io.quorate.state.NamePermissions;
 import io.quorate.state.Session;
 import io.quorate.state.State;
+import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.ZooVector;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.List;
 import org.springframework.stereotype.Controller;
 
 /** Lists the cluster's open sessions, and those that were recently closed or expired. */
@@ -43,10 +46,11 @@ class SessionListController implements SessionListApi {
     int limit = target.number("limit").orElse(DEFAULT_LIMIT);
     String after = target.parameter("after");
     long afterId = after == null ? Long.MIN_VALUE : SessionController.parseSessionId(after);
-    return list(stateReader.state(request, target), afterId, limit);
+    return list(
+        stateReader.state(request, target), operatorAuthorizer.readerOf(request), afterId, limit);
   }
 
-  private Response list(State state, long afterId, int limit) {
+  private Response list(State state, List<Identity> reader, long afterId, int limit) {
     var sessions = new ArrayList<OpenSession>();
     ZooVector.Cursor<Long, Session> cursor = state.sessions().after(afterId);
     String next = null;
@@ -59,7 +63,7 @@ class SessionListController implements SessionListApi {
     }
     var ended =
         diagnostics.endedSessions().stream()
-            .map(SessionListController::endedSessionDocument)
+            .map(session -> endedSessionDocument(session, state, reader))
             .toList();
     var document =
         new SessionList(Json.hex(state.zxid()), state.sessions().size(), sessions, next, ended);
@@ -78,7 +82,8 @@ class SessionListController implements SessionListApi {
         contact == null ? null : Instant.ofEpochMilli(contact.lastHeartbeatMs()).toString());
   }
 
-  private static SessionSchemas.EndedSession endedSessionDocument(EndedSession session) {
+  private static SessionSchemas.EndedSession endedSessionDocument(
+      EndedSession session, State state, List<Identity> reader) {
     return new SessionSchemas.EndedSession(
         Json.hex(session.id()),
         Instant.ofEpochMilli(session.timeMs()).toString(),
@@ -92,7 +97,10 @@ class SessionListController implements SessionListApi {
         session.timeoutMs(),
         session.member(),
         session.ephemerals(),
-        session.paths().stream().map(ZPath::toString).toList(),
+        session.paths().stream()
+            .filter(path -> NamePermissions.maySee(state, reader, path))
+            .map(ZPath::toString)
+            .toList(),
         session.contact().map(Contact::protocol).orElse(null),
         session.contact().map(Contact::address).orElse(null));
   }

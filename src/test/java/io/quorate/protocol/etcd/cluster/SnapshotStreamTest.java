@@ -15,6 +15,7 @@ import io.quorate.testing.ClientMemories;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class SnapshotStreamTest {
@@ -51,9 +52,9 @@ class SnapshotStreamTest {
             return super.readNBytes(bytes, offset, length);
           }
         };
-    BackupSource source = scope -> new BackupSource.BackupStream(content, 100_000);
+    BackupSource source = reader -> new BackupSource.BackupStream(content, 100_000);
 
-    new SnapshotStream(source, BackupSource.Scope.ALL, stream, Runnable::run).onReady();
+    new SnapshotStream(source, List.of(), stream, Runnable::run).onReady();
 
     assertThat(stream.run()).extracting(sent -> sent.getBlob().size()).containsExactly(100_352, 32);
   }
@@ -72,11 +73,11 @@ class SnapshotStreamTest {
             closeCount++;
           }
         };
-    BackupSource source = scope -> new BackupSource.BackupStream(content, 1_000);
+    BackupSource source = reader -> new BackupSource.BackupStream(content, 1_000);
     ActiveCall<SnapshotRequest> call =
         RpcMethod.<SnapshotRequest, SnapshotResponse>serverStreaming(
                 (request, client, stream) ->
-                    new SnapshotStream(source, BackupSource.Scope.ALL, stream, Runnable::run))
+                    new SnapshotStream(source, List.of(), stream, Runnable::run))
             .open(TestCallers.operator(), responses);
     responses.attach(call, response -> {}, error -> {});
     call.onRequest(SnapshotRequest.getDefaultInstance());

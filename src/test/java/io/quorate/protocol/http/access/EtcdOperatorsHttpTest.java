@@ -5,17 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.security.auth.EtcdPasswords;
 import io.quorate.state.Command;
-import io.quorate.state.State;
-import io.quorate.state.codec.SnapshotCodec;
 import io.quorate.state.mvcc.auth.AccountChange;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.testing.EtcdAccounts;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -29,7 +23,7 @@ class EtcdOperatorsHttpTest {
           ZPath.of("/payments"), new Acl(List.of(new Acl.Entry(Acl.ALL, "digest", HASH))));
 
   @Test
-  void rootReplacesLocalClientsButCannotReadPolicyProtectedZnodes() throws IOException {
+  void rootReplacesLocalClientsButCannotReadPolicyProtectedZnodes() {
     try (WebServer server = WebServer.start()) {
       server.http().put("/znodes/payments", "card-number");
       assertThat(server.http().get("/backup").status()).isEqualTo(200);
@@ -44,17 +38,7 @@ class EtcdOperatorsHttpTest {
       assertThat(root.get("/backup").status()).isEqualTo(403);
       assertThat(root.get("/export?format=zookeeper").status()).isEqualTo(403);
       assertThat(root.get("/mirror").status()).as("no mirror, but allowed").isEqualTo(404);
-      assertSnapshotOfRootHasOnlyKeys(server.member.coordinator().state());
     }
-  }
-
-  private static void assertSnapshotOfRootHasOnlyKeys(State state) throws IOException {
-    var out = new ByteArrayOutputStream();
-    SnapshotCodec.write(state.withoutZnodes(), out);
-    State read = SnapshotCodec.read(new ByteArrayInputStream(out.toByteArray()));
-
-    assertThat(out.toString(StandardCharsets.ISO_8859_1)).doesNotContain("card-number", HASH);
-    assertThat(read.keys().accounts()).isEqualTo(state.keys().accounts());
   }
 
   @Test

@@ -1,0 +1,203 @@
+package io.quorate.protocol.http.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.quorate.backup.BackupFile;
+import io.quorate.protocol.http.RawHttpClient;
+import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import io.quorate.protocol.http.WebServer;
+import io.quorate.state.Migration;
+import io.quorate.state.MirroredTree;
+import io.quorate.state.tree.ZPath;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/** Tests what a loopback client, such as a reverse proxy, learns without configured operators. */
+class DefaultOperatorsHttpTest {
+  private static final String TEAM = "team:password";
+  private static final String TEAM_ID = "digest:team:" + WebServer.digest(TEAM);
+  private static final List<String> COPIES =
+      List.of("/backup", "/export?format=zookeeper", "/export?format=etcd");
+
+  private final WebServer server = WebServer.start();
+
+  @AfterEach
+  void stop() {
+    server.close();
+  }
+
+  @Test
+  void valueUnderAPolicyIsCopiedOnlyForItsReaders() {
+    succeed(team().put("/znodes/vault/password?parents=true", "hunter2"));
+    assertCopiesAreServed(visitor());
+
+    restrictByPolicy("/vault");
+
+    assertCopiesAreDenied();
+    assertThat(team().get("/backup").text()).contains("hunter2");
+    assertCopiesAreServed(team());
+  }
+
+  @Test
+  void valueWithAnAclIsCopiedOnlyForItsReaders() {
+    succeed(team().put("/znodes/password?acl=creator", "hunter2"));
+
+    assertCopiesAreDenied();
+    assertCopiesAreServed(team());
+  }
+
+  @Test
+  void keptVersionOfADeletedZnodeIsNotCopied() {
+    succeed(json(team()).put("/rules?path=/vault", "{\"rules\":[{\"keepVersions\":2}]}"));
+    succeed(team().put("/znodes/vault", ""));
+    succeed(team().put("/znodes/vault/password?acl=creator", "hunter2"));
+
+    succeed(team().delete("/znodes/vault/password"));
+
+    assertCopiesAreDenied();
+    assertThat(team().get("/backup").text()).contains("hunter2");
+  }
+
+  @Test
+  void deletedValueAndItsCachedReadAreInNoBackup() {
+    succeed(team().put("/znodes/password?acl=creator", "hunter2"));
+    RawResponse read =
+        json(team())
+            .with("Idempotency-Key", "read")
+            .post("/txn", "{\"then\":[{\"get\":\"/password\"}," + "{\"delete\":\"/password\"}]}");
+    assertThat(succeed(read).text()).contains("hunter2");
+
+    assertThat(succeed(visitor().get("/backup")).text()).doesNotContain("hunter2");
+  }
+
+  @Test
+  void policyThatRestrictsNoValueDoesNotPreventACopy() {
+    restrictByPolicy("/unused");
+    restrictByPolicy("/zookeeper/quota");
+
+    assertCopiesAreServed(visitor());
+  }
+
+  @Test
+  void deniedMigrationBackLeavesTheClusterWritable() {
+    succeed(team().put("/znodes/password?acl=creator", "hunter2"));
+
+    assertDenied(visitor().post("/export?format=zookeeper", ""));
+
+    assertThat(server.member.coordinator().state().migration().stage())
+        .isEqualTo(Migration.Stage.NONE);
+  }
+
+  @Test
+  void keysUnderAPolicyAreNotStreamedToAStandby() {
+    restrictByPolicy("/");
+
+    assertDenied(visitor().get("/mirror/purges"));
+    assertDenied(visitor().get("/mirror/keys"));
+    succeed(team().get("/mirror/purges"));
+  }
+
+  @Test
+  void copyOfAStandbyLacksThePasswordForItsSource() throws IOException {
+    try (WebServer source = WebServer.start()) {
+      String mirror =
+          "{\"from\":\"http://127.0.0.1:%d\",\"into\":\"/copy\",\"user\":\"ops:a\\\"hunter2\"}";
+      succeed(json(visitor()).post("/mirror", mirror.formatted(source.port)));
+
+      RawResponse backup = succeed(visitor().get("/backup"));
+
+      assertThat(backup.text()).doesNotContain("hunter2");
+      assertThat(
+              MirroredTree.root(BackupFile.read(new ByteArrayInputStream(backup.body())).state()))
+          .contains(ZPath.of("/copy"));
+      assertThat(succeed(visitor().get("/export?format=zookeeper")).text())
+          .doesNotContain("hunter2");
+    }
+  }
+
+  @Test
+  void activityNamesOnlyReadablePaths() {
+    succeed(team().put("/znodes/vault/by-policy?parents=true", ""));
+    restrictByPolicy("/vault");
+    succeed(team().put("/znodes/by-acl?acl=creator", ""));
+    succeed(team().put("/znodes/by-acl/child", ""));
+    succeed(team().put("/znodes/deleted?acl=creator", ""));
+    succeed(team().delete("/znodes/deleted"));
+    succeed(team().put("/znodes/public", ""));
+
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(team().get("/activity").text())
+                    .contains("/vault/by-policy", "/by-acl/child", "/deleted", "/public"));
+    assertThat(visitor().get("/activity").text())
+        .contains("/public")
+        .doesNotContain("/vault", "/by-acl", "/deleted");
+  }
+
+  @Test
+  void closedSessionNamesOnlyReadableEphemerals() {
+    JsonNode session = succeed(json(team()).post("/sessions", "{}")).json();
+    RawHttpClient owner = team().with("Quorate-Session", session.path("token").asString());
+    succeed(owner.put("/znodes/private?mode=ephemeral&acl=creator", ""));
+    succeed(owner.put("/znodes/public?mode=ephemeral", ""));
+
+    succeed(owner.delete("/sessions/" + session.path("id").asString()));
+
+    await()
+        .untilAsserted(
+            () -> assertThat(team().get("/sessions").text()).contains("/private", "/public"));
+    assertThat(visitor().get("/sessions").text()).contains("/public").doesNotContain("/private");
+  }
+
+  @Test
+  void setupNamesOnlyReadablePaths() {
+    String grants =
+        "{\"grants\":[{\"who\":\"%s\",\"perms\":[\"all\"]},"
+            + "{\"who\":\"world:anyone\",\"perms\":[\"create\"]}]}";
+    succeed(json(team()).put("/policies?path=/drop-box", grants.formatted(TEAM_ID)));
+
+    assertThat(team().get("/diagnostics/setup").text()).contains("/drop-box");
+    assertThat(succeed(visitor().get("/diagnostics/setup")).text()).doesNotContain("/drop-box");
+  }
+
+  private void restrictByPolicy(String path) {
+    String grants = "{\"grants\":[{\"who\":\"" + TEAM_ID + "\",\"perms\":[\"all\"]}]}";
+    succeed(json(team()).put("/policies?path=" + path, grants));
+  }
+
+  private static void assertCopiesAreServed(RawHttpClient client) {
+    COPIES.forEach(target -> succeed(client.get(target)));
+  }
+
+  private void assertCopiesAreDenied() {
+    COPIES.forEach(target -> assertDenied(visitor().get(target)));
+  }
+
+  private static void assertDenied(RawResponse response) {
+    assertThat(response.status()).isEqualTo(403);
+    assertThat(response.text()).contains("quorate.operators");
+  }
+
+  private static RawResponse succeed(RawResponse response) {
+    assertThat(response.status()).as("%s", response).isBetween(200, 299);
+    return response;
+  }
+
+  private static RawHttpClient json(RawHttpClient client) {
+    return client.with("Content-Type", "application/json");
+  }
+
+  private RawHttpClient visitor() {
+    return server.http();
+  }
+
+  private RawHttpClient team() {
+    return server.http().as(TEAM);
+  }
+}
