@@ -67,12 +67,12 @@ class SettingsController implements SettingsApi {
     var patch = JsonRecords.read(body, ClusterSchemas.ClusterSettings.class);
     ClusterSettings updated = applyPatch(stateReader.linearizableState(), patch);
     CommandSubmitter.WriteOptions options = submitter.writeOptions(request, target, body);
-    if (updated.isClosed() && !options.caller().isSuper()) {
+    if (updated.access() != Access.UNSET && !options.caller().isSuper()) {
       throw new Problem(
           409,
           "LOCKOUT",
-          "only an identity in quorate.operators can grant access on a closed cluster; set that"
-              + " key on every member, and send this request with such an identity");
+          "only an identity in quorate.operators can grant access on a closed cluster, or open it;"
+              + " set that key on every member, and send this request with such an identity");
     }
     WriteResult result = submitter.submit(options, new Command.Configure(updated));
     return Response.of(200, result).json(document(result.state()));

@@ -79,6 +79,17 @@ class SettingsHttpTest {
     }
   }
 
+  /** A closed cluster can be restored on members that have no operators. */
+  @Test
+  void loopbackClientCannotOpenAClosedCluster() {
+    try (WebServer server =
+        WebServer.start(WebServer.SETTINGS.withAccess(ClusterSettings.Access.CLOSED))) {
+      assertThat(patch(server, "{\"closed\":false}").code()).isEqualTo("LOCKOUT");
+
+      assertThat(server.bean(Coordinator.class).state().policies().isClosed()).isTrue();
+    }
+  }
+
   private static RawHttpClient.RawResponse putWithKey(WebServer server, String key) {
     return server.http().with("Idempotency-Key", key).put("/znodes/a", "value");
   }
