@@ -84,7 +84,7 @@ final class CopyPlanner {
               return true;
             });
     var operations = new ArrayList<>(creations);
-    operations.addAll(sequences.operations(state));
+    operations.addAll(sequences.operations());
     copyOperations = DeferredAcls.rewrite(operations, caller.identities());
   }
 

@@ -7,7 +7,6 @@ import io.quorate.protocol.http.znode.RestoreApi.RestoreChange;
 import io.quorate.server.access.AccessChange;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
@@ -32,8 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The operations that restore a subtree to an earlier state. Ephemeral znodes of that state count
- * as absent. A current one stays, with its ancestors, unless a znode is restored at its path. Below
- * {@link FormatLevel#LIFETIME_CHANGES}, both are skipped, and existing znodes keep their lifetimes.
+ * as absent. A current one stays, with its ancestors, unless a znode is restored at its path.
  *
  * @param operations changes of lifetime first, then deletes, then creates and updates with parents
  *     before children, then sequence counter updates, then {@link DeferredAcls}
@@ -68,7 +66,7 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
       throw Problem.badArguments(
           SYSTEM_PATH + " cannot be restored: its content is derived from the rest of the state");
     }
-    boolean restoresLifetimes = current.level() >= FormatLevel.LIFETIME_CHANGES;
+
     var differences = new ArrayList<Difference>();
     var inUse = new HashSet<ZPath>(); // the ancestors of the znodes that stay
     Set<ZPath> missingAncestors = missingAncestors(target, current, root, scope);
@@ -82,16 +80,16 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
                 return;
               }
               Set<ZnodeAttribute> selected = scope.attributesOf(path);
-              Znode before = restoresLifetimes && past != null && past.isEphemeral() ? null : past;
+              Znode before = past != null && past.isEphemeral() ? null : past;
               boolean isOutOfScope =
                   (selected.isEmpty() && !isMissingAncestor)
                       || (after != null && scope.excludesValue(path, after));
-              boolean mayReplaceEphemeral = before != null && restoresLifetimes;
-              if (isOutOfScope || (isEphemeral(after) && !mayReplaceEphemeral)) {
+
+              if (isOutOfScope || (isEphemeral(after) && before == null)) {
                 if (after != null) {
                   addAncestors(path, inUse);
                 }
-              } else if (before == null ? after != null : !before.isEphemeral()) {
+              } else if (before != null || after != null) {
                 boolean isReadable =
                     (before == null || target.canRead(caller.identities(), path, before))
                         && (after == null
@@ -133,7 +131,7 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
           "the restore exceeds 4 MB of ACLs; restore smaller subtrees separately", MAX_ACL_CHARS);
     }
     checkChangeCount(plan.operations.size());
-    plan.operations.addAll(sequences.operations(current));
+    plan.operations.addAll(sequences.operations());
     return new RestorePlan(
         DeferredAcls.rewrite(plan.operations, caller.identities()), plan.changes);
   }
@@ -239,9 +237,7 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
 
     private static boolean mayRestoreLifetime(
         ZPath path, Znode before, Znode after, State current, HttpCaller caller) {
-      if (current.level() < FormatLevel.LIFETIME_CHANGES) {
-        return false;
-      }
+
       if (ItemQueue.isItem(path)) {
         return false; // its TTL is a lease, which belongs to the consumer
       }
@@ -275,7 +271,7 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
 
     /** If so, the state must be cleared first, because a value cannot replace it. */
     boolean replacesRecipeState(State current) {
-      if (current.level() < FormatLevel.RECIPE_ZNODES || before == null || after == null) {
+      if (before == null || after == null) {
         return false;
       }
       boolean restoresOtherContent =

@@ -1,8 +1,6 @@
 package io.quorate.protocol.http.znode;
 
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
-import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
@@ -41,16 +39,15 @@ final class SequenceCounters {
   }
 
   /** Returns the counter updates, which must follow the create operations. */
-  List<Command.Op> operations(State state) {
+  List<Command.Op> operations() {
     var operations = new ArrayList<Command.Op>();
-    if (state.level() >= FormatLevel.SEQUENCES) {
-      nextSequence.forEach(
-          (path, sequence) -> {
-            if (sequence > createdChildren.getOrDefault(path, 0)) {
-              operations.add(new Command.Sequence(path, sequence));
-            }
-          });
-    }
+
+    nextSequence.forEach(
+        (path, sequence) -> {
+          if (sequence > createdChildren.getOrDefault(path, 0)) {
+            operations.add(new Command.Sequence(path, sequence));
+          }
+        });
     return operations;
   }
 }
