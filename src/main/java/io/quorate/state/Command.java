@@ -58,7 +58,12 @@ public sealed interface Command {
     /** Missing ancestors are created in the same zxid, persistent and with the open ACL. */
     CREATED,
     /** Like {@link #CREATED}, but only the author's identities get permissions, all of them. */
-    OWNED
+    OWNED,
+    /**
+     * Like {@link #CREATED}, but the direct parent gets a {@link ProtectiveAcl}, so that others
+     * cannot replace the new znode.
+     */
+    PROTECTIVE
   }
 
   /**
@@ -448,6 +453,7 @@ public sealed interface Command {
                 current != null && etags.contains(current.etag());
             case Precondition.Version version -> false;
             case Precondition.Holding holding -> false;
+            case Precondition.CheckedAcl checked -> false;
           };
       return holds
           ? null
@@ -604,8 +610,8 @@ public sealed interface Command {
 
     private static Requirements of(Command command) {
       return switch (command) {
-        case Create create -> GROWING;
-        case Put put -> GROWING;
+        case Create create -> ofCreation(create.parents());
+        case Put put -> ofCreation(put.parents());
         case SetData set -> GROWING;
         case Delete delete -> NON_GROWING;
         case DeleteTree delete -> NON_GROWING;
@@ -618,8 +624,10 @@ public sealed interface Command {
         case Sequence sequence -> NON_GROWING;
         case Multi multi -> ofAll(multi.ops());
         case Transaction transaction ->
-            ofAll(transaction.then()).and(ofAll(transaction.otherwise()));
-        case Guarded guarded -> of(guarded.command());
+            ofConditions(transaction.conditions())
+                .and(ofAll(transaction.then()))
+                .and(ofAll(transaction.otherwise()));
+        case Guarded guarded -> ofConditions(guarded.conditions()).and(of(guarded.command()));
         case Enter enter -> GROWING;
         case EnterOnce enter -> GROWING;
         case Leave leave -> NON_GROWING;
@@ -666,6 +674,17 @@ public sealed interface Command {
                 .and(growingIf(steps.steps().stream().anyMatch(KeyStep::mayGrow)));
         case Migrate migrate -> growingIf(migrate.step().mayGrow());
       };
+    }
+
+    private static Requirements ofCreation(Parents parents) {
+      return parents == Parents.PROTECTIVE ? new Requirements(ProtectiveAcl.LEVEL, true) : GROWING;
+    }
+
+    private static Requirements ofConditions(List<Condition> conditions) {
+      return conditions.stream()
+              .anyMatch(each -> each.precondition() instanceof Precondition.CheckedAcl)
+          ? new Requirements(Precondition.CheckedAcl.LEVEL, false)
+          : NON_GROWING;
     }
 
     private static Requirements ofAll(List<Op> ops) {

@@ -1,7 +1,9 @@
 package io.quorate.state;
 
+import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Znode;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** A condition on one znode, checked during apply. The write is rejected if it does not hold. */
 public sealed interface Precondition {
@@ -26,6 +28,26 @@ public sealed interface Precondition {
 
   /** The lock at the znode is held with this fencing token. See {@link WaitQueue#isGranted}. */
   record Holding(long fencingToken) implements Precondition {}
+
+  /**
+   * The znode is absent, or its ACL is one that the proposer has checked for new readers. Unlike
+   * {@link OneOf}, this can hold while other clients write the znode. Only members create it, so it
+   * needs no permission.
+   *
+   * @param etag of the znode's ACL or data when it was checked; empty if it was absent
+   * @param requested an ACL that passes too, whatever the ETag
+   */
+  record CheckedAcl(String etag, Acl requested) implements Precondition {
+    /** The format level that adds this condition. */
+    public static final int LEVEL = 11;
+
+    public boolean holdsFor(@Nullable Znode node) {
+      return node == null
+          || etag.equals(Etags.acl(node))
+          || etag.equals(Etags.data(node))
+          || requested.equals(node.acl());
+    }
+  }
 
   /** ZooKeeper's expected version; -1 matches any. */
   record Version(int version) implements Precondition {}

@@ -185,6 +185,7 @@ record ForwardedRequest(
       }
       case Precondition.Absent absent -> null;
       case Precondition.Holding holding -> null;
+      case Precondition.CheckedAcl checked -> null;
     };
   }
 
@@ -210,7 +211,7 @@ record ForwardedRequest(
   }
 
   private static @Nullable Part create(Command.Create create, State state) {
-    if (create.parents() == Command.Parents.CREATED && state.find(create.parent()) == null) {
+    if (create.parents() != Command.Parents.REQUIRED && state.find(create.parent()) == null) {
       return null;
     }
     boolean sequential = create.naming() == Command.Naming.SEQUENTIAL;

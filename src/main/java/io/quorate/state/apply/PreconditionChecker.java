@@ -86,7 +86,8 @@ final class PreconditionChecker {
    * nothing new from its fencing token, and needs it on a lock that another client has restricted.
    */
   boolean isAllowed(Command.Condition condition, Znode node) {
-    return context.isAllowed(Acl.READ, condition.path(), node)
+    return condition.precondition() instanceof Precondition.CheckedAcl
+        || context.isAllowed(Acl.READ, condition.path(), node)
         || (condition.precondition() instanceof Precondition.Holding
             && context.level() >= RecipeZnodes.CLAIMED_CONTAINERS
             && context.isAllowed(Acl.CREATE, condition.path(), node));
@@ -171,6 +172,16 @@ final class PreconditionChecker {
                 + " is not held with token 0x"
                 + Long.toHexString(holding.fencingToken()),
             true);
+      }
+      case Precondition.CheckedAcl checked -> {
+        return checked.holdsFor(node)
+            ? null
+            : Rejected.of(
+                ErrorCode.CONFLICT,
+                path,
+                "another client has just created "
+                    + path
+                    + " or changed its ACL; send the request again, with a new Idempotency-Key if it has one");
       }
       case Precondition.Version version -> {
         if (node == null) {

@@ -9,6 +9,7 @@ import io.quorate.state.MirroredTree;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.Precondition;
+import io.quorate.state.ProtectiveAcl;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
@@ -95,12 +96,9 @@ final class ZnodeApplier {
       return Rejections.invalidAcl(requested);
     }
     ZPath parentPath = create.parent();
-    if (create.parents() != Command.Parents.REQUIRED) {
-      Acl parentAcl = create.parents() == Command.Parents.OWNED ? Acl.CREATOR : Acl.OPEN;
-      Rejected missing = createMissing(parentPath, Lifetime.PERSISTENT, parentAcl, null);
-      if (missing != null) {
-        return missing;
-      }
+    rejection = createParents(create, acl);
+    if (rejection != null) {
+      return rejection;
     }
     Znode parent = context.find(parentPath);
     if (parent == null) {
@@ -140,6 +138,25 @@ final class ZnodeApplier {
     }
     claims.onCreated(path, node, parent);
     return new Outcome.Created(path, node.stat());
+  }
+
+  /**
+   * @param acl the resolved ACL of the new znode
+   */
+  private @Nullable Rejected createParents(Command.Create create, List<Acl.Entry> acl) {
+    ZPath parent = create.parent();
+    return switch (create.parents()) {
+      case REQUIRED -> null;
+      case CREATED -> createMissing(parent, Lifetime.PERSISTENT, Acl.OPEN, null);
+      case OWNED -> createMissing(parent, Lifetime.PERSISTENT, Acl.CREATOR, null);
+      case PROTECTIVE -> context.contains(parent) ? null : createProtective(parent, acl);
+    };
+  }
+
+  private @Nullable Rejected createProtective(ZPath folder, List<Acl.Entry> childAcl) {
+    Rejected rejection = createMissing(folder.parent(), Lifetime.PERSISTENT, Acl.OPEN, null);
+    Acl acl = ProtectiveAcl.of(childAcl, context.resolveAcl(Acl.CREATOR));
+    return rejection != null ? rejection : createMissing(folder, Lifetime.PERSISTENT, acl, null);
   }
 
   private static String name(Command.Create create, Znode parent) {

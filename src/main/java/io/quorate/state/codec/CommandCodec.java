@@ -353,6 +353,7 @@ final class CommandCodec {
           case REQUIRED -> 0;
           case CREATED -> 1;
           case OWNED -> 2;
+          case PROTECTIVE -> 3;
         });
   }
 
@@ -535,6 +536,7 @@ final class CommandCodec {
       case 0 -> Command.Parents.REQUIRED;
       case 1 -> Command.Parents.CREATED;
       case 2 -> Command.Parents.OWNED;
+      case 3 -> Command.Parents.PROTECTIVE;
       default -> throw new MalformedException("unknown parent creation mode " + parents);
     };
   }

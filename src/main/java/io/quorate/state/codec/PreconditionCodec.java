@@ -6,6 +6,8 @@ import io.quorate.state.Precondition;
 import io.quorate.state.bytes.ByteReader;
 import io.quorate.state.bytes.ByteWriter;
 import io.quorate.state.bytes.MalformedException;
+import io.quorate.state.bytes.ValueCodec;
+import io.quorate.state.tree.Acl;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -29,6 +31,10 @@ final class PreconditionCodec {
       }
       case Precondition.Version version -> out.writeByte(4).writeSigned(version.version());
       case Precondition.Holding holding -> out.writeByte(5).writeSigned(holding.fencingToken());
+      case Precondition.CheckedAcl checked -> {
+        ValueCodec.write(out.writeByte(6), checked.requested());
+        out.writeString(checked.etag());
+      }
     }
   }
 
@@ -48,6 +54,10 @@ final class PreconditionCodec {
       }
       case 4 -> new Precondition.Version(in.readSignedInt());
       case 5 -> new Precondition.Holding(in.readSigned());
+      case 6 -> {
+        Acl requested = ValueCodec.readAcl(in);
+        yield new Precondition.CheckedAcl(in.readString(), requested);
+      }
       default -> throw new MalformedException("unknown precondition " + kind);
     };
   }

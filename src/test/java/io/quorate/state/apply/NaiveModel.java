@@ -319,7 +319,8 @@ final class NaiveModel {
         for (Command.Condition condition : transaction.conditions()) {
           String path = condition.path().toString();
           recordCondition(path, condition.precondition());
-          if (nodes.containsKey(path) && !isAllowed(1, path)) {
+          boolean needsRead = !(condition.precondition() instanceof Precondition.CheckedAcl);
+          if (needsRead && nodes.containsKey(path) && !isAllowed(1, path)) {
             throw new Rejection(ErrorCode.NOAUTH);
           }
           try {
@@ -643,11 +644,13 @@ final class NaiveModel {
           Command.Naming.EXACT,
           Bytes.EMPTY,
           null,
-          parents == Command.Parents.OWNED
-              ? new Acl(List.of(new Acl.Entry(31, "auth", "")))
-              : Acl.OPEN,
+          switch (parents) {
+            case OWNED -> new Acl(List.of(new Acl.Entry(31, "auth", "")));
+            case PROTECTIVE -> protectiveAcl(resolved);
+            default -> Acl.OPEN;
+          },
           Lifetime.PERSISTENT,
-          parents);
+          parents == Command.Parents.PROTECTIVE ? Command.Parents.CREATED : parents);
     }
     requireExists(parent, Precondition.NONE);
     if (!isAllowed(4, parent)) {
@@ -930,6 +933,26 @@ final class NaiveModel {
     }
   }
 
+  private Acl protectiveAcl(List<Acl.Entry> child) {
+    var acl = new ArrayList<>(List.of(new Acl.Entry(7, "world", "anyone")));
+    try {
+      acl.addAll(resolveAcl(Acl.CREATOR.entries()));
+    } catch (Rejection anonymous) {
+      // The owners then come only from the child's ACL.
+    }
+    for (int perms : List.of(2 | 8 | 16, 1)) {
+      for (Acl.Entry entry : child) {
+        if (!entry.scheme().equals("world") && (entry.perms() & perms) != 0) {
+          acl.add(new Acl.Entry(31, entry.scheme(), entry.id()));
+        }
+      }
+      if (acl.size() > 1) {
+        return new Acl(acl);
+      }
+    }
+    return Acl.OPEN;
+  }
+
   private void checkPrecondition(String path, Precondition precondition, boolean acl) {
     Node node = nodes.get(path);
     switch (precondition) {
@@ -962,6 +985,14 @@ final class NaiveModel {
         }
       }
       case Precondition.Holding holding -> throw new IllegalArgumentException(holding.toString());
+      case Precondition.CheckedAcl checked -> {
+        if (node != null
+            && !node.acl.equals(checked.requested().entries())
+            && !checked.etag().equals(String.format("a%d-0x%x", node.aversion, node.czxid))
+            && !checked.etag().equals(String.format("0x%x", node.mzxid))) {
+          throw new Rejection(ErrorCode.CONFLICT);
+        }
+      }
       case Precondition.Version version -> {
         requireExists(path, precondition);
         int actual = acl ? node(path).aversion : node(path).version;

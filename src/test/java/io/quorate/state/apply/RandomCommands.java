@@ -322,7 +322,8 @@ public final class RandomCommands {
   private Command.Parents parents() {
     return switch (random.nextInt(12)) {
       case 0 -> Command.Parents.OWNED;
-      case 1, 2, 3 -> Command.Parents.CREATED;
+      case 1, 2 -> Command.Parents.CREATED;
+      case 3 -> Command.Parents.PROTECTIVE;
       default -> Command.Parents.REQUIRED;
     };
   }
@@ -357,6 +358,10 @@ public final class RandomCommands {
         }
         yield new Precondition.OneOf(etags);
       }
+      case 6 ->
+          new Precondition.CheckedAcl(
+              pick(List.of("", "a0-")) + "0x" + Integer.toHexString(random.nextInt(400)),
+              pick(ACLS));
       default -> Precondition.NONE;
     };
   }
