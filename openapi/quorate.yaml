@@ -232,8 +232,17 @@ paths:
         in: query
         description: "ACL of a new znode: a JSON list, or creator to grant all permissions\
           \ to the caller's authenticated identities. The default ACL is open, or\
-          \ creator if quorate.default-acl=creator. Missing parents always get the\
-          \ default ACL."
+          \ creator if quorate.default-acl=creator. Missing parents get the default\
+          \ ACL, except that others cannot delete a restricted persistent znode through\
+          \ its new parent. A PUT fails with 409 WIDERACCESS if more clients can read\
+          \ the existing znode."
+        schema:
+          type: string
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
         schema:
           type: string
       - name: version
@@ -431,8 +440,10 @@ paths:
         in: query
         description: "ACL of a new znode: a JSON list, or creator to grant all permissions\
           \ to the caller's authenticated identities. The default ACL is open, or\
-          \ creator if quorate.default-acl=creator. Missing parents always get the\
-          \ default ACL."
+          \ creator if quorate.default-acl=creator. Missing parents get the default\
+          \ ACL, except that others cannot delete a restricted persistent znode through\
+          \ its new parent. A PUT fails with 409 WIDERACCESS if more clients can read\
+          \ the existing znode."
         schema:
           type: string
       - name: Idempotency-Key
@@ -1031,8 +1042,17 @@ paths:
         in: query
         description: "ACL of a new znode: a JSON list, or creator to grant all permissions\
           \ to the caller's authenticated identities. The default ACL is open, or\
-          \ creator if quorate.default-acl=creator. Missing parents always get the\
-          \ default ACL."
+          \ creator if quorate.default-acl=creator. Missing parents get the default\
+          \ ACL, except that others cannot delete a restricted persistent znode through\
+          \ its new parent. A PUT fails with 409 WIDERACCESS if more clients can read\
+          \ the existing znode."
+        schema:
+          type: string
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
         schema:
           type: string
       - name: version
@@ -2042,6 +2062,13 @@ paths:
           permission. Otherwise such a request fails with 409 LOCKOUT.
         schema:
           type: boolean
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -2141,9 +2168,17 @@ paths:
         \ znodes are deleted; if one of them was modified concurrently, nothing is\
         \ applied. \"policies\" in the response lists the policies that apply to the\
         \ source but not to the destination. With \"dryRun\", nothing is changed.\
-        \ Quorate-Warning names the clients that gain read access."
+        \ A copy that gives a client new read access, or unmasks a secret, fails with\
+        \ 409 WIDERACCESS."
       operationId: copy
       parameters:
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -2612,6 +2647,9 @@ paths:
       tags:
       - transactions
       summary: Apply multiple operations atomically at one zxid
+      description: "With allow-wider-access, even if it is false, the transaction\
+        \ is checked like a copy: a new value must not be more widely readable than\
+        \ its folder, and no ACL may widen."
       operationId: transact
       parameters:
       - name: allow-lockout
@@ -2620,6 +2658,13 @@ paths:
           permission. Otherwise such a request fails with 409 LOCKOUT.
         schema:
           type: boolean
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -5881,10 +5926,17 @@ paths:
         \ be undone. An ephemeral znode stays, unless another is restored at its path.\
         \ \"at\" is a zxid or a time within the retained history. With \"dryRun\"\
         , the changes are listed but not applied. With \"prefix\" instead of \"path\"\
-        , equivalent to POST /keys/restore. Quorate-Warning names the clients that\
-        \ gain read access."
+        , equivalent to POST /keys/restore. A restore that gives a client new read\
+        \ access fails with 409 WIDERACCESS."
       operationId: restore
       parameters:
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -6691,6 +6743,13 @@ paths:
           \ the clients that gain read access."
         schema:
           type: boolean
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       - name: allow-lockout
         in: query
         description: Allows a change that irreversibly removes the caller's own admin
@@ -6787,6 +6846,13 @@ paths:
           \ the clients that gain read access."
         schema:
           type: boolean
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       responses:
         "204":
           description: The policy was removed.
@@ -6840,6 +6906,13 @@ paths:
           \ the clients that gain read access."
         schema:
           type: boolean
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       - name: allow-lockout
         in: query
         description: Allows a change that irreversibly removes the caller's own admin
@@ -9928,8 +10001,8 @@ components:
             \ absent if 0, and in the response to an idempotent retry."
         gains:
           $ref: "#/components/schemas/ReadGains"
-          description: "The clients that gain read access. Only on request, and absent\
-            \ in the response to an idempotent retry."
+          description: The clients that gain read access. Absent in the response to
+            an idempotent retry that allows wider access.
         zxid:
           type: string
     CopyRequest:
@@ -9947,7 +10020,7 @@ components:
           type: boolean
         gains:
           type: boolean
-          description: Adds "gains" to the response.
+          description: "Has no effect: the response always has \"gains\"."
     Counter:
       type: object
       additionalProperties: true
@@ -11946,6 +12019,10 @@ components:
         complete:
           type: boolean
           description: False if not all values could be checked.
+        unmasked:
+          type: integer
+          format: int32
+          description: Number of secret values that no rule masks at their new path.
     RecentSpan:
       type: object
       additionalProperties: true
@@ -12018,8 +12095,8 @@ components:
             $ref: "#/components/schemas/RestoreChange"
         gains:
           $ref: "#/components/schemas/ReadGains"
-          description: "The clients that gain read access. Only on request, and absent\
-            \ in the response to an idempotent retry."
+          description: The clients that gain read access. Absent in the response to
+            an idempotent retry that allows wider access.
         zxid:
           type: string
     RestoreChange:
@@ -12049,12 +12126,13 @@ components:
           description: A zxid after at. Restores only what that transaction changed.
         keepAcls:
           type: boolean
-          description: Leaves the ACLs of existing znodes as they are.
+          description: "false also restores the ACLs of existing znodes. Default:\
+            \ true."
         dryRun:
           type: boolean
         gains:
           type: boolean
-          description: Adds "gains" to the response.
+          description: "Has no effect: the response always has \"gains\"."
       required:
       - at
       - path
@@ -12512,6 +12590,10 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/TransactionResult"
+        gains:
+          $ref: "#/components/schemas/ReadGains"
+          description: "The clients that gain read access. Only in a dry run, and\
+            \ with allow-wider-access."
     TransactionResult:
       type: object
       additionalProperties: true

@@ -161,8 +161,17 @@ paths:
         in: query
         description: "ACL of a new znode: a JSON list, or creator to grant all permissions\
           \ to the caller's authenticated identities. The default ACL is open, or\
-          \ creator if quorate.default-acl=creator. Missing parents always get the\
-          \ default ACL."
+          \ creator if quorate.default-acl=creator. Missing parents get the default\
+          \ ACL, except that others cannot delete a restricted persistent znode through\
+          \ its new parent. A PUT fails with 409 WIDERACCESS if more clients can read\
+          \ the existing znode."
+        schema:
+          type: string
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
         schema:
           type: string
       - name: version
@@ -433,8 +442,10 @@ paths:
         in: query
         description: "ACL of a new znode: a JSON list, or creator to grant all permissions\
           \ to the caller's authenticated identities. The default ACL is open, or\
-          \ creator if quorate.default-acl=creator. Missing parents always get the\
-          \ default ACL."
+          \ creator if quorate.default-acl=creator. Missing parents get the default\
+          \ ACL, except that others cannot delete a restricted persistent znode through\
+          \ its new parent. A PUT fails with 409 WIDERACCESS if more clients can read\
+          \ the existing znode."
         schema:
           type: string
       - name: Idempotency-Key
@@ -791,8 +802,17 @@ paths:
         in: query
         description: "ACL of a new znode: a JSON list, or creator to grant all permissions\
           \ to the caller's authenticated identities. The default ACL is open, or\
-          \ creator if quorate.default-acl=creator. Missing parents always get the\
-          \ default ACL."
+          \ creator if quorate.default-acl=creator. Missing parents get the default\
+          \ ACL, except that others cannot delete a restricted persistent znode through\
+          \ its new parent. A PUT fails with 409 WIDERACCESS if more clients can read\
+          \ the existing znode."
+        schema:
+          type: string
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
         schema:
           type: string
       - name: version
@@ -1394,6 +1414,13 @@ paths:
           permission. Otherwise such a request fails with 409 LOCKOUT.
         schema:
           type: boolean
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -1534,9 +1561,17 @@ paths:
         \ znodes are deleted; if one of them was modified concurrently, nothing is\
         \ applied. \"policies\" in the response lists the policies that apply to the\
         \ source but not to the destination. With \"dryRun\", nothing is changed.\
-        \ Quorate-Warning names the clients that gain read access."
+        \ A copy that gives a client new read access, or unmasks a secret, fails with\
+        \ 409 WIDERACCESS."
       operationId: copy
       parameters:
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -1766,6 +1801,9 @@ paths:
       tags:
       - transactions
       summary: Apply multiple operations atomically at one zxid
+      description: "With allow-wider-access, even if it is false, the transaction\
+        \ is checked like a copy: a new value must not be more widely readable than\
+        \ its folder, and no ACL may widen."
       operationId: transact
       parameters:
       - name: allow-lockout
@@ -1774,6 +1812,13 @@ paths:
           permission. Otherwise such a request fails with 409 LOCKOUT.
         schema:
           type: boolean
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -3845,10 +3890,17 @@ paths:
         \ be undone. An ephemeral znode stays, unless another is restored at its path.\
         \ \"at\" is a zxid or a time within the retained history. With \"dryRun\"\
         , the changes are listed but not applied. With \"prefix\" instead of \"path\"\
-        , equivalent to POST /keys/restore. Quorate-Warning names the clients that\
-        \ gain read access."
+        , equivalent to POST /keys/restore. A restore that gives a client new read\
+        \ access fails with 409 WIDERACCESS."
       operationId: restore
       parameters:
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -4374,6 +4426,13 @@ paths:
           \ the clients that gain read access."
         schema:
           type: boolean
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       - name: allow-lockout
         in: query
         description: Allows a change that irreversibly removes the caller's own admin
@@ -4445,6 +4504,13 @@ paths:
           \ the clients that gain read access."
         schema:
           type: boolean
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       - name: allow-lockout
         in: query
         description: Allows a change that irreversibly removes the caller's own admin
@@ -4546,6 +4612,13 @@ paths:
           \ the clients that gain read access."
         schema:
           type: boolean
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       responses:
         "204":
           description: The policy was removed.
@@ -6656,8 +6729,8 @@ components:
             \ absent if 0, and in the response to an idempotent retry."
         gains:
           $ref: "#/components/schemas/ReadGains"
-          description: "The clients that gain read access. Only on request, and absent\
-            \ in the response to an idempotent retry."
+          description: The clients that gain read access. Absent in the response to
+            an idempotent retry that allows wider access.
         zxid:
           type: string
     CopyRequest:
@@ -6675,7 +6748,7 @@ components:
           type: boolean
         gains:
           type: boolean
-          description: Adds "gains" to the response.
+          description: "Has no effect: the response always has \"gains\"."
     Counter:
       type: object
       additionalProperties: true
@@ -8674,6 +8747,10 @@ components:
         complete:
           type: boolean
           description: False if not all values could be checked.
+        unmasked:
+          type: integer
+          format: int32
+          description: Number of secret values that no rule masks at their new path.
     RecentSpan:
       type: object
       additionalProperties: true
@@ -8746,8 +8823,8 @@ components:
             $ref: "#/components/schemas/RestoreChange"
         gains:
           $ref: "#/components/schemas/ReadGains"
-          description: "The clients that gain read access. Only on request, and absent\
-            \ in the response to an idempotent retry."
+          description: The clients that gain read access. Absent in the response to
+            an idempotent retry that allows wider access.
         zxid:
           type: string
     RestoreChange:
@@ -8777,12 +8854,13 @@ components:
           description: A zxid after at. Restores only what that transaction changed.
         keepAcls:
           type: boolean
-          description: Leaves the ACLs of existing znodes as they are.
+          description: "false also restores the ACLs of existing znodes. Default:\
+            \ true."
         dryRun:
           type: boolean
         gains:
           type: boolean
-          description: Adds "gains" to the response.
+          description: "Has no effect: the response always has \"gains\"."
       required:
       - at
       - path
@@ -9240,6 +9318,10 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/TransactionResult"
+        gains:
+          $ref: "#/components/schemas/ReadGains"
+          description: "The clients that gain read access. Only in a dry run, and\
+            \ with allow-wider-access."
     TransactionResult:
       type: object
       additionalProperties: true

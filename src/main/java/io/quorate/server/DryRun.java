@@ -2,6 +2,7 @@ package io.quorate.server;
 
 import io.quorate.server.rules.ValueValidator;
 import io.quorate.state.ApplyResult;
+import io.quorate.state.ClusterSettings;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
@@ -49,7 +50,13 @@ public final class DryRun {
         StateMachine.preview(state, submission.validatedAt(state.rules().version()));
     return applied.result().outcome().isRejection()
         ? Optional.empty()
-        : Optional.of(applied.state());
+        : Optional.of(asServed(applied.state(), state));
+  }
+
+  /** A state from apply is open even if this member is closed by its configuration. */
+  public static State asServed(State applied, State served) {
+    boolean isReopened = applied.settings().access() == ClusterSettings.Access.OPEN;
+    return served.policies().isClosed() && !isReopened ? applied.closedLocally() : applied;
   }
 
   private static @Nullable Outcome localDenial(Submission submission, State state) {

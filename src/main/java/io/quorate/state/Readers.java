@@ -61,6 +61,16 @@ public record Readers(Acl policy, List<Acl> acls) {
     return new Readers(grantsAt(state.policies(), path), acls);
   }
 
+  /** Returns the readers that a deleted znode's own ACLs admit, regardless of any other grant. */
+  public static Readers ofDeleted(State state, ZPath path, Acl acl, EventPosition position) {
+    Acl lastAcl = state.lastAcl(path, position);
+    return new Readers(Acl.OPEN, lastAcl == null ? List.of(acl) : List.of(acl, lastAcl));
+  }
+
+  public boolean isEveryone() {
+    return includes(List.of());
+  }
+
   public boolean includes(List<Identity> identities) {
     return policy.allows(Acl.READ, identities)
         && acls.stream().allMatch(acl -> acl.allows(Acl.READ, identities));

@@ -11,25 +11,34 @@ public sealed interface AccessChange {
   /** The subtree in which old values may become readable. */
   ZPath root();
 
-  /** Sets, changes or removes the policy at {@code root}. */
+  /** Sets, changes or removes the policy at {@code root}, or reopens a closed cluster. */
   record OfPolicy(ZPath root) implements AccessChange {}
 
   /**
    * A transaction.
    *
-   * @param sources for each path that gets a copied or restored value, the readers of the original
+   * @param origins by the path that gets the value. A new value without one is compared with its
+   *     folder
    */
-  record OfZnodes(ZPath root, List<Command.Op> operations, Map<ZPath, Readers> sources)
+  record OfZnodes(ZPath root, List<Command.Op> operations, Map<ZPath, Origin> origins)
       implements AccessChange {
-    /** Describes a transaction whose values come from the client. */
-    public static OfZnodes of(List<Command.Op> operations) {
+    /** Describes a transaction that may touch any path. */
+    public static OfZnodes of(List<Command.Op> operations, Map<ZPath, Origin> origins) {
       ZPath root = operations.isEmpty() ? ZPath.ROOT : operations.getFirst().path();
       for (Command.Op operation : operations) {
         while (!operation.path().isWithin(root)) {
           root = root.parent();
         }
       }
-      return new OfZnodes(root, operations, Map.of());
+      return new OfZnodes(root, operations, origins);
     }
   }
+
+  /**
+   * The restrictions that a written value had, or that its author asks for.
+   *
+   * @param isSecret whether a rule masked the value
+   * @param isFromAuthor whether the request contains the value, so that its author knows it
+   */
+  record Origin(Readers readers, boolean isSecret, boolean isFromAuthor) {}
 }

@@ -2,32 +2,42 @@ package io.quorate.server.access;
 
 import io.quorate.state.tree.Identity;
 import java.util.List;
+import java.util.Set;
 
 /**
- * The clients that gain read access through one change, as far as its author may know them. It
- * contains no path. Immutable.
+ * The gains of one change, as far as its author may know them; see {@link ReadGains}. It contains
+ * no path. Immutable.
  *
  * @param gains everyone's gain first, if there is one
  * @param hasUnlisted whether there are further gains, which are too many or hidden from the author
- * @param exposesOldZnodes whether a gain, listed or not, includes an old value of a znode
- * @param exposesOldKeys likewise, for etcd keys
+ * @param exposed the kinds of values in the gains, listed or not
  * @param publishes whether a current value that a policy restricted becomes readable by everyone
+ * @param unmasked the number of secret values that arrive where no rule masks them
  * @param isComplete false if a limit on the work ended the search
  */
 public record GainReport(
     List<Gain> gains,
     boolean hasUnlisted,
-    boolean exposesOldZnodes,
-    boolean exposesOldKeys,
+    Set<Kind> exposed,
     boolean publishes,
+    int unmasked,
     boolean isComplete) {
-  public static final GainReport NONE = new GainReport(List.of(), false, false, false, false, true);
+  public static final GainReport NONE = new GainReport(List.of(), false, Set.of(), false, 0, true);
 
   public static final GainReport UNKNOWN =
-      new GainReport(List.of(), false, false, false, false, false);
+      new GainReport(List.of(), false, Set.of(), false, 0, false);
+
+  /** A kind of value. */
+  public enum Kind {
+    ZNODE,
+    OLD_ZNODE,
+    KEY,
+    OLD_KEY
+  }
 
   public GainReport {
     gains = List.copyOf(gains);
+    exposed = Set.copyOf(exposed);
   }
 
   /**

@@ -1,11 +1,14 @@
 package io.quorate.server.access;
 
 import io.quorate.server.access.GainReport.Gain;
+import io.quorate.server.access.GainReport.Kind;
 import io.quorate.state.tree.Identity;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** Sums the gains of single values into a {@link GainReport} of limited size. Not thread-safe. */
 final class GainTally {
@@ -14,16 +17,9 @@ final class GainTally {
 
   private final Map<List<Identity>, Gain> gains = new LinkedHashMap<>();
   private boolean hasUnlisted;
-  private boolean exposesOldZnodes;
-  private boolean exposesOldKeys;
+  private final Set<Kind> exposed = EnumSet.noneOf(Kind.class);
+  private int unmasked;
   private boolean publishes;
-
-  enum Kind {
-    ZNODE,
-    OLD_ZNODE,
-    KEY,
-    OLD_KEY
-  }
 
   /**
    * @param identities empty for everyone
@@ -34,7 +30,7 @@ final class GainTally {
       addUnlisted(kind);
       return;
     }
-    recordExposure(kind);
+    exposed.add(kind);
     Gain sum = gains.getOrDefault(key, new Gain(key, 0, 0, 0));
     gains.put(
         key,
@@ -48,12 +44,16 @@ final class GainTally {
 
   void addUnlisted(Kind kind) {
     hasUnlisted = true;
-    recordExposure(kind);
+    exposed.add(kind);
   }
 
   boolean lacksOldValues(List<Identity> identities) {
     Gain sum = gains.get(identities.isEmpty() ? EVERYONE : identities);
     return sum == null || sum.oldValues() == 0;
+  }
+
+  void addUnmasked() {
+    unmasked++;
   }
 
   void markPublished() {
@@ -65,12 +65,6 @@ final class GainTally {
         gains.values().stream()
             .sorted(Comparator.comparing((Gain gain) -> !gain.identities().equals(EVERYONE)))
             .toList();
-    return new GainReport(
-        sorted, hasUnlisted, exposesOldZnodes, exposesOldKeys, publishes, isComplete);
-  }
-
-  private void recordExposure(Kind kind) {
-    exposesOldZnodes |= kind == Kind.OLD_ZNODE;
-    exposesOldKeys |= kind == Kind.OLD_KEY;
+    return new GainReport(sorted, hasUnlisted, exposed, publishes, unmasked, isComplete);
   }
 }

@@ -2,15 +2,18 @@ package io.quorate.protocol.http.access;
 
 import io.quorate.config.HttpConfiguration.DefaultAcl;
 import io.quorate.config.MemberConfiguration;
+import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.state.Command;
+import io.quorate.state.ProtectiveAcl;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Lifetime;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +59,29 @@ public final class DefaultAcls {
       return Command.Parents.REQUIRED;
     }
     return usesCreatorAcl(caller) ? Command.Parents.OWNED : Command.Parents.CREATED;
+  }
+
+  /**
+   * Returns {@code parents}, or {@link Command.Parents#PROTECTIVE} instead of open ones if the new
+   * znode needs that. Other kinds of znodes share their parent with those of other clients, which
+   * must be able to delete theirs.
+   */
+  public Command.Parents parentsOf(
+      Command.Parents parents, Acl acl, Lifetime lifetime, Command.Naming naming) {
+    boolean needsProtection =
+        parents == Command.Parents.CREATED
+            && ProtectiveAcl.isNeededFor(acl)
+            && lifetime.equals(Lifetime.PERSISTENT)
+            && naming == Command.Naming.EXACT;
+    return needsProtection && isFinalized(ProtectiveAcl.LEVEL)
+        ? Command.Parents.PROTECTIVE
+        : parents;
+  }
+
+  private boolean isFinalized(int level) {
+    // A lagging member may not have applied the finalization.
+    return coordinator.state().level() >= level
+        || RequestThread.await(coordinator.read(Consistency.LINEARIZABLE)).level() >= level;
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.description;
 
 import io.quorate.protocol.http.handler.LockoutGuard;
+import io.quorate.protocol.http.handler.WiderAccessDecision;
 import io.swagger.v3.oas.annotations.enums.ParameterIn;
 import io.swagger.v3.oas.annotations.media.Content;
 import io.swagger.v3.oas.annotations.media.Schema;
@@ -220,6 +221,16 @@ public final class Api {
   @Retention(RetentionPolicy.RUNTIME)
   public @interface AllowLockout {}
 
+  /** {@code ?allow-wider-access=}. */
+  @Param(
+      name = WiderAccessDecision.PARAMETER,
+      description =
+          "Allows clients to gain read access: true, or a comma-separated list of the identities"
+              + " that may gain, such as group:live. Otherwise such a request fails with 409"
+              + " WIDERACCESS, also as a dry run.")
+  @Retention(RetentionPolicy.RUNTIME)
+  public @interface AllowWiderAccess {}
+
   /** Parameters for creating a znode: mode, TTL, parents and ACL. */
   @Param(
       name = "mode",
@@ -240,7 +251,9 @@ public final class Api {
       description =
           "ACL of a new znode: a JSON list, or creator to grant all permissions to the caller's"
               + " authenticated identities. The default ACL is open, or creator if"
-              + " quorate.default-acl=creator. Missing parents always get the default ACL.")
+              + " quorate.default-acl=creator. Missing parents get the default ACL, except that others cannot"
+              + " delete a restricted persistent znode through its new parent. A PUT fails with 409"
+              + " WIDERACCESS if more clients can read the existing znode.")
   @Retention(RetentionPolicy.RUNTIME)
   public @interface CreateParams {}
 

@@ -9,11 +9,11 @@ import java.util.List;
 
 /** The JSON form of a {@link GainReport}. */
 public final class GainSchemas {
-  public static final String REQUEST_FIELD = "Adds \"gains\" to the response.";
+  public static final String REQUEST_FIELD = "Has no effect: the response always has \"gains\".";
 
   public static final String RESPONSE_FIELD =
-      "The clients that gain read access. Only on request, and absent in the response to an"
-          + " idempotent retry.";
+      "The clients that gain read access. Absent in the response to an idempotent retry that"
+          + " allows wider access.";
 
   private GainSchemas() {}
 
@@ -33,7 +33,9 @@ public final class GainSchemas {
           boolean unlisted,
       @Schema(description = "Whether a value that a policy restricts becomes readable by everyone.")
           boolean publishes,
-      @Schema(description = "False if not all values could be checked.") boolean complete) {}
+      @Schema(description = "False if not all values could be checked.") boolean complete,
+      @Schema(description = "Number of secret values that no rule masks at their new path.")
+          int unmasked) {}
 
   public static Gains document(GainReport report) {
     return new Gains(
@@ -42,7 +44,8 @@ public final class GainSchemas {
             .toList(),
         report.hasUnlisted(),
         report.publishes(),
-        report.isComplete());
+        report.isComplete(),
+        report.unmasked());
   }
 
   /** Formats identities as {@code scheme:id}, with digests masked. */

@@ -86,7 +86,11 @@ public final class IdempotencyKeys {
       byte[] body,
       HttpCaller caller,
       State state) {
-    IdempotencyKey key = of(request, target, body, caller);
+    return isRetry(of(request, target, body, caller), state);
+  }
+
+  /** Likewise, for a key that is already parsed. */
+  public static boolean isRetry(@Nullable IdempotencyKey key, State state) {
     IdempotencyCache cache = state.idempotencyCache();
     return key != null && (cache.find(key).isPresent() || cache.isStale(key));
   }

@@ -29,6 +29,7 @@ interface PolicyApi {
               + " ACL. Requires the admin permission at the path.")
   @Api.Param(name = "path", description = PATH, required = true, example = "/payments")
   @Api.Param(name = "dryRun", description = DRY_RUN, type = "boolean")
+  @Api.AllowWiderAccess
   @Api.AllowLockout
   @Api.Accepts(required = true, json = PolicySchemas.Grants.class)
   @Api.Returns(
@@ -46,6 +47,7 @@ interface PolicyApi {
               + " Requires the admin permission at the path.")
   @Api.Param(name = "path", description = PATH, required = true, example = "/payments")
   @Api.Param(name = "dryRun", description = DRY_RUN, type = "boolean")
+  @Api.AllowWiderAccess
   @Api.AllowLockout
   @Api.Accepts(required = true, json = PolicySchemas.GrantChange.class)
   @ApiResponse(responseCode = "204", description = "The grants were changed.")
@@ -55,6 +57,7 @@ interface PolicyApi {
   @Operation(operationId = "removePolicy", summary = "Remove a policy")
   @Api.Param(name = "path", description = PATH, required = true, example = "/payments")
   @Api.Param(name = "dryRun", description = DRY_RUN, type = "boolean")
+  @Api.AllowWiderAccess
   @ApiResponse(responseCode = "204", description = "The policy was removed.")
   Response remove(HttpServletRequest request);
 

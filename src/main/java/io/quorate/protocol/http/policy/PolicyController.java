@@ -13,11 +13,13 @@ import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.protocol.http.handler.GainWarnings;
 import io.quorate.protocol.http.handler.LockoutGuard;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.protocol.http.handler.WiderAccessGuard;
 import io.quorate.protocol.http.policy.PolicySchemas.Grant;
 import io.quorate.security.auth.AclView;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.security.tls.SubjectName;
 import io.quorate.server.Coordinator;
+import io.quorate.server.DryRun;
 import io.quorate.server.WriteResult;
 import io.quorate.server.access.AccessChange;
 import io.quorate.state.Command;
@@ -27,6 +29,7 @@ import io.quorate.state.MirroredTree;
 import io.quorate.state.Policies;
 import io.quorate.state.Policies.Policy;
 import io.quorate.state.State;
+import io.quorate.state.Submission;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
@@ -59,6 +62,7 @@ class PolicyController implements PolicyApi {
   private final StateReader stateReader;
   private final CommandSubmitter submitter;
   private final LockoutGuard lockoutGuard;
+  private final WiderAccessGuard accessGuard;
   private final Authenticator authenticator;
   private final Coordinator coordinator;
 
@@ -68,6 +72,7 @@ class PolicyController implements PolicyApi {
       StateReader stateReader,
       CommandSubmitter submitter,
       LockoutGuard lockoutGuard,
+      WiderAccessGuard accessGuard,
       Authenticator authenticator,
       Coordinator coordinator) {
     this.coordinator = coordinator;
@@ -76,6 +81,7 @@ class PolicyController implements PolicyApi {
     this.stateReader = stateReader;
     this.submitter = submitter;
     this.lockoutGuard = lockoutGuard;
+    this.accessGuard = accessGuard;
     this.authenticator = authenticator;
   }
 
@@ -174,12 +180,13 @@ class PolicyController implements PolicyApi {
       HttpServletRequest request, byte[] body, ZPath path, Command.OfPolicy command) {
     RequestTarget target = RequestTarget.of(request);
     CommandSubmitter.WriteOptions options = submitter.writeOptions(request, target, body);
-    var change = new AccessChange.OfPolicy(path);
+    accessGuard.checkGrant(target, options, command, new AccessChange.OfPolicy(path));
     if (target.flag("dryRun")) {
       State state = stateReader.linearizableState();
       try {
         WriteResult predicted = submitter.predict(options, state, command);
-        GainWarnings.ofDryRun(state, options.caller(), command, change);
+        DryRun.stateAfter(Submission.of(options.caller().author(0), command), state)
+            .ifPresent(after -> GainWarnings.add(state, after, path, options.caller()));
         return predicted;
       } catch (Problem rejection) {
         throw rejection.markPredicted();
@@ -187,12 +194,8 @@ class PolicyController implements PolicyApi {
     }
     WriteResult result = submitter.submit(options, command);
     if (result.policiesBefore() instanceof Policies policies) {
-      State before = result.state().withPolicies(policies);
-      GainWarnings.ofWrite(
-          coordinator.state().policies().isClosed() ? before.closedLocally() : before,
-          result.state(),
-          change,
-          options.caller());
+      State after = DryRun.asServed(result.state(), coordinator.state());
+      GainWarnings.add(after.withPolicies(policies), after, path, options.caller());
     }
     return result;
   }

@@ -20,8 +20,9 @@ interface CopyApi {
               + " subtree contains any. With \"move\", the source znodes are deleted; if one of"
               + " them was modified concurrently, nothing is applied. \"policies\" in the response"
               + " lists the policies that apply to the source but not to the destination. With"
-              + " \"dryRun\", nothing is changed. Quorate-Warning names the clients that gain"
-              + " read access.")
+              + " \"dryRun\", nothing is changed. A copy that gives a client new read access, or unmasks a"
+              + " secret, fails with 409 WIDERACCESS.")
+  @Api.AllowWiderAccess
   @Api.IdempotencyKey
   @Api.FencingToken
   @Api.Accepts(required = true, json = ZnodeSchemas.CopyRequest.class)

@@ -8,16 +8,18 @@ import io.quorate.protocol.http.exchange.IdempotencyKeys;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.RequestTarget;
-import io.quorate.protocol.http.exchange.RequestWarnings;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
-import io.quorate.protocol.http.handler.GainWarnings;
+import io.quorate.protocol.http.handler.CommandSubmitter.WriteOptions;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.protocol.http.handler.WiderAccessDecision;
+import io.quorate.protocol.http.handler.WiderAccessGuard;
+import io.quorate.protocol.http.handler.WiderAccessGuard.Transfer;
+import io.quorate.protocol.http.handler.WiderAccessGuard.Transferred;
 import io.quorate.protocol.http.znode.ZnodeSchemas.CopyAnswer;
 import io.quorate.server.Clock;
 import io.quorate.server.WriteResult;
-import io.quorate.server.access.AccessChange;
 import io.quorate.server.access.GainReport;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
@@ -37,6 +39,7 @@ class CopyController implements CopyApi {
   private final BodyReader bodyReader;
   private final StateReader stateReader;
   private final CommandSubmitter submitter;
+  private final WiderAccessGuard accessGuard;
   private final DefaultAcls defaultAcls;
   private final Clock clock;
 
@@ -45,12 +48,14 @@ class CopyController implements CopyApi {
       BodyReader bodyReader,
       StateReader stateReader,
       CommandSubmitter submitter,
+      WiderAccessGuard accessGuard,
       DefaultAcls defaultAcls,
       Clock clock) {
     this.httpAuthenticator = httpAuthenticator;
     this.bodyReader = bodyReader;
     this.stateReader = stateReader;
     this.submitter = submitter;
+    this.accessGuard = accessGuard;
     this.defaultAcls = defaultAcls;
     this.clock = clock;
   }
@@ -68,6 +73,7 @@ class CopyController implements CopyApi {
     State state = stateReader.linearizableState();
     if (!isDryRun && IdempotencyKeys.isRetry(request, target, body, caller, state)) {
       return replayResponse(
+          target,
           submitter.submit(request, target, body, SubtreeTransaction.NO_OP),
           from,
           to,
@@ -77,43 +83,38 @@ class CopyController implements CopyApi {
     var planner =
         new CopyPlanner(state, from, to, caller, defaultAcls.parents(true, caller), clock.wallMs());
     List<Command.Op> operations = isMove ? planner.moveOperations() : planner.copyOperations();
-    var command = new Command.Multi(operations);
-    AccessChange change = planner.accessChange(operations);
+    var transfer =
+        new Transfer(
+            state, planner.accessChange(operations), "set a policy at the destination first");
+    WriteOptions options = submitter.writeOptions(request, target, body);
     if (isDryRun) {
       SubtreeTransaction.requireApplied(
-          submitter.dryRun(request, state, command), SubtreeTransaction.DRY_RUN_FAILED);
-      GainReport gains = GainWarnings.ofDryRun(state, caller, command, change);
-      warnOfUnmasked(planner);
+          submitter.dryRun(request, state, transfer.command()), SubtreeTransaction.DRY_RUN_FAILED);
+      // A dry run also succeeds without the permission to write, and then cannot predict the gains.
+      GainReport gains = accessGuard.check(target, options, transfer).orElse(GainReport.UNKNOWN);
       return Response.of(200)
           .zxid(state.zxid())
-          .json(document(planner, state, caller, copy.gains() ? gains : null, null));
+          .json(document(planner, state, caller, gains, null));
     }
-    WriteResult result = submitter.submit(request, target, body, command);
+    Transferred copied =
+        accessGuard.submit(
+            target,
+            options,
+            transfer,
+            result -> SubtreeTransaction.requireApplied(result, NOT_APPLIED));
+    WriteResult result = copied.result();
     if (result.duplicate()) {
-      return replayResponse(result, from, to, isMove, caller);
+      return replayResponse(target, result, from, to, isMove, caller);
     }
-    SubtreeTransaction.requireApplied(result, NOT_APPLIED);
-    GainReport gains = GainWarnings.ofWrite(state, result.state(), change, caller);
-    warnOfUnmasked(planner);
     return Response.of(200, result)
-        .json(
-            document(planner, state, caller, copy.gains() ? gains : null, Json.hex(result.zxid())));
-  }
-
-  private static void warnOfUnmasked(CopyPlanner planner) {
-    if (planner.unmasked() > 0) {
-      RequestWarnings.add(
-          "secret values that no rule masks at %s: %d; set a rule there with quorate rule"
-              .formatted(
-                  GainWarnings.displayPath(planner.to(), "the destination"), planner.unmasked()));
-    }
+        .json(document(planner, state, caller, copied.gains(), Json.hex(result.zxid())));
   }
 
   private static CopyAnswer document(
       CopyPlanner planner,
       State state,
       HttpCaller caller,
-      @Nullable GainReport gains,
+      GainReport gains,
       @Nullable String zxid) {
     return new CopyAnswer(
         planner.from().toString(),
@@ -122,8 +123,8 @@ class CopyController implements CopyApi {
         planner.bytes(),
         planner.ephemerals(),
         CopyPlanner.policiesLeftBehind(state, planner.from(), planner.to(), caller),
-        planner.unmasked() > 0 ? planner.unmasked() : null,
-        gains == null ? null : GainSchemas.document(gains),
+        gains.unmasked() > 0 ? gains.unmasked() : null,
+        GainSchemas.document(gains),
         zxid);
   }
 
@@ -132,7 +133,12 @@ class CopyController implements CopyApi {
    * may have changed or been deleted.
    */
   private static Response replayResponse(
-      WriteResult result, ZPath from, ZPath to, boolean isMove, HttpCaller caller) {
+      RequestTarget target,
+      WriteResult result,
+      ZPath from,
+      ZPath to,
+      boolean isMove,
+      HttpCaller caller) {
     SubtreeTransaction.requireApplied(result, NOT_APPLIED);
     int znodes = 0;
     long bytes = 0;
@@ -154,7 +160,7 @@ class CopyController implements CopyApi {
                 /* ephemerals= */ isMove ? 0 : null,
                 CopyPlanner.policiesLeftBehind(result.state(), from, to, caller),
                 /* unmasked= */ null,
-                /* gains= */ null,
+                WiderAccessDecision.of(target).gainsOfReplay(),
                 Json.hex(result.zxid())));
   }
 }

@@ -4,8 +4,8 @@ import io.quorate.protocol.http.access.ClearanceGuard;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
-import io.quorate.security.auth.SecretMask;
 import io.quorate.server.access.AccessChange;
+import io.quorate.server.access.AccessChange.Origin;
 import io.quorate.state.Command;
 import io.quorate.state.Policies;
 import io.quorate.state.Precondition;
@@ -35,7 +35,7 @@ final class CopyPlanner {
   private final SequenceCounters sequences = new SequenceCounters();
   private final List<Command.Op> copyOperations;
   private final List<Command.Op> deletions = new ArrayList<>();
-  private final Map<ZPath, Readers> sourceReaders = new HashMap<>();
+  private final Map<ZPath, Origin> origins = new HashMap<>();
   private long bytes;
 
   /**
@@ -45,7 +45,6 @@ final class CopyPlanner {
   private long aclChars;
 
   private int ephemerals;
-  private int unmasked;
 
   /** Path of one skipped ephemeral znode, for the error message. */
   private String ephemeralPath = "";
@@ -116,9 +115,7 @@ final class CopyPlanner {
           MAX_ZNODES);
     }
     ZPath copy = ZPath.of(to + path.toString().substring(from.toString().length()));
-    if (SecretMask.ALL.hides(state, path, node) && !state.rules().isSecret(copy)) {
-      unmasked++;
-    }
+
     creations.add(
         new Command.Create(
             copy.parent(),
@@ -129,7 +126,9 @@ final class CopyPlanner {
             acl,
             SubtreeTransaction.lifetimeOfCopy(path, node, nowMs),
             parents));
-    sourceReaders.put(copy, Readers.ofCurrent(state, path, node));
+    origins.put(
+        copy,
+        new Origin(Readers.ofCurrent(state, path, node), state.rules().isSecret(path), false));
     sequences.recordCreated(copy, node);
     deletions.add(
         new Command.Delete(
@@ -160,9 +159,9 @@ final class CopyPlanner {
   }
 
   /** Describes {@code operations}, which are those of the copy or of the move. */
-  AccessChange accessChange(List<Command.Op> operations) {
+  AccessChange.OfZnodes accessChange(List<Command.Op> operations) {
     // Only a deletion exposes old values, so these are at the source.
-    return new AccessChange.OfZnodes(from, operations, sourceReaders);
+    return new AccessChange.OfZnodes(from, operations, origins);
   }
 
   ZPath from() {
@@ -183,11 +182,6 @@ final class CopyPlanner {
 
   int ephemerals() {
     return ephemerals;
-  }
-
-  /** Returns the number of secret values that no rule masks at the destination. */
-  int unmasked() {
-    return unmasked;
   }
 
   /**

@@ -28,7 +28,8 @@ interface RestoreApi {
               + " \"at\" is a zxid or a time within the retained history."
               + " With \"dryRun\", the changes are listed but not applied. With \"prefix\" instead"
               + " of \"path\", equivalent to POST /keys/restore."
-              + " Quorate-Warning names the clients that gain read access.")
+              + " A restore that gives a client new read access fails with 409 WIDERACCESS.")
+  @Api.AllowWiderAccess
   @Api.IdempotencyKey
   @Api.FencingToken
   @Api.Accepts(json = RestoreRequest.class)
@@ -67,7 +68,8 @@ interface RestoreApi {
           String at,
       @Schema(description = "A zxid after at. Restores only what that transaction changed.")
           String changedIn,
-      @Schema(description = "Leaves the ACLs of existing znodes as they are.") boolean keepAcls,
+      @Schema(description = "false also restores the ACLs of existing znodes. Default: true.")
+          @Nullable Boolean keepAcls,
       boolean dryRun,
       @Schema(description = GainSchemas.REQUEST_FIELD) boolean gains) {}
 

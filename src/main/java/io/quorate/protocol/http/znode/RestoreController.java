@@ -15,15 +15,17 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
-import io.quorate.protocol.http.handler.GainWarnings;
+import io.quorate.protocol.http.handler.CommandSubmitter.WriteOptions;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.protocol.http.handler.WiderAccessDecision;
+import io.quorate.protocol.http.handler.WiderAccessGuard;
+import io.quorate.protocol.http.handler.WiderAccessGuard.Transfer;
+import io.quorate.protocol.http.handler.WiderAccessGuard.Transferred;
 import io.quorate.server.Clock;
 import io.quorate.server.WriteResult;
-import io.quorate.server.access.AccessChange;
 import io.quorate.server.access.GainReport;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
-import io.quorate.state.Command;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
@@ -68,6 +70,7 @@ class RestoreController implements RestoreApi {
   private final BodyReader bodyReader;
   private final StateReader stateReader;
   private final CommandSubmitter submitter;
+  private final WiderAccessGuard accessGuard;
   private final PinnedStates pinnedStates;
   private final Clock clock;
 
@@ -76,12 +79,14 @@ class RestoreController implements RestoreApi {
       BodyReader bodyReader,
       StateReader stateReader,
       CommandSubmitter submitter,
+      WiderAccessGuard accessGuard,
       PinnedStates pinnedStates,
       Clock clock) {
     this.httpAuthenticator = httpAuthenticator;
     this.bodyReader = bodyReader;
     this.stateReader = stateReader;
     this.submitter = submitter;
+    this.accessGuard = accessGuard;
     this.pinnedStates = pinnedStates;
     this.clock = clock;
   }
@@ -161,7 +166,11 @@ class RestoreController implements RestoreApi {
     String keys = KeyRestorer.hasRelatedKeys(path, state, caller) ? "not restored" : null;
     if (!isDryRun && IdempotencyKeys.isRetry(request, target, body, caller, state)) {
       return replayResponse(
-          submitter.submit(request, target, body, SubtreeTransaction.NO_OP), path, keys, atText);
+          target,
+          submitter.submit(request, target, body, SubtreeTransaction.NO_OP),
+          path,
+          keys,
+          atText);
     }
     long at = resolveZxid(atText, state, path);
     ReadView targetView =
@@ -170,17 +179,26 @@ class RestoreController implements RestoreApi {
         json.hasNonNull("changedIn")
             ? changesOf(restore.changedIn(), at, state, path, caller)
             : RestoreScope.SUBTREE;
-    RestoreScope scope = restore.keepAcls() ? new RestoreScope.KeepingAcls(selected) : selected;
+    boolean keepsAcls = !Boolean.FALSE.equals(restore.keepAcls());
+    RestoreScope scope = keepsAcls ? new RestoreScope.KeepingAcls(selected) : selected;
     Supplier<RestorePlan> planner =
         () -> RestorePlan.of(targetView, state, path, scope, caller, clock.wallMs());
     RestorePlan plan = LargeResponseLimiter.runLimited(state.history().weightBytes(), planner::get);
-    var command = new Command.Multi(plan.operations());
-    AccessChange change = plan.accessChange(targetView, path);
+    var transfer =
+        new Transfer(
+            state,
+            plan.accessChange(targetView, path),
+            keepsAcls
+                ? "first restrict the path with a policy or ACLs, as its old values were"
+                : "keep the current ACLs");
+    WriteOptions options = submitter.writeOptions(request, target, body);
     if (isDryRun) {
       SubtreeTransaction.requireApplied(
-          submitter.dryRun(request, state, command), SubtreeTransaction.DRY_RUN_FAILED);
+          submitter.dryRun(request, state, transfer.command()), SubtreeTransaction.DRY_RUN_FAILED);
+      // A dry run also succeeds without the permission to write, and then cannot predict the gains.
       Gains gains =
-          gainsIfRequested(restore, GainWarnings.ofDryRun(state, caller, command, change));
+          GainSchemas.document(
+              accessGuard.check(target, options, transfer).orElse(GainReport.UNKNOWN));
       // The plan is computed again, with its memory charged to the client's budget.
       return Response.of(200)
           .zxid(state.zxid())
@@ -190,18 +208,18 @@ class RestoreController implements RestoreApi {
                   new RestoreAnswer(
                       path.toString(), keys, Json.hex(at), planner.get().changes(), gains, null));
     }
-    WriteResult result = submitter.submit(request, target, body, command);
+    Transferred restored =
+        accessGuard.submit(
+            target,
+            options,
+            transfer,
+            result -> SubtreeTransaction.requireApplied(result, NOT_APPLIED));
+    WriteResult result = restored.result();
     if (result.duplicate()) {
-      return replayResponse(result, path, keys, atText);
+      return replayResponse(target, result, path, keys, atText);
     }
-    SubtreeTransaction.requireApplied(result, NOT_APPLIED);
-    Gains gains =
-        gainsIfRequested(restore, GainWarnings.ofWrite(state, result.state(), change, caller));
-    return toResponse(result, path, keys, Json.hex(at), plan.changes(), gains);
-  }
-
-  private static @Nullable Gains gainsIfRequested(RestoreRequest restore, GainReport report) {
-    return restore.gains() ? GainSchemas.document(report) : null;
+    return toResponse(
+        result, path, keys, Json.hex(at), plan.changes(), GainSchemas.document(restored.gains()));
   }
 
   private RestoreScope changesOf(
@@ -249,14 +267,15 @@ class RestoreController implements RestoreApi {
    * history.
    */
   private static Response replayResponse(
-      WriteResult result, ZPath path, @Nullable String keys, String atText) {
+      RequestTarget target, WriteResult result, ZPath path, @Nullable String keys, String atText) {
     String at = isZxid(atText) ? Json.hex(RequestTarget.zxid("at", atText)) : null;
     List<RestoreChange> changes =
         result.outcome() instanceof Outcome.MultiResult multi
             ? RestorePlan.changes(multi, result.zxid())
             : null;
     SubtreeTransaction.requireApplied(result, NOT_APPLIED);
-    return toResponse(result, path, keys, at, changes, null);
+    return toResponse(
+        result, path, keys, at, changes, WiderAccessDecision.of(target).gainsOfReplay());
   }
 
   private static Response toResponse(

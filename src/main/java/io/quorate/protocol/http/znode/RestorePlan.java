@@ -5,6 +5,7 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.znode.RestoreApi.RestoreChange;
 import io.quorate.server.access.AccessChange;
+import io.quorate.server.access.AccessChange.Origin;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
 import io.quorate.state.ItemQueue;
@@ -66,7 +67,6 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
       throw Problem.badArguments(
           SYSTEM_PATH + " cannot be restored: its content is derived from the rest of the state");
     }
-
     var differences = new ArrayList<Difference>();
     var inUse = new HashSet<ZPath>(); // the ancestors of the znodes that stay
     Set<ZPath> missingAncestors = missingAncestors(target, current, root, scope);
@@ -84,7 +84,6 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
               boolean isOutOfScope =
                   (selected.isEmpty() && !isMissingAncestor)
                       || (after != null && scope.excludesValue(path, after));
-
               if (isOutOfScope || (isEphemeral(after) && before == null)) {
                 if (after != null) {
                   addAncestors(path, inUse);
@@ -237,7 +236,6 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
 
     private static boolean mayRestoreLifetime(
         ZPath path, Znode before, Znode after, State current, HttpCaller caller) {
-
       if (ItemQueue.isItem(path)) {
         return false; // its TTL is a lease, which belongs to the consumer
       }
@@ -391,18 +389,20 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
   }
 
   /** Describes this plan, which restores the subtree at {@code root} to {@code target}. */
-  AccessChange accessChange(ReadView target, ZPath root) {
+  AccessChange.OfZnodes accessChange(ReadView target, ZPath root) {
     State current = target.currentState();
     var position = EventPosition.after(target.zxid());
-    var sources = new HashMap<ZPath, Readers>();
+    var origins = new HashMap<ZPath, Origin>();
     for (RestoreChange change : changes) {
       ZPath path = ZPath.of(change.path());
-      if (!change.change().equals("acl") && target.tree().find(path) instanceof Znode old) {
-        sources.put(
-            path, Readers.ofRetained(current, current.history(), path, old.acl(), position));
+      if (target.tree().find(path) instanceof Znode old
+          && (change.change().equals("create")
+              || (change.change().equals("set") && old.dataLength() > 0))) {
+        Readers readers = Readers.ofRetained(current, current.history(), path, old.acl(), position);
+        origins.put(path, new Origin(readers, current.rules().isSecret(path), false));
       }
     }
-    return new AccessChange.OfZnodes(root, operations, sources);
+    return new AccessChange.OfZnodes(root, operations, origins);
   }
 
   /** Returns the estimated size in bytes of the list of changes. */

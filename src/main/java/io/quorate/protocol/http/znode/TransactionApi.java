@@ -14,8 +14,14 @@ import org.springframework.web.bind.annotation.PostMapping;
 @Tag(name = "transactions")
 interface TransactionApi {
   @PostMapping("/txn")
-  @Operation(operationId = "transact", summary = "Apply multiple operations atomically at one zxid")
+  @Operation(
+      operationId = "transact",
+      summary = "Apply multiple operations atomically at one zxid",
+      description =
+          "With allow-wider-access, even if it is false, the transaction is checked like a copy:"
+              + " a new value must not be more widely readable than its folder, and no ACL may widen.")
   @Api.AllowLockout
+  @Api.AllowWiderAccess
   @Api.IdempotencyKey
   @Api.FencingToken
   @Api.Accepts(required = true, json = ZnodeSchemas.Transaction.class)

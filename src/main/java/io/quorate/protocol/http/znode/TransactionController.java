@@ -3,7 +3,10 @@ package io.quorate.protocol.http.znode;
 import io.quorate.protocol.http.access.DefaultAcls;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.description.Api;
+import io.quorate.protocol.http.exchange.GainSchemas;
+import io.quorate.protocol.http.exchange.GainSchemas.Gains;
 import io.quorate.protocol.http.exchange.HttpCaller;
+import io.quorate.protocol.http.exchange.IdempotencyKeys;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.JsonRecords;
@@ -15,21 +18,24 @@ import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.protocol.http.exchange.Violations;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
-import io.quorate.protocol.http.handler.GainWarnings;
+import io.quorate.protocol.http.handler.CommandSubmitter.WriteOptions;
 import io.quorate.protocol.http.handler.LockoutGuard;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.protocol.http.handler.WiderAccessDecision;
+import io.quorate.protocol.http.handler.WiderAccessGuard;
+import io.quorate.protocol.http.handler.WiderAccessGuard.Transfer;
 import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
 import io.quorate.protocol.http.znode.ZnodeSchemas.TransactionAnswer;
 import io.quorate.protocol.http.znode.ZnodeSchemas.TransactionResult;
 import io.quorate.server.WriteResult;
 import io.quorate.server.access.AccessChange;
+import io.quorate.server.access.GainReport;
 import io.quorate.server.rules.InvalidValue;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
-import io.quorate.state.Submission;
 import io.quorate.state.mvcc.KeyOutcome;
 import io.quorate.state.mvcc.TxnResult;
 import io.quorate.state.tree.Bytes;
@@ -38,6 +44,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
@@ -69,6 +76,7 @@ class TransactionController implements TransactionApi {
   private final HttpAuthenticator httpAuthenticator;
   private final BodyReader bodyReader;
   private final CommandSubmitter submitter;
+  private final WiderAccessGuard accessGuard;
   private final DefaultAcls defaultAcls;
   private final StateReader stateReader;
   private final LockoutGuard lockoutGuard;
@@ -77,12 +85,14 @@ class TransactionController implements TransactionApi {
       HttpAuthenticator httpAuthenticator,
       BodyReader bodyReader,
       CommandSubmitter submitter,
+      WiderAccessGuard accessGuard,
       DefaultAcls defaultAcls,
       StateReader stateReader,
       LockoutGuard lockoutGuard) {
     this.httpAuthenticator = httpAuthenticator;
     this.bodyReader = bodyReader;
     this.submitter = submitter;
+    this.accessGuard = accessGuard;
     this.defaultAcls = defaultAcls;
     this.stateReader = stateReader;
     this.lockoutGuard = lockoutGuard;
@@ -97,7 +107,7 @@ class TransactionController implements TransactionApi {
       document.path(list).forEach(JsonFields::dropNulls);
     }
     HttpCaller caller = httpAuthenticator.authenticate(request);
-    CommandSubmitter.WriteOptions writeContext = submitter.writeOptions(request, target, body);
+    WriteOptions writeContext = submitter.writeOptions(request, target, body);
     var transaction = JsonRecords.read(document, "a transaction", ZnodeSchemas.Transaction.class);
     Command command =
         new TransactionReader(writeContext.session(), defaultAcls, caller).read(transaction);
@@ -106,24 +116,71 @@ class TransactionController implements TransactionApi {
       requireUserInEffect(caller, joint);
     }
     requireNoLockout(request, target, command);
-    if (!transaction.dryRun()) {
-      return respond(
-          ReplayedReads.withData(submitter.submit(writeContext, command), caller), document, false);
-    }
-    try {
+    if (transaction.dryRun()) {
       State state = stateReader.linearizableState();
-      WriteResult predicted = submitter.predict(writeContext, state, command);
-      if (predicted.outcome() instanceof Outcome.MultiResult multi) {
-        Command.Transaction znodes = znodesOf(command);
-        GainWarnings.ofDryRun(
-            state,
-            Submission.of(writeContext.submission(command).author(), command),
-            AccessChange.OfZnodes.of(multi.succeeded() ? znodes.then() : znodes.otherwise()));
+      return respond(check(target, writeContext, state, command, document), document, true);
+    }
+    GainReport gains = null;
+    if (target.parameter(WiderAccessDecision.PARAMETER) == null) {
+      checkAcls(target, writeContext, command);
+    } else {
+      State state = stateReader.linearizableState();
+      if (!IdempotencyKeys.isRetry(writeContext.idempotencyKey(), state)) {
+        gains = check(target, writeContext, state, command, document).gains;
       }
-      return respond(predicted, document, true);
+    }
+    WriteResult result = ReplayedReads.withData(submitter.submit(writeContext, command), caller);
+    return respond(new Evaluation(result, result.duplicate() ? null : gains), document, false);
+  }
+
+  /**
+   * The actual or predicted result of a transaction.
+   *
+   * @param gains null if they were not computed
+   */
+  private record Evaluation(WriteResult result, @Nullable GainReport gains) {}
+
+  /**
+   * Predicts the transaction and the gains of its branch. Only a request that has {@code
+   * allow-wider-access} is held against those, since ZooKeeper's rules let a transaction choose any
+   * ACL.
+   *
+   * @throws Problem if the transaction would be rejected
+   */
+  private Evaluation check(
+      RequestTarget target, WriteOptions options, State state, Command command, JsonNode document) {
+    try {
+      WriteResult predicted = submitter.predict(options, state, command);
+      if (predicted.outcome() instanceof Outcome.MultiRejected failed) {
+        throw failureProblem(predicted, failed, document);
+      }
+      boolean holds = ((Outcome.MultiResult) predicted.outcome()).succeeded();
+      Command.Transaction znodes = znodesOf(command);
+      Transfer taken = transferOf(state, holds ? znodes.then() : znodes.otherwise());
+      if (target.parameter(WiderAccessDecision.PARAMETER) == null) {
+        checkAcls(target, options, command);
+        return new Evaluation(
+            predicted, accessGuard.gainsOf(options, taken).orElse(GainReport.UNKNOWN));
+      }
+      // A concurrent write can select the other branch.
+      accessGuard.check(
+          target, options, transferOf(state, holds ? znodes.otherwise() : znodes.then()));
+      return new Evaluation(
+          predicted, accessGuard.check(target, options, taken).orElse(GainReport.UNKNOWN));
     } catch (Problem rejection) {
       throw rejection.markPredicted();
     }
+  }
+
+  private static Transfer transferOf(State state, List<Command.Op> branch) {
+    return new Transfer(
+        state, AccessChange.OfZnodes.of(branch, Map.of()), "set a policy on the folder first");
+  }
+
+  private void checkAcls(RequestTarget target, WriteOptions options, Command command) {
+    Command.Transaction znodes = znodesOf(command);
+    accessGuard.checkAcls(target, options, znodes.then());
+    accessGuard.checkAcls(target, options, znodes.otherwise());
   }
 
   /**
@@ -140,15 +197,17 @@ class TransactionController implements TransactionApi {
     }
   }
 
-  private Response respond(WriteResult writeResult, JsonNode document, boolean isDryRun) {
+  private Response respond(Evaluation evaluation, JsonNode document, boolean isDryRun) {
+    WriteResult writeResult = evaluation.result;
+    Gains gains = evaluation.gains == null ? null : GainSchemas.document(evaluation.gains);
     return switch (writeResult.outcome()) {
       case Outcome.MultiResult multi when isDryRun ->
           Response.of(200)
               .zxid(writeResult.zxid())
               .json(
                   new TransactionAnswer(
-                      Json.hex(writeResult.zxid()), multi.succeeded(), List.of()));
-      case Outcome.MultiResult multi -> successResponse(writeResult, multi, document);
+                      Json.hex(writeResult.zxid()), multi.succeeded(), List.of(), gains));
+      case Outcome.MultiResult multi -> successResponse(writeResult, multi, document, gains);
       case Outcome.MultiRejected failed -> throw failureProblem(writeResult, failed, document);
       default ->
           throw new IllegalStateException(
@@ -172,7 +231,10 @@ class TransactionController implements TransactionApi {
   }
 
   private static Response successResponse(
-      WriteResult writeResult, Outcome.MultiResult multi, JsonNode document) {
+      WriteResult writeResult,
+      Outcome.MultiResult multi,
+      JsonNode document,
+      @Nullable Gains gains) {
     List<RequestedOp> operations = operations(document, multi.succeeded());
     List<Outcome> outcomes = inRequestOrder(operations, multi.results());
     // A lazy list, so that a streamed response decodes one value at a time.
@@ -188,7 +250,8 @@ class TransactionController implements TransactionApi {
             return outcomes.size();
           }
         };
-    var body = new TransactionAnswer(Json.hex(writeResult.zxid()), multi.succeeded(), results);
+    var body =
+        new TransactionAnswer(Json.hex(writeResult.zxid()), multi.succeeded(), results, gains);
     long dataBytes = dataBytes(multi);
     return dataBytes <= STREAMING_THRESHOLD_BYTES
         ? Response.of(200, writeResult).json(body)

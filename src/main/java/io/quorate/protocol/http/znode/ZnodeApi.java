@@ -85,6 +85,7 @@ interface ZnodeApi {
       description = "* creates the znode only if it does not exist.")
   @Api.ZnodePath
   @Api.CreateParams
+  @Api.AllowWiderAccess
   @Api.ExpectedVersion
   @Api.IdempotencyKey
   @Api.FencingToken
@@ -336,6 +337,7 @@ interface ZnodeApi {
   @Api.ZnodePath
   @Api.ExpectedVersion
   @Api.AllowLockout
+  @Api.AllowWiderAccess
   @Api.IdempotencyKey
   @Api.FencingToken
   @Api.Accepts(required = true, json = ZnodeSchemas.NewAcl.class)

@@ -406,7 +406,14 @@ final class ZnodeSchemas {
               + STAT_EXAMPLE
               + ",\"data\":\"hello\"}]}")
   @Schema(name = "TransactionAnswer")
-  record TransactionAnswer(String zxid, boolean succeeded, List<TransactionResult> results) {}
+  record TransactionAnswer(
+      String zxid,
+      boolean succeeded,
+      List<TransactionResult> results,
+      @Schema(
+              description =
+                  "The clients that gain read access. Only in a dry run, and with allow-wider-access.")
+          @Nullable Gains gains) {}
 
   @Schema(
       name = "FailedTransaction",

@@ -14,8 +14,10 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
+import io.quorate.protocol.http.handler.CommandSubmitter.WriteOptions;
 import io.quorate.protocol.http.handler.LockoutGuard;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.protocol.http.handler.WiderAccessGuard;
 import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Written;
 import io.quorate.server.WriteResult;
@@ -46,6 +48,7 @@ final class ZnodeWrites {
   private final BodyReader bodyReader;
   private final StateReader stateReader;
   private final CommandSubmitter submitter;
+  private final WiderAccessGuard accessGuard;
   private final DefaultAcls defaultAcls;
   private final LockoutGuard lockoutGuard;
 
@@ -54,12 +57,14 @@ final class ZnodeWrites {
       BodyReader bodyReader,
       StateReader stateReader,
       CommandSubmitter submitter,
+      WiderAccessGuard accessGuard,
       DefaultAcls defaultAcls,
       LockoutGuard lockoutGuard) {
     this.httpAuthenticator = httpAuthenticator;
     this.bodyReader = bodyReader;
     this.stateReader = stateReader;
     this.submitter = submitter;
+    this.accessGuard = accessGuard;
     this.defaultAcls = defaultAcls;
     this.lockoutGuard = lockoutGuard;
   }
@@ -77,7 +82,7 @@ final class ZnodeWrites {
     String type = ContentTypes.typeToStore(request);
     byte[] body = bodyReader.readData(request);
     Precondition expected = withUnmodifiedSince(request, target, body, precondition);
-    CommandSubmitter.WriteOptions writeContext = submitter.writeOptions(request, target, body);
+    WriteOptions writeContext = submitter.writeOptions(request, target, body);
     Lifetime lifetime = createOptions.lifetime(writeContext.session());
     var put =
         new Command.Put(
@@ -87,12 +92,18 @@ final class ZnodeWrites {
             expected,
             createOptions.acl,
             lifetime,
-            createOptions.parents,
+            defaultAcls.parentsOf(
+                createOptions.parents, createOptions.acl, lifetime, Command.Naming.EXACT),
             target.parameter("mode") == null && createOptions.ttl == null
                     || expected instanceof Precondition.Absent
                 ? Command.LifetimeScope.NEW_ZNODE
                 : submitter.scopeOfNamedLifetime());
-    return writeResponse(submitter.submit(writeContext, put));
+    return writeResponse(
+        submitter.submit(
+            target.parameter("acl") == null
+                ? writeContext
+                : accessGuard.checkPut(target, writeContext, put),
+            put));
   }
 
   /**
@@ -139,8 +150,10 @@ final class ZnodeWrites {
                     .map(state -> state.find(path))
                     .map(Znode::acl));
     lockoutGuard.requireNoLockout(request, target, path, acl);
-    WriteResult result =
-        submitter.submit(request, target, body, new Command.SetAcl(path, acl, precondition));
+    var setAcl = new Command.SetAcl(path, acl, precondition);
+    WriteOptions options = submitter.writeOptions(request, target, body);
+    accessGuard.checkAcls(target, options, List.of(setAcl));
+    WriteResult result = submitter.submit(options, setAcl);
     Outcome.Updated updated = (Outcome.Updated) result.outcome();
     Stat stat = updated.stat();
     return Response.of(200, result)
@@ -168,17 +181,19 @@ final class ZnodeWrites {
         parseCreateOptions(target, httpAuthenticator.authenticate(request));
     String type = ContentTypes.typeToStore(request);
     byte[] body = bodyReader.readData(request);
-    CommandSubmitter.WriteOptions writeContext = submitter.writeOptions(request, target, body);
+    WriteOptions writeContext = submitter.writeOptions(request, target, body);
+    Command.Naming naming = sequential ? Command.Naming.SEQUENTIAL : Command.Naming.EXACT;
+    Lifetime lifetime = createOptions.lifetime(writeContext.session());
     var create =
         new Command.Create(
             parent,
             name,
-            sequential ? Command.Naming.SEQUENTIAL : Command.Naming.EXACT,
+            naming,
             Bytes.wrap(body),
             type,
             createOptions.acl,
-            createOptions.lifetime(writeContext.session()),
-            createOptions.parents);
+            lifetime,
+            defaultAcls.parentsOf(createOptions.parents, createOptions.acl, lifetime, naming));
     return writeResponse(submitter.submit(writeContext, create));
   }
 

@@ -58,7 +58,8 @@ class CopyHttpTest extends ZnodeTestBase {
     String before = admin.put(target + "?view=acl", acl.formatted("read")).header("Quorate-Zxid");
     admin.put(target + "?view=acl", acl.formatted("all"));
     admin.delete(target + "/a?recursive=true");
-    String restore = "{\"path\":\"%s\",\"at\":\"%s\"}".formatted(path(target), before);
+    String restore =
+        "{\"path\":\"%s\",\"at\":\"%s\",\"keepAcls\":false}".formatted(path(target), before);
 
     RawResponse restored = withIdempotencyKey(target).post("/restore", restore);
     RawResponse replayed = withIdempotencyKey(target).post("/restore", restore);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.server.DryRun;
 import io.quorate.server.access.AccessChange;
 import io.quorate.server.access.GainReport;
 import io.quorate.server.access.GainReport.Gain;
@@ -147,7 +148,10 @@ class ReadGainsPropertyTest {
 
   private void transact(Command.Op operation) {
     List<Command.Op> operations = List.of(operation);
-    check(new Command.Multi(operations), AccessChange.OfZnodes.of(operations), inPlace(state));
+    check(
+        new Command.Multi(operations),
+        AccessChange.OfZnodes.of(operations, Map.of()),
+        inPlace(state));
   }
 
   private void changePolicy(Command.OfPolicy command) {
@@ -178,7 +182,9 @@ class ReadGainsPropertyTest {
         new Command.Multi(plan.operations()),
         plan.accessChange(target, root),
         (client, path) ->
-            state.find(path) instanceof Znode node && node.mzxid() > before.zxid()
+            state.find(path) instanceof Znode node
+                    && node.mzxid() > before.zxid()
+                    && (node.dataLength() > 0 || before.find(path) == null)
                 ? reads(target, client, path)
                 : reads(ReadView.of(before), client, path));
     if (scope instanceof RestoreScope.KeepingAcls) {
@@ -199,7 +205,8 @@ class ReadGainsPropertyTest {
 
   private void check(Command command, AccessChange change, Original original) {
     State before = state;
-    State predicted = StateMachine.preview(before, Submission.of(Author.CLUSTER, command)).state();
+    State predicted =
+        DryRun.stateAfter(Submission.of(Author.CLUSTER, command), before).orElse(before);
     apply(command);
     if (state.zxid() == before.zxid()) {
       return;

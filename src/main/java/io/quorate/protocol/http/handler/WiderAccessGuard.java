@@ -1,0 +1,244 @@
+package io.quorate.protocol.http.handler;
+
+import io.quorate.config.MemberConfiguration;
+import io.quorate.protocol.http.exchange.IdempotencyKeys;
+import io.quorate.protocol.http.exchange.LargeResponseLimiter;
+import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.exchange.RequestTarget;
+import io.quorate.protocol.http.handler.CommandSubmitter.WriteOptions;
+import io.quorate.server.DryRun;
+import io.quorate.server.MigrationGate;
+import io.quorate.server.WriteResult;
+import io.quorate.server.access.AccessChange;
+import io.quorate.server.access.AccessChange.Origin;
+import io.quorate.server.access.DeletedValues;
+import io.quorate.server.access.GainReport;
+import io.quorate.server.access.ReadGains;
+import io.quorate.state.Command;
+import io.quorate.state.Migration;
+import io.quorate.state.Precondition;
+import io.quorate.state.Precondition.CheckedAcl;
+import io.quorate.state.Readers;
+import io.quorate.state.State;
+import io.quorate.state.Submission;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Identity;
+import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.springframework.stereotype.Component;
+
+/**
+ * Predicts the {@link ReadGains} of a write on a linearizable state, and passes them to the
+ * request's {@link WiderAccessDecision}. An idempotent retry is not checked, because it only
+ * replays a result.
+ *
+ * <p>A grant that is applied between the check and the write needs no condition: the result is that
+ * of the same grant just after the write. But another client could replace the znode that is about
+ * to get a restricted value, so such a write carries a {@link CheckedAcl}.
+ */
+@Component
+public final class WiderAccessGuard {
+  private static final Acl NO_ACL = new Acl(List.of());
+
+  private final StateReader stateReader;
+  private final CommandSubmitter submitter;
+  private final DeletedValues deletedValues;
+
+  WiderAccessGuard(
+      StateReader stateReader, CommandSubmitter submitter, MemberConfiguration configuration) {
+    this.stateReader = stateReader;
+    this.submitter = submitter;
+    this.deletedValues = new DeletedValues(ZPath.of(configuration.services().path()));
+  }
+
+  /**
+   * A transaction that must give no client new read access.
+   *
+   * @param state the linearizable state from which it was planned
+   * @param prevention see {@link WiderAccessDecision#require}
+   */
+  public record Transfer(State state, AccessChange.OfZnodes change, String prevention) {
+    public Command.Multi command() {
+      return new Command.Multi(change.operations());
+    }
+  }
+
+  /** The result of a transfer, and the gains that its request has permitted. */
+  public record Transferred(WriteResult result, GainReport gains) {}
+
+  /**
+   * Returns the permitted gains of {@code transfer}; empty if apply would reject it.
+   *
+   * @throws Problem 409 for any other gain, and 429 if this member is too busy to search
+   */
+  public Optional<GainReport> check(RequestTarget target, WriteOptions options, Transfer transfer) {
+    var decision = WiderAccessDecision.of(target);
+    Optional<GainReport> gains = gainsOf(options, transfer);
+    gains.ifPresent(
+        report -> decision.require(report, transfer.change.root(), transfer.prevention));
+    return gains;
+  }
+
+  /** Like {@link #check}, without a decision. */
+  public Optional<GainReport> gainsOf(WriteOptions options, Transfer transfer) {
+    State before = transfer.state;
+    List<Identity> author = options.caller().identities();
+    return predict(options, before, transfer.command())
+        .map(after -> search(before, () -> ReadGains.of(before, after, transfer.change, author)));
+  }
+
+  /**
+   * Checks {@code transfer}, and submits it.
+   *
+   * @param requireApplied throws the error of a transaction that has failed at an operation
+   */
+  public Transferred submit(
+      RequestTarget target,
+      WriteOptions options,
+      Transfer transfer,
+      Consumer<WriteResult> requireApplied) {
+    State state = transfer.state;
+    GainReport gains =
+        check(target, options, transfer)
+            .orElseThrow(() -> rejection(options, state, transfer.command(), requireApplied));
+    var conditions = new ArrayList<Command.Condition>();
+    transfer
+        .change
+        .origins()
+        .forEach(
+            (path, origin) -> {
+              if (state.find(path) instanceof Znode node && !origin.readers().isEveryone()) {
+                var checked = new CheckedAcl(Precondition.Etags.acl(node), NO_ACL);
+                conditions.add(new Command.Condition(path, checked));
+              }
+            });
+    WriteResult result =
+        submitter.submit(withConditions(options, state, conditions), transfer.command());
+    requireApplied.accept(result);
+    return new Transferred(result, gains);
+  }
+
+  /**
+   * Checks a put whose request names an ACL, which an existing znode does not get.
+   *
+   * @return the options to submit it with
+   */
+  public WriteOptions checkPut(RequestTarget target, WriteOptions options, Command.Put put) {
+    var decision = WiderAccessDecision.of(target);
+    var identities = options.caller().identities();
+    var requested = new Acl(put.acl().resolveFor(identities, Acl.ExternalSchemes.SUPPORTED));
+    boolean onlyCreates = put.precondition() instanceof Precondition.Absent;
+    if (decision.permitsAll() || onlyCreates || requested.allows(Acl.READ, List.of())) {
+      return options;
+    }
+    State before = stateReader.linearizableState();
+    if (IdempotencyKeys.isRetry(options.idempotencyKey(), before)) {
+      return options;
+    }
+    ZPath path = put.path();
+    String etag = "";
+    if (before.find(path) instanceof Znode node) {
+      State after =
+          predict(options, before, put)
+              .orElseThrow(() -> rejection(options, before, put, result -> {}));
+      if (requested.entries().isEmpty()) {
+        throw new Problem(
+                400, "INVALIDACL", "\"acl\" is invalid, or is creator without credentials")
+            .with("path", path.toString());
+      }
+      var intended = new Readers(Readers.ofPolicy(before, path).policy(), List.of(requested));
+      var change =
+          new AccessChange.OfZnodes(
+              path, List.of(put), Map.of(path, new Origin(intended, false, true)));
+      decision.require(
+          ReadGains.of(before, after, change, identities),
+          path,
+          "acl= applies only to a new znode, so set the ACL of this one first");
+      // A lock's container gets the ACL only for as long as it has no value.
+      boolean keepsAcl =
+          after.find(path) instanceof Znode written && written.acl().equals(node.acl());
+      etag = keepsAcl ? Precondition.Etags.acl(node) : Precondition.Etags.data(node);
+    }
+    return withConditions(
+        options, before, List.of(new Command.Condition(path, new CheckedAcl(etag, requested))));
+  }
+
+  /** Checks the ACLs that {@code operations} set. See {@link #checkGrant}. */
+  public void checkAcls(RequestTarget target, WriteOptions options, List<Command.Op> operations) {
+    boolean admitsEveryone =
+        operations.stream()
+            .anyMatch(
+                op -> op instanceof Command.SetAcl set && set.acl().allows(Acl.READ, List.of()));
+    if (admitsEveryone) {
+      var change = AccessChange.OfZnodes.of(operations, Map.of());
+      checkGrant(target, options, new Command.Multi(operations), change);
+    }
+  }
+
+  /**
+   * Checks a change of ACLs, policies or the closed setting. Its gains are intended, except for
+   * {@link DeletedValues}.
+   */
+  public void checkGrant(
+      RequestTarget target, WriteOptions options, Command command, AccessChange change) {
+    var decision = WiderAccessDecision.of(target);
+    if (decision.permitsAll()) {
+      return;
+    }
+    State before = stateReader.linearizableState();
+    if (!IdempotencyKeys.isRetry(options.idempotencyKey(), before)) {
+      predict(options, before, command)
+          .filter(after -> DeletedValues.mayBePublishedBy(before, after, change))
+          .map(after -> search(before, () -> deletedValues.publishedBy(before, after, change)))
+          .ifPresent(report -> decision.require(report, change.root(), "grant less"));
+    }
+  }
+
+  /** Runs a search whose work grows with the size of {@code state}, or throws a 429. */
+  static GainReport search(State state, Supplier<GainReport> search) {
+    long bytes =
+        state.history().weightBytes() + state.tree().weightBytes() + state.kept().weightBytes();
+    return LargeResponseLimiter.runLimited(bytes, search);
+  }
+
+  private static Optional<State> predict(WriteOptions options, State state, Command command) {
+    Submission keyed = options.submission(command);
+    return DryRun.stateAfter(Submission.of(keyed.author(), keyed.command()), writable(state));
+  }
+
+  /** During a migration, apply rejects the writes that this cluster forwards to the ensemble. */
+  private static State writable(State state) {
+    return MigrationGate.ordersWrites(state) ? state : state.withMigration(Migration.NONE);
+  }
+
+  /**
+   * Returns the error of a write that is predicted to fail. Submitting it would be unsafe, because
+   * a concurrent change could let it succeed unchecked.
+   */
+  private Problem rejection(
+      WriteOptions options, State state, Command command, Consumer<WriteResult> requireApplied) {
+    try {
+      requireApplied.accept(submitter.predict(options, writable(state), command));
+    } catch (Problem rejection) {
+      return rejection.markPredicted();
+    }
+    throw new IllegalStateException("two predictions of one write differ: " + command.path());
+  }
+
+  /** Neither an ensemble nor a cluster below the format level can evaluate the conditions. */
+  private static WriteOptions withConditions(
+      WriteOptions options, State state, List<Command.Condition> conditions) {
+    if (state.level() < CheckedAcl.LEVEL || !MigrationGate.ordersWrites(state)) {
+      return options;
+    }
+    var all = new ArrayList<>(options.fencingConditions());
+    all.addAll(conditions);
+    return new WriteOptions(options.caller(), options.session(), options.idempotencyKey(), all);
+  }
+}
