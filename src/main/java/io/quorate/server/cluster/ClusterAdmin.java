@@ -133,7 +133,8 @@ public final class ClusterAdmin {
                 statusTable.ports(),
                 FormatLevel.NEWEST,
                 statusTable.localLocation(cluster),
-                coordinator.isStalledOrDiverged())
+                coordinator.isStalledOrDiverged(),
+                statusTable.localUpgrade())
             : statusTable
                 .recentReport(member.id())
                 .orElse(
@@ -144,9 +145,10 @@ public final class ClusterAdmin {
                         0,
                         true,
                         StatusReport.Ports.UNKNOWN,
-                        FormatLevel.FIRST,
+                        0,
                         StatusReport.Location.UNKNOWN,
-                        false));
+                        false,
+                        UpgradeStatus.UNKNOWN));
     AdvertisedAddresses advertised = advertisedBy(member.id());
     return new MemberView(
         member.id(),
@@ -424,15 +426,7 @@ public final class ClusterAdmin {
     }
     return coordinator
         .read(Consistency.LINEARIZABLE)
-        .thenCompose(
-            state -> {
-              if (state.level() < FormatLevel.ADDRESS_CHANGES) {
-                throw new NotAppliedException(
-                    Reason.UPGRADING,
-                    "finalize the upgrade first, or change the address in quorate.members on all members");
-              }
-              return translateFailures(replicator().updateAddress(id, address));
-            })
+        .thenCompose(state -> translateFailures(replicator().updateAddress(id, address)))
         .thenCompose(updated -> awaitView(cluster -> hasAddress(cluster, id, address)));
   }
 

@@ -1,7 +1,7 @@
 package io.quorate.server.cluster;
 
 /**
- * The part of a member's status that earlier releases neither report nor relay.
+ * The part of a member's status that decides whether it may stop or lead.
  *
  * @param stopAuthorized whether it shuts down, or has an {@link StopRequester#AUTHORIZED} request
  * @param logFull see {@link io.quorate.consensus.Replicator#isLogFull}

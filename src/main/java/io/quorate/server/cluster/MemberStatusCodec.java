@@ -16,11 +16,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
- * The format of the messages that carry {@link StatusReport}s. Each format appends a section, which
- * older readers ignore. A message also carries the sender's pending members and its last known etcd
- * ports and heaps, which {@link #decode} merges into the local ones.
+ * The format of the messages that carry {@link StatusReport}s. A new field goes into a new section
+ * at the end, which older readers ignore. A short message ends after the pending members. A full
+ * message also carries the sender's last known etcd ports and heaps. {@link #decode} merges those,
+ * and the pending members, into the local ones.
  */
 final class MemberStatusCodec {
   private final PendingMembers pendingMembers;
@@ -31,7 +33,7 @@ final class MemberStatusCodec {
    * All that a message says about one member.
    *
    * @param heap as in {@link KnownHeaps}, or {@link KnownHeaps#NONE}
-   * @param advertised empty in the message of an earlier release
+   * @param advertised empty in a short message
    */
   record Row(
       StatusReport report,
@@ -55,15 +57,12 @@ final class MemberStatusCodec {
     var bytes = new ByteArrayOutputStream();
     try (var out = new DataOutputStream(bytes)) {
       out.write(encodeReports(rows.stream().map(Row::report).toList(), timeMs, pendingMembers));
-      // Format 5 ends here.
       etcdPorts.write(out);
-      // Format 6 ends here.
       heaps.write(out);
       for (Row row : rows) {
         out.writeInt(row.heap());
         out.writeBoolean(row.heapExhausted());
       }
-      // Format 7 ends here.
       for (Row row : rows) {
         out.writeByte(row.condition().encode());
       }
@@ -95,54 +94,58 @@ final class MemberStatusCodec {
                 committed,
                 hasDiskSpace,
                 reportedPorts,
-                FormatLevel.FIRST,
+                0,
                 Location.UNKNOWN,
-                false);
+                false,
+                UpgradeStatus.UNKNOWN);
       }
       long timeMs = in.readLong();
       for (int i = 0; i < reports.length && in.available() > 0; i++) {
         byte[] extension = in.readNBytes(in.readUnsignedByte());
         reports[i] = extension.length == 0 ? reports[i] : reports[i].withExtension(extension);
       }
-      for (int i = 0; i < reports.length && in.available() > 0; i++) {
+      if (Stream.of(reports).anyMatch(report -> report.level() < FormatLevel.MIN_SERVING)) {
+        // Of such a release only the level matters, which keeps the cluster from serving.
+        return new Message(shortRows(reports), timeMs);
+      }
+      for (int i = 0; i < reports.length; i++) {
         reports[i] = reports[i].withLocation(new Location(in.readUTF(), readRoundTrips(in)));
       }
-      for (int i = 0; i < reports.length && in.available() > 0; i++) {
+      for (int i = 0; i < reports.length; i++) {
         reports[i] = reports[i].withPorts(reports[i].ports().withEtcd(in.readInt()));
       }
-      if (in.available() > 0) {
-        pendingMembers.read(in);
-      }
-      if (in.available() > 0) {
-        etcdPorts.read(in);
-      }
-      return new Message(readRows(reports, in), timeMs);
+      pendingMembers.read(in);
+      return new Message(in.available() > 0 ? readRows(reports, in) : shortRows(reports), timeMs);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot decode a member status report", e);
     }
   }
 
-  /** Reads the sections after format 6. */
+  private static List<Row> shortRows(StatusReport[] reports) {
+    return Stream.of(reports)
+        .map(
+            report ->
+                new Row(report, KnownHeaps.NONE, false, MemberCondition.UNKNOWN, Optional.empty()))
+        .toList();
+  }
+
+  /** Reads the sections that a short message lacks. */
   private List<Row> readRows(StatusReport[] reports, DataInputStream in) throws IOException {
-    boolean hasHeaps = in.available() > 0;
-    if (hasHeaps) {
-      heaps.read(in);
-    }
+    etcdPorts.read(in);
+    heaps.read(in);
     var reportedHeaps = new int[reports.length];
     var exhausted = new boolean[reports.length];
     for (int i = 0; i < reports.length; i++) {
-      reportedHeaps[i] = hasHeaps ? in.readInt() : KnownHeaps.NONE;
-      exhausted[i] = hasHeaps && in.readBoolean();
+      reportedHeaps[i] = in.readInt();
+      exhausted[i] = in.readBoolean();
     }
     var conditions = new MemberCondition[reports.length];
     for (int i = 0; i < reports.length; i++) {
-      conditions[i] =
-          in.available() > 0 ? MemberCondition.decode(in.readByte()) : MemberCondition.UNKNOWN;
+      conditions[i] = MemberCondition.decode(in.readByte());
     }
     var rows = new ArrayList<Row>();
     for (int i = 0; i < reports.length; i++) {
-      Optional<AdvertisedAddresses> advertised =
-          in.available() > 0 ? Optional.of(AdvertisedAddresses.read(in)) : Optional.empty();
+      Optional<AdvertisedAddresses> advertised = Optional.of(AdvertisedAddresses.read(in));
       rows.add(new Row(reports[i], reportedHeaps[i], exhausted[i], conditions[i], advertised));
     }
     return rows;
@@ -156,7 +159,7 @@ final class MemberStatusCodec {
     return micros;
   }
 
-  /** Encodes a message up to format 5. */
+  /** Encodes a short message. */
   static byte[] encodeReports(
       Collection<StatusReport> reports, long timeMs, PendingMembers pendingMembers) {
     var bytes = new ByteArrayOutputStream();
@@ -173,7 +176,7 @@ final class MemberStatusCodec {
         out.writeBoolean(report.hasDiskSpace());
       }
       out.writeLong(timeMs);
-      // Format 1 ends here. Next, for each report: a length byte and that many bytes.
+      // For each report: a length byte and that many bytes.
       for (StatusReport report : reports) {
         byte[] upgrade = report.upgrade().encode();
         out.writeByte(2 + upgrade.length);
@@ -181,7 +184,6 @@ final class MemberStatusCodec {
         out.writeBoolean(report.stalled());
         out.write(upgrade);
       }
-      // Format 2 ends here.
       for (StatusReport report : reports) {
         out.writeUTF(report.location().zone());
         out.writeByte(report.location().roundTripMicros().size());
@@ -191,11 +193,9 @@ final class MemberStatusCodec {
           out.writeInt(roundTrip.getValue());
         }
       }
-      // Format 3 ends here.
       for (StatusReport report : reports) {
         out.writeInt(report.ports().etcd());
       }
-      // Format 4 ends here.
       pendingMembers.write(out);
     } catch (IOException e) {
       throw new UncheckedIOException("unexpected I/O error on an in-memory stream", e);

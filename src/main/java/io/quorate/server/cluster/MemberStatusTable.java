@@ -166,10 +166,8 @@ public final class MemberStatusTable {
     if (id == localId) {
       StopIntent authorized = authorizedStop.intent(clock.monotonicMs());
       StopIntent other = unauthorizedStop.intent(clock.monotonicMs());
-      // An earlier release would take an unauthorized WAITING for a shutdown of the cluster.
-      boolean reportsOther = other != StopIntent.WAITING && other.compareTo(authorized) > 0;
       return new MemberCondition(
-          reportsOther ? other : authorized,
+          other.compareTo(authorized) > 0 ? other : authorized,
           authorized != StopIntent.NONE,
           logFull,
           checkpointFailing);

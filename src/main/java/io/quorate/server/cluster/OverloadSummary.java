@@ -17,9 +17,9 @@ import java.util.concurrent.CompletableFuture;
  * The overloaded members of the cluster, for operators. The leader knows them, so any member can
  * report on one that no longer responds to clients.
  *
- * @param causes by the ID of each overloaded member; an earlier release reports no cause
+ * @param causes by the ID of each overloaded member
  * @param suspended the number of sessions and leases whose timeout is suspended. Empty without a
- *     leader, or with one of an earlier release; {@code causes} then covers only the local member
+ *     leader; {@code causes} then covers only the local member
  */
 public record OverloadSummary(Map<Integer, Set<OverloadCause>> causes, OptionalInt suspended) {
   private static final int BYTES_PER_MEMBER = 2 * Integer.BYTES;
@@ -32,9 +32,7 @@ public record OverloadSummary(Map<Integer, Set<OverloadCause>> causes, OptionalI
         .toCompletableFuture()
         .handle(
             (response, failure) ->
-                failure == null && response.length > 0
-                    ? decode(response)
-                    : ofLocalMember(coordinator.clusterOverload()));
+                failure == null ? decode(response) : ofLocalMember(coordinator.clusterOverload()));
   }
 
   private static OverloadSummary ofLocalMember(ClusterOverload cluster) {

@@ -23,30 +23,6 @@ public record StatusReport(
     Location location,
     boolean stalled,
     UpgradeStatus upgrade) {
-  /** Creates a report without an upgrade status, as earlier releases send it. */
-  StatusReport(
-      int id,
-      long term,
-      long applied,
-      long committed,
-      boolean hasDiskSpace,
-      Ports ports,
-      int level,
-      Location location,
-      boolean stalled) {
-    this(
-        id,
-        term,
-        applied,
-        committed,
-        hasDiskSpace,
-        ports,
-        level,
-        location,
-        stalled,
-        UpgradeStatus.UNKNOWN);
-  }
-
   boolean canLead() {
     return hasDiskSpace && !stalled;
   }

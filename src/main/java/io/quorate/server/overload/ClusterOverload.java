@@ -31,7 +31,7 @@ public final class ClusterOverload {
 
   private static final class Peer {
     long contactMs;
-    OverloadReport latest = OverloadReport.ofFlag(false);
+    OverloadReport latest = OverloadReport.HEALTHY;
 
     /** The latest report of an overload, which a later report does not shorten. */
     OverloadReport overload = latest;

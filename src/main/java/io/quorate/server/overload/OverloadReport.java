@@ -8,16 +8,15 @@ import java.util.Set;
  * A member's {@link OverloadState}, as it reports it to the leader.
  *
  * @param overloaded whether it is overloaded or starting, so that heartbeats may be waiting there
- * @param causes empty if it is not overloaded, or runs a release that reports no cause
+ * @param causes empty if it is not overloaded
  * @param protocols those that it offers, or will offer once it has started
  * @param serving false while it sends its clients away, because it is stalled or has diverged
  */
 public record OverloadReport(
     boolean overloaded, Set<OverloadCause> causes, Set<ClientProtocol> protocols, boolean serving) {
-  /** Completes the report of an earlier release, which has only this flag. */
-  public static OverloadReport ofFlag(boolean overloaded) {
-    return new OverloadReport(overloaded, Set.of(), EnumSet.allOf(ClientProtocol.class), true);
-  }
+  /** Stands for a member that has not reported yet. */
+  public static final OverloadReport HEALTHY =
+      new OverloadReport(false, Set.of(), Set.of(ClientProtocol.values()), true);
 
   /** Encodes causes or protocols for a peer message, with 1 bit per ordinal. */
   public static int toBits(Collection<? extends Enum<?>> values) {

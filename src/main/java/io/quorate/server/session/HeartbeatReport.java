@@ -16,18 +16,15 @@ import java.util.stream.Collectors;
 /**
  * The RPC that reports session heartbeats to the leader.
  *
- * <p>A request is the RPC type, the session IDs and a trailer of less than 8 bytes, which ends with
- * a flag byte. The first releases have no trailer, and later ones only the flag byte; each ignores
- * what it does not know. An empty response acknowledges every session. Any other starts with its
- * type.
+ * <p>A request is the RPC type, the session IDs and a trailer. An empty response acknowledges every
+ * session. Any other starts with its type.
  *
- * @param sessions the protocol of each session's latest heartbeat. An earlier release's count as
- *     HTTP, which every member offers
- * @param acceptsPartial whether the sender can read a response that rejects single sessions
+ * @param sessions the protocol of each session's latest heartbeat
  */
-record HeartbeatReport(
-    Map<Long, ClientProtocol> sessions, boolean acceptsPartial, OverloadReport overload) {
+record HeartbeatReport(Map<Long, ClientProtocol> sessions, OverloadReport overload) {
+  /** A flag that is always set. Without it, a leader of format level 10 rejects fewer sessions. */
   private static final int ACCEPTS_PARTIAL = 1;
+
   private static final int OVERLOADED = 2;
   private static final int NOT_SERVING = 4;
 
@@ -60,28 +57,29 @@ record HeartbeatReport(
     return out.put((byte) flags).array();
   }
 
+  /** Whether {@link #decode} can read a request. It cannot read those of the oldest releases. */
+  static boolean isSupported(byte[] request) {
+    return (request.length - 1) % Long.BYTES == TRAILER_BYTES;
+  }
+
   static HeartbeatReport decode(byte[] request) {
-    int trailerBytes = (request.length - 1) % Long.BYTES;
-    int flags = trailerBytes == 0 ? 0 : request[request.length - 1];
-    OverloadReport overload = OverloadReport.ofFlag((flags & OVERLOADED) != 0);
-    int zooKeeperCount = 0;
-    if (trailerBytes == TRAILER_BYTES) {
-      ByteBuffer trailer = ByteBuffer.wrap(request, request.length - TRAILER_BYTES, TRAILER_BYTES);
-      int protocolsAndCount = trailer.getInt();
-      zooKeeperCount = protocolsAndCount & ((1 << COUNT_BITS) - 1);
-      overload =
-          new OverloadReport(
-              overload.overloaded(),
-              OverloadReport.fromBits(OverloadCause.class, trailer.getShort()),
-              OverloadReport.fromBits(ClientProtocol.class, protocolsAndCount >>> COUNT_BITS),
-              (flags & NOT_SERVING) == 0);
-    }
+    ByteBuffer trailer = ByteBuffer.wrap(request, request.length - TRAILER_BYTES, TRAILER_BYTES);
+    int protocolsAndCount = trailer.getInt();
+    int causes = trailer.getShort();
+    int flags = trailer.get();
+    int zooKeeperCount = protocolsAndCount & ((1 << COUNT_BITS) - 1);
+    var overload =
+        new OverloadReport(
+            (flags & OVERLOADED) != 0,
+            OverloadReport.fromBits(OverloadCause.class, causes),
+            OverloadReport.fromBits(ClientProtocol.class, protocolsAndCount >>> COUNT_BITS),
+            (flags & NOT_SERVING) == 0);
     var sessions = new HashMap<Long, ClientProtocol>();
     for (long id : readIds(request)) {
       sessions.put(
           id, sessions.size() < zooKeeperCount ? ClientProtocol.ZOOKEEPER : ClientProtocol.HTTP);
     }
-    return new HeartbeatReport(sessions, (flags & ACCEPTS_PARTIAL) != 0, overload);
+    return new HeartbeatReport(sessions, overload);
   }
 
   /** Returns the response that rejects the whole report. */

@@ -415,6 +415,9 @@ public final class SessionTracker {
 
   /** RPC handler on the leader for a member's {@link HeartbeatReport}. */
   public byte[] handleReport(int fromMember, byte[] request) {
+    if (!HeartbeatReport.isSupported(request)) {
+      return HeartbeatReport.rejection();
+    }
     HeartbeatReport report = HeartbeatReport.decode(request);
     coordinator.clusterOverload().onReport(fromMember, report.overload());
     Set<Long> rejectedIds;
@@ -423,10 +426,6 @@ public final class SessionTracker {
       syncSessions();
       report.sessions().forEach((id, protocol) -> renew(id, now, fromMember, protocol));
       rejectedIds = findUnrenewable(report.sessions().keySet());
-    }
-    if (!report.acceptsPartial()) {
-      // An earlier release repeats the whole report until the response is empty.
-      rejectedIds.removeIf(id -> !exists(id));
     }
     return coordinator.migrationGate().canKeepSessionsAlive()
         ? HeartbeatReport.acknowledgement(rejectedIds)

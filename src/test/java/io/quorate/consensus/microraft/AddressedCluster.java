@@ -6,7 +6,6 @@ import io.quorate.consensus.Replicator;
 import io.quorate.consensus.Replicator.Member;
 import io.quorate.consensus.Replicator.ProposalResult;
 import io.quorate.consensus.Replicator.Role;
-import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.node.AddressBook;
 import io.quorate.consensus.microraft.node.ConsensusConfig;
 import io.quorate.consensus.microraft.node.RaftExecutor;
@@ -35,16 +34,12 @@ import java.util.function.Consumer;
  */
 public final class AddressedCluster {
   private static final long LATENCY_NANOS = 1_000_000;
-  private static final int LOG_POSITION_BYTES = Integer.BYTES + Long.BYTES;
 
   /** The fatal errors of all members so far. */
   final List<Throwable> failures = new ArrayList<>();
 
   /** The members that reach no other. */
   final List<Integer> isolated = new ArrayList<>();
-
-  /** The members whose {@code Hello} has no log position, as up to format level 9. */
-  final List<Integer> ofEarlierRelease = new ArrayList<>();
 
   /** Whether a member accepts only peers whose address it has a route to, as with mTLS. */
   boolean checksCertificates;
@@ -233,10 +228,7 @@ public final class AddressedCluster {
       if (!isConnected(peer)) {
         return false;
       }
-      boolean omitsPosition =
-          ofEarlierRelease.contains(id)
-              && SimulatedClusterTestBase.decode(frame).frame() instanceof PeerFrame.Hello;
-      byte[] bytes = new byte[frame.remaining() - (omitsPosition ? LOG_POSITION_BYTES : 0)];
+      byte[] bytes = new byte[frame.remaining()];
       frame.get(bytes);
       Node target = node(peer);
       target.schedule(() -> target.receiver.accept(ByteBuffer.wrap(bytes)), LATENCY_NANOS);

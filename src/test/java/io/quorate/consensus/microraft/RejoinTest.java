@@ -158,67 +158,8 @@ class RejoinTest {
     assertThat(cluster.node(1).routes).containsOnlyKeys(2, 3, 5);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void memberRejoinsUnderAddedLeaderOfEarlierRelease(boolean checksCertificates)
-      throws IOException {
-    cluster.checksCertificates = checksCertificates;
-    cluster.ofEarlierRelease.addAll(List.of(1, 2, 4));
-    cluster.stop(3);
-    add("abcd", 4);
-    complete(cluster.member(4).transferLeadership(4));
-
-    cluster.start("abc", 3);
-
-    assertThat(cluster.writable()).containsExactly(1, 2, 3, 4);
-    assertThat(cluster.member(3).leadership().leaderId()).isEqualTo(4);
-  }
-
   @Test
-  void removedMemberOfEarlierReleaseDoesNotRedirectVoters() throws IOException {
-    cluster.ofEarlierRelease.add(5);
-    add("abcd", 4);
-    add("abcde", 5);
-    cluster.isolated.add(5);
-    cluster.runSeconds(5);
-    complete(cluster.member(2).removeMember(5));
-    remove(4);
-    cluster.wipe(4);
-    add("abcx", 4);
-    cluster.isolated.clear();
-    cluster.stop(2, 4);
-    assertThat(cluster.writable()).isEmpty();
-
-    cluster.start("abcx", 4);
-
-    assertThat(cluster.writable()).containsExactly(1, 3, 4);
-  }
-
-  @Test
-  void memberWarnsUnderLeaderOfEarlierReleaseThatReusesAnId() throws IOException {
-    cluster.ofEarlierRelease.addAll(List.of(1, 2, 4));
-    add("abcd", 4);
-    cluster.stop(3);
-    remove(4);
-    cluster.wipe(4);
-    add("abcx", 4);
-    complete(cluster.member(4).transferLeadership(4));
-    log.list.clear();
-
-    cluster.start("abc", 3);
-    assertThat(cluster.writable()).containsExactly(1, 2, 4);
-    assertThat(warnings()).anyMatch(warning -> warning.contains("advertisedAddress=x:1"));
-
-    cluster.start("abcx", 3);
-    assertThat(cluster.writable()).containsExactly(1, 2, 3, 4);
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void removedMemberDoesNotRejoin(boolean isOfEarlierRelease) throws IOException {
-    if (isOfEarlierRelease) {
-      cluster.ofEarlierRelease.addAll(List.of(1, 2, 3, 4));
-    }
+  void removedMemberDoesNotRejoin() throws IOException {
     add("abcd", 4);
     cluster.stop(4);
     cluster.runSeconds(5);

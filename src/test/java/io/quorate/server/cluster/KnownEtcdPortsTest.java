@@ -56,7 +56,16 @@ class KnownEtcdPortsTest {
     var ports = new StatusReport.Ports(http, -1, etcd);
     var row =
         new StatusReport(
-            id, 1, 7, 7, true, ports, FormatLevel.NEWEST, StatusReport.Location.UNKNOWN, false);
+            id,
+            1,
+            7,
+            7,
+            true,
+            ports,
+            FormatLevel.NEWEST,
+            StatusReport.Location.UNKNOWN,
+            false,
+            UpgradeStatus.UNKNOWN);
     return leader.handleRequest(
         MemberStatusCodec.encodeReports(List.of(row), 0, leader.pendingMembers()));
   }

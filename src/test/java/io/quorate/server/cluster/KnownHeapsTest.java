@@ -68,7 +68,8 @@ class KnownHeapsTest {
             StatusReport.Ports.UNKNOWN,
             FormatLevel.NEWEST,
             StatusReport.Location.UNKNOWN,
-            false);
+            false,
+            UpgradeStatus.UNKNOWN);
     return leader.handleRequest(member.encodeMessage(List.of(report), 0));
   }
 

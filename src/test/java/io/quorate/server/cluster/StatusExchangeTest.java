@@ -231,7 +231,8 @@ class StatusExchangeTest {
         StatusReport.Ports.UNKNOWN,
         FormatLevel.NEWEST,
         StatusReport.Location.UNKNOWN,
-        false);
+        false,
+        UpgradeStatus.UNKNOWN);
   }
 
   private MembershipView viewOf(int localId) {

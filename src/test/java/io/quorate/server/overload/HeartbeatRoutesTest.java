@@ -3,12 +3,15 @@ package io.quorate.server.overload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.server.expiry.HeartbeatRoute;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class HeartbeatRoutesTest {
   @Test
   void lostRouteCountsTheOverloadOfOtherMembersOnlySinceItsLoss() {
-    var overloadedLeader = new ClusterOverload(1, () -> OverloadReport.ofFlag(true), () -> 0);
+    var overloaded =
+        new OverloadReport(true, Set.of(OverloadCause.CPU), Set.of(ClientProtocol.values()), true);
+    var overloadedLeader = new ClusterOverload(1, () -> overloaded, () -> 0);
     var routes = new HeartbeatRoutes(overloadedLeader);
     HeartbeatRoute silentMember = routes.through(2, ClientProtocol.ZOOKEEPER);
     routes.advance(HeartbeatRoutes.MAX_SILENCE_MS);

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
  */
 class ExpirySuspensionTest {
   private static final long LEASE = 7;
-  private static final OverloadReport HEALTHY = OverloadReport.ofFlag(false);
+  private static final OverloadReport HEALTHY = OverloadReport.HEALTHY;
   private static final OverloadReport OVERLOADED = overloaded(HTTP, ZOOKEEPER, ETCD);
 
   private final TestServer leader = TestServer.start();
@@ -205,22 +205,9 @@ class ExpirySuspensionTest {
     assertBothExpireAfter(9);
   }
 
-  /**
-   * Such a report is the RPC type, the IDs and the flags: accepts partial responses, overloaded.
-   */
+  /** It reads the last byte as the flags: accepts partial responses, overloaded. */
   @Test
-  void followerOfAnEarlierReleaseSuspendsItsClientsTimeouts() {
-    byte type = LeaderRpc.SESSION_HEARTBEATS.id();
-    renewThrough(2);
-    handle(2, ByteBuffer.allocate(10).put(type).putLong(session).put((byte) 3).array());
-    reports.put(2, new byte[] {type, 3});
-
-    assertThat(aliveAfter(60)).isEqualTo(2);
-  }
-
-  /** Such a leader reads whole IDs, and takes the last byte of a remainder for the flags. */
-  @Test
-  void leaderOfAnEarlierReleaseCanReadTheReport() {
+  void leaderOfTheLastReleaseCanReadTheReport() {
     byte[] request = HeartbeatReport.encode(Map.of(5L, HTTP, 6L, ZOOKEEPER), OVERLOADED);
 
     ByteBuffer in = ByteBuffer.wrap(request, 1, request.length - 1);

@@ -64,15 +64,11 @@ class SessionTrackerTest {
   }
 
   @Test
-  void reportOfEarlierReleaseIsRejectedUntilTheExpiryIsApplied() {
-    byte[] current = encodeReport();
-    byte[] earlier = Arrays.copyOf(current, 1 + 2 * Long.BYTES);
-    assertThat(member.sessions().tracker().handleReport(2, earlier)).isNotEmpty();
+  void reportOfAnUnsupportedReleaseIsRejected() {
+    byte[] withoutTrailer = Arrays.copyOf(encodeReport(), 1 + 2 * Long.BYTES);
 
-    quorum.complete(null);
-    await().until(() -> !exists(expiring));
-
-    assertThat(member.sessions().tracker().handleReport(2, earlier)).isEmpty();
+    assertThat(member.sessions().tracker().handleReport(2, withoutTrailer))
+        .isEqualTo(HeartbeatReport.rejection());
   }
 
   @Test
@@ -106,7 +102,7 @@ class SessionTrackerTest {
   private byte[] encodeReport() {
     return HeartbeatReport.encode(
         Map.of(expiring, ClientProtocol.HTTP, healthy, ClientProtocol.HTTP),
-        OverloadReport.ofFlag(false));
+        OverloadReport.HEALTHY);
   }
 
   private boolean exists(long id) {

@@ -26,8 +26,7 @@ public sealed interface PeerFrame {
    * @param echo timestamps from which both sides measure the round-trip time
    * @param zone the sender's zone; empty if unspecified
    * @param addressChanges the changes that the sender has stored durably
-   * @param logPosition the end of the log that {@code members} comes from; null from earlier
-   *     releases
+   * @param logPosition the end of the log that {@code members} comes from
    */
   record Hello(
       PeerEndpoint self,
@@ -40,7 +39,7 @@ public sealed interface PeerFrame {
       String zone,
       Participation participation,
       List<AddressChange> addressChanges,
-      @Nullable LogPosition logPosition)
+      LogPosition logPosition)
       implements PeerFrame {}
 
   /**
@@ -156,7 +155,6 @@ public sealed interface PeerFrame {
     ADD_OBSERVER,
     REMOVE,
     LEAD,
-    /** Requires format level 6. */
     UPDATE_ADDRESS
   }
 }

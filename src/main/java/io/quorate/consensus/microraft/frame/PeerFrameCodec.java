@@ -122,20 +122,14 @@ public final class PeerFrameCodec {
           OperationCodec.write(out, member);
         }
         out.writeBoolean(hello.responseRequested());
-        // The earliest builds stop reading here.
         out.writeLong(hello.echo().sentNanos());
         out.writeLong(hello.echo().echoedNanos());
         out.writeLong(hello.echo().delayNanos());
         out.writeUTF(hello.zone());
         out.writeByte(hello.participation().ordinal());
-        LogPosition position = hello.logPosition();
-        if (position != null || !hello.addressChanges().isEmpty()) {
-          AddressChange.writeAll(out, hello.addressChanges());
-        }
-        if (position != null) { // releases up to format level 9 stop reading before it
-          out.writeInt(position.term());
-          out.writeLong(position.index());
-        }
+        AddressChange.writeAll(out, hello.addressChanges());
+        out.writeInt(hello.logPosition().term());
+        out.writeLong(hello.logPosition().index());
       }
       case PeerFrame.Raft raft -> {
         out.writeByte(2);
@@ -263,6 +257,8 @@ public final class PeerFrameCodec {
           members.add(OperationCodec.readEndpoint(in));
         }
         boolean responseRequested = in.readBoolean();
+        // The frames of older releases end early. A member must still join such a cluster, to find
+        // its format level and to name the remedy.
         boolean legacyFormat = in.available() == 0;
         yield new PeerFrame.Hello(
             self,
@@ -277,7 +273,7 @@ public final class PeerFrameCodec {
             legacyFormat ? "" : in.readUTF(),
             legacyFormat ? PeerFrame.Participation.MEMBER : readParticipation(in),
             in.available() == 0 ? List.of() : AddressChange.readAll(in),
-            in.available() == 0 ? null : new LogPosition(in.readInt(), in.readLong()));
+            in.available() == 0 ? LogPosition.EMPTY : new LogPosition(in.readInt(), in.readLong()));
       }
       case 2 -> new PeerFrame.Raft(RaftMessageCodec.read(in, groupId), in.readLong());
       case 3 -> new PeerFrame.ProposeRequest(in.readLong(), readBytes(in));

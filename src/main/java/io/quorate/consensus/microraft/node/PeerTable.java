@@ -216,7 +216,7 @@ public final class PeerTable {
       }
     } else {
       addRoutes(routes, members.getMembers());
-      for (PeerFrame.Hello hello : newerMemberLists.select(latestHellos(), recentHello())) {
+      for (PeerFrame.Hello hello : newerMemberLists.select(latestHellos())) {
         addRoutesOfNewerList(routes, hello);
       }
     }
@@ -288,17 +288,12 @@ public final class PeerTable {
     warn("Cannot store a member's new address: error=" + cause.getMessage() + ". Check the disk");
   }
 
-  /** A list without a log position may in fact be older, so it replaces no known address. */
   private static void addRoutesOfNewerList(Map<Integer, String> routes, PeerFrame.Hello hello) {
     Map<Integer, String> listed = new TreeMap<>();
     // A leader that is removing itself is not in its own list.
     addRoutes(listed, List.of(hello.self()));
     addRoutes(listed, hello.members());
-    if (hello.logPosition() == null) {
-      listed.forEach(routes::putIfAbsent);
-    } else {
-      routes.putAll(listed);
-    }
+    routes.putAll(listed);
   }
 
   private static void addRoutes(
@@ -350,7 +345,6 @@ public final class PeerTable {
         >= (joined ? HELLO_INTERVAL_NANOS : DISCOVERY_HELLO_INTERVAL_NANOS)) {
       lastHelloNanos = nowNanos;
       probeAddresses(nowNanos);
-      newerMemberLists.tick(latestHellos());
       Map<Integer, String> routes = routes();
       Map<Integer, String> targets = helloTargets(routes);
       context.link().setRoutes(routes, targets);

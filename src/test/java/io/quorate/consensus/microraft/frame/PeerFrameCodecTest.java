@@ -23,8 +23,10 @@ class PeerFrameCodecTest {
   private static final PeerEndpoint PEER = new PeerEndpoint(2, 3, "host2:9641");
   private static final RaftModelFactory MODEL = new DefaultRaftModelFactory();
 
+  private static final int LOG_POSITION_BYTES = Integer.BYTES + Long.BYTES;
+
   /** Length of the trailing {@code Hello} fields that the first builds neither write nor read. */
-  private static final int OPTIONAL_HELLO_BYTES = 24 + 2 + "west".length() + 1;
+  private static final int OPTIONAL_HELLO_BYTES = 24 + 2 + "west".length() + 2 + LOG_POSITION_BYTES;
 
   private static final RaftGroupMembersView MEMBERS =
       MODEL
@@ -47,7 +49,7 @@ class PeerFrameCodecTest {
               "west",
               PeerFrame.Participation.FOLLOWING,
               List.of(),
-              null),
+              new LogPosition(3, 1L << 40)),
           new PeerFrame.Raft(append(), 3),
           new PeerFrame.ProposeRequest(1, new byte[100]),
           new PeerFrame.ProposeResponse(1, new ProposalResult.Rejected("no")),
@@ -119,7 +121,7 @@ class PeerFrameCodecTest {
       byte[] encoded = encode(frame);
       for (int length = 0; length < encoded.length; length++) {
         byte[] truncated = Arrays.copyOf(encoded, length);
-        if (length != encoded.length - optionalBytes(frame)) {
+        if (!optionalBytes(frame).contains(encoded.length - length)) {
           assertThatThrownBy(() -> PeerFrameCodec.decode(truncated, ""))
               .isInstanceOf(IOException.class);
         }
@@ -127,12 +129,13 @@ class PeerFrameCodecTest {
     }
   }
 
-  /** Returns the length of the trailing fields that the first builds neither write nor read. */
-  private static int optionalBytes(PeerFrame frame) {
+  /** Returns the numbers of bytes by which the frames of older releases are shorter. */
+  private static List<Integer> optionalBytes(PeerFrame frame) {
     return switch (frame) {
-      case PeerFrame.Hello hello -> OPTIONAL_HELLO_BYTES;
-      case PeerFrame.ReadIndexRequest request -> Integer.BYTES;
-      default -> 0;
+      case PeerFrame.Hello hello ->
+          List.of(OPTIONAL_HELLO_BYTES, 1 + LOG_POSITION_BYTES, LOG_POSITION_BYTES);
+      case PeerFrame.ReadIndexRequest request -> List.of(Integer.BYTES);
+      default -> List.of();
     };
   }
 
@@ -145,27 +148,7 @@ class PeerFrameCodecTest {
 
     assertThat(hello.responseRequested()).isTrue();
     assertThat(hello.echo()).isEqualTo(PeerFrame.Echo.NONE);
-  }
-
-  /** Earlier releases ignore the bytes after the address changes. */
-  @Test
-  void logPositionFollowsTheFieldsOfEarlierReleases() throws IOException {
-    var position = new LogPosition(3, 1L << 40);
-    byte[] withoutPosition = encode(FRAMES.getFirst());
-    byte[] encoded =
-        ByteBuffer.allocate(withoutPosition.length + 13)
-            .put(withoutPosition)
-            .put((byte) 0) // no address changes
-            .putInt(position.term())
-            .putLong(position.index())
-            .array();
-
-    var hello = (PeerFrame.Hello) PeerFrameCodec.decode(encoded, "").frame();
-    var earlier = (PeerFrame.Hello) PeerFrameCodec.decode(withoutPosition, "").frame();
-
-    assertThat(hello.logPosition()).isEqualTo(position);
-    assertThat(encode(hello)).isEqualTo(encoded);
-    assertThat(earlier.logPosition()).isNull();
+    assertThat(hello.logPosition()).isEqualTo(LogPosition.EMPTY);
   }
 
   /**

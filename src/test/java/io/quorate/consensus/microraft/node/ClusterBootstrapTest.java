@@ -3,6 +3,7 @@ package io.quorate.consensus.microraft.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.microraft.model.log.RaftGroupMembersView;
+import io.quorate.consensus.microraft.frame.LogPosition;
 import io.quorate.consensus.microraft.frame.OperationCodec;
 import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
@@ -39,7 +40,7 @@ class ClusterBootstrapTest {
             "",
             PeerFrame.Participation.MEMBER,
             List.of(),
-            null);
+            LogPosition.EMPTY);
     assertThat(peers.onHello(hello)).isTrue();
     bootstrap.onHello(hello);
   }

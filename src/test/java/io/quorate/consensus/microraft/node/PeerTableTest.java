@@ -7,6 +7,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.quorate.consensus.Replicator.Member;
 import io.quorate.consensus.Replicator.Role;
+import io.quorate.consensus.microraft.frame.LogPosition;
 import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
 import java.util.List;
@@ -41,7 +42,7 @@ class PeerTableTest {
         "",
         PeerFrame.Participation.MEMBER,
         List.of(),
-        null);
+        LogPosition.EMPTY);
   }
 
   @Test
