@@ -259,6 +259,8 @@ class DeclaredRequestsTest extends WebServerTestBase {
           POST | /txn                | {"if":[{"holding":"/a","fence":"1","exists":true}],"then":[]}     | exists
           POST | /txn                | {"if":[{"path":"/a","exists":false,"fence":"1"}],"then":[]}       | fence
           POST | /rules/validate-all | {"values":[{"path":"/a","data":"x","dataBase64":"eQ=="}]}         | data
+          POST | /rules/validate-all | {"values":[{"path":"/a","data":"y","dataBase64":"eQ=="}]}         | data
+          POST | /txn                | {"if":[{"holding":"/a","path":"/a","fence":"1"}],"then":[]}       | path
           POST | /cluster/members    | {"id":4,"address":"localhost:1","rol":"observer"}                 | rol
           PUT  | /acl?path=/app      | [{"scheme":"world","user":"ann","perms":["all"]}]                 | user
           PUT  | /policies?path=/a   | {"grants":[{"who":"world:anyone","perms":["all"],"path":"/a/b"}]} | path
@@ -275,20 +277,26 @@ class DeclaredRequestsTest extends WebServerTestBase {
       delimiter = '|',
       textBlock =
           """
-          GET    | /znodes/app | view=data&limit=1         |
-          HEAD   | /znodes/app | view=children&depth=1     |
-          GET    | /znodes/app | view=node&include=data    |
-          GET    | /znodes/app | view=history&reveal=false |
-          PUT    | /znodes/app | allow-lockout=true        | {}
-          PUT    | /znodes/app | view=acl&parents=true     | {"path":"/app","acl":[{"scheme":"world","perms":["all"]}]}
-          PUT    | /sessions/{id}      | _=1&_=a+b |
-          DELETE | /sessions/{id}      | _=1       |
-          POST   | /rules/validate-all | ''        | {"values":[{"path":"/a","data":"y","dataBase64":"eQ=="}]}
-          POST   | /txn                | ''        | {"if":[{"holding":"/a","path":"/a","fence":"1"}],"then":[]}
+          GET | view=data&limit=1         | limit
+          GET | view=tree&limit=1         | limit
+          GET | view=children&depth=1     | depth
+          GET | view=node&include=data    | include
+          GET | view=history&reveal=false | reveal
+          PUT | allow-lockout=true        | allow-lockout
+          PUT | view=acl&parents=true     | parents
+          PUT | view=acl&acl=creator      | acl
           """)
-  void redundantPartThatAReleaseAcceptedIsAccepted(
-      String method, String path, String query, @Nullable String json) {
-    RawResponse response = new Operation(method, path, api).send(query, json);
+  void parameterOfAnotherViewIsRejected(String method, String query, String parameter) {
+    RawResponse response = new Operation(method, "/znodes/app", api).send(query, null);
+
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(detail(response)).contains('"' + parameter + '"', "expected one of");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PUT, _=1&_=a+b", "DELETE, _=1"})
+  void sessionSurvivesAnUnknownParameter(String method, String query) {
+    RawResponse response = new Operation(method, "/sessions/{id}", api).send(query, null);
 
     assertThat(response.status()).as(response.toString()).isBetween(200, 204);
   }
@@ -312,13 +320,14 @@ class DeclaredRequestsTest extends WebServerTestBase {
 
   @ParameterizedTest
   @CsvSource({"node", "stat", "tree", "history"})
-  void viewCanBeConditionalOnTheEtagOfTheData(String view) {
-    RawHttpClient client =
-        http().with("If-Match", http().put("/znodes/matched", "1").header("ETag"));
+  void viewIsConditionalOnItsOwnEtag(String view) {
+    String target = "/znodes/matched?view=" + view;
+    http().put("/znodes/matched", "1");
+    RawHttpClient client = http().with("If-Match", http().get(target).header("ETag"));
 
-    assertThat(client.get("/znodes/matched?view=" + view).status()).isEqualTo(200);
+    assertThat(client.get(target).status()).isEqualTo(200);
     http().put("/znodes/matched", "2");
-    assertThat(client.get("/znodes/matched?view=" + view).status()).isEqualTo(412);
+    assertThat(client.get(target).status()).isEqualTo(412);
   }
 
   @Test

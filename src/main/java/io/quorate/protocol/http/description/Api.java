@@ -148,14 +148,12 @@ public final class Api {
   }
 
   /**
-   * Query parameters that released programs send, and that the operation and its variants accept
-   * without effect. See {@code Route.ignored} for the format.
+   * An operation that must not fail for an unknown query parameter, such as a cache buster, because
+   * that would cost a session. A dry run is still rejected.
    */
-  @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
+  @Target(ElementType.METHOD)
   @Retention(RetentionPolicy.RUNTIME)
-  public @interface Ignores {
-    String[] value();
-  }
+  public @interface IgnoresUnknownParameters {}
 
   /** A write that never replaces anything, and thus satisfies {@code If-None-Match}. */
   @Target(ElementType.METHOD)

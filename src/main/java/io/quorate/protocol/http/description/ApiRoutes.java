@@ -89,10 +89,7 @@ public final class ApiRoutes {
 
   private static Route derive(Method method) {
     List<Api.Variant> declared = findAll(method, Api.Variant.class);
-    List<String> ignored =
-        findAll(method, Api.Ignores.class).stream()
-            .flatMap(ignores -> Arrays.stream(ignores.value()))
-            .toList();
+    boolean ignoresUnknown = !findAll(method, Api.IgnoresUnknownParameters.class).isEmpty();
     var variants = new ArrayList<Route.Variant>();
     for (Api.Variant variant : declared) {
       Method operation =
@@ -102,9 +99,12 @@ public final class ApiRoutes {
               variant.name(),
               variant.value().isEmpty() ? null : variant.value(),
               new Route(
-                  query(operation, declared), ignored, unsupportedHeaders(operation), List.of())));
+                  query(operation, declared),
+                  ignoresUnknown,
+                  unsupportedHeaders(operation),
+                  List.of())));
     }
-    return new Route(query(method, declared), ignored, unsupportedHeaders(method), variants);
+    return new Route(query(method, declared), ignoresUnknown, unsupportedHeaders(method), variants);
   }
 
   /** Returns the query parameters of an operation, and those that select the variants. */

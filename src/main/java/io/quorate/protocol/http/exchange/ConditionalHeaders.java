@@ -4,7 +4,6 @@ import io.quorate.state.Command;
 import io.quorate.state.Precondition;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -138,22 +137,13 @@ public final class ConditionalHeaders {
    */
   public static boolean isCached(HttpServletRequest request, String etag) {
     String value = header(request, "If-None-Match").orElse("");
-    return value.equals("*") || isListed(value, etag);
-  }
-
-  /** A read also accepts the ETag of a listing in the form of earlier releases. */
-  private static boolean isListed(String list, String etag) {
-    return parseEtags(list).stream()
-        .anyMatch(
-            sent -> etag.equals(sent) || etag.equals(sent + Precondition.Etags.LISTING_SUFFIX));
+    return value.equals("*") || parseEtags(value).contains(etag);
   }
 
   /** Rejects a read whose {@code If-Match} does not match {@code etag}. */
-  public static void requireMatch(HttpServletRequest request, String etag, String... alternatives) {
+  public static void requireMatch(HttpServletRequest request, String etag) {
     String value = header(request, "If-Match").orElse("*");
-    if (!value.equals("*")
-        && !isListed(value, etag)
-        && Arrays.stream(alternatives).noneMatch(other -> isListed(value, other))) {
+    if (!value.equals("*") && !parseEtags(value).contains(etag)) {
       throw new Problem(412, "BADVERSION", "the znode has changed: its ETag is \"" + etag + "\"");
     }
   }

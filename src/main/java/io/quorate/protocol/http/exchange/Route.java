@@ -12,21 +12,17 @@ import org.jspecify.annotations.Nullable;
  * conditional write into an unconditional one.
  *
  * @param parameters by name, in the order in which errors list them
- * @param ignored further parameters that are accepted, as {@code name} or {@code name=value}, or
- *     {@link #ANY_NAME}
+ * @param ignoresUnknown whether other parameters are accepted, unless they request a dry run
  * @param unsupportedHeaders conditions that the operation cannot evaluate
  * @param variants the other operations that the same URL serves
  */
 public record Route(
     Map<String, Parameter> parameters,
-    List<String> ignored,
+    boolean ignoresUnknown,
     List<String> unsupportedHeaders,
     List<Variant> variants) {
   /** An operation without parameters. */
-  public static final Route EMPTY = new Route(Map.of(), List.of(), List.of(), List.of());
-
-  /** Stands for every name that does not request a dry run. */
-  public static final String ANY_NAME = "*";
+  public static final Route EMPTY = new Route(Map.of(), false, List.of(), List.of());
 
   /**
    * The valid values of a query parameter.
@@ -54,7 +50,8 @@ public record Route(
   Route validate(HttpServletRequest request, Map<String, String> query) {
     Route selected = select(query);
     for (String name : query.keySet()) {
-      if (!selected.parameters.containsKey(name) && !ignores(name, query.get(name))) {
+      boolean isIgnored = ignoresUnknown && !isDryRun(name);
+      if (!selected.parameters.containsKey(name) && !isIgnored) {
         throw unknownParameter(name, selected);
       }
     }
@@ -69,12 +66,6 @@ public record Route(
     return selected;
   }
 
-  private boolean ignores(String name, @Nullable String value) {
-    return ignored.contains(name)
-        || ignored.contains(name + "=" + value)
-        || (ignored.contains(ANY_NAME) && !isDryRun(name));
-  }
-
   /** Whether a parameter or field is named dryRun, in any spelling. It must never be ignored. */
   static boolean isDryRun(String name) {
     return name.matches("(?i)dry[-_]?run");
@@ -82,7 +73,7 @@ public record Route(
 
   /** Whether the query cannot matter, so that it need not be well-formed. */
   boolean ignoresQuery() {
-    return parameters.isEmpty() && ignored.contains(ANY_NAME);
+    return parameters.isEmpty() && ignoresUnknown;
   }
 
   private Route select(Map<String, String> query) {

@@ -3,7 +3,6 @@ package io.quorate.protocol.http.session;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.description.ApiSchemas;
 import io.quorate.protocol.http.exchange.Response;
-import io.quorate.protocol.http.exchange.Route;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
@@ -33,7 +32,7 @@ interface SessionApi {
   Response open(HttpServletRequest request);
 
   @PutMapping("/sessions/{id}")
-  @Api.Ignores(Route.ANY_NAME)
+  @Api.IgnoresUnknownParameters
   @Operation(
       operationId = "keepSessionAlive",
       summary = "Keep a session alive",
@@ -60,7 +59,7 @@ interface SessionApi {
   Response read(HttpServletRequest request, @PathVariable String id);
 
   @DeleteMapping("/sessions/{id}")
-  @Api.Ignores(Route.ANY_NAME)
+  @Api.IgnoresUnknownParameters
   @Operation(
       operationId = "closeSession",
       summary = "Close a session and delete its ephemeral znodes",

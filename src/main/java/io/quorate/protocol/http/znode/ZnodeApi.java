@@ -59,7 +59,6 @@ interface ZnodeApi {
   @Api.Variant(name = "view", value = "children", of = "listChildDetails")
   @Api.Variant(name = "view", value = "tree", of = "readTree")
   @Api.Variant(name = "view", value = "history", of = "readHistory")
-  @Api.Ignores({"limit", "after", "page", "include", "depth", "reveal"})
   @Retention(RetentionPolicy.RUNTIME)
   @interface Views {}
 
@@ -145,7 +144,6 @@ interface ZnodeApi {
               + " replaces the ACL instead, like PUT /acl.")
   @Api.Variant(name = "view", value = "data")
   @Api.Variant(name = "view", value = "acl", of = "setAcl")
-  @Api.Ignores({"parents", "acl", "mode=persistent", "allow-lockout"})
   @Put
   @Api.BinaryBody
   Response put(HttpServletRequest request);

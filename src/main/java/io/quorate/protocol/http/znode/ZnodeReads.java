@@ -18,7 +18,6 @@ import io.quorate.server.Coordinator;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
 import io.quorate.server.monitoring.ActivityTracker;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Precondition.Etags;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
@@ -239,9 +238,7 @@ final class ZnodeReads {
       if (view.equals("history")) {
         Collection<PastChange> changes = history(state);
         return conditional(
-            Response.of(200).zxid(state.zxid()).etag(historyEtag(changes)).json(changes),
-            state.find(path),
-            NO_MTIME);
+            Response.of(200).zxid(state.zxid()).etag(historyEtag(changes)).json(changes), NO_MTIME);
       }
       ReadViews.Extent extent =
           view.equals("tree") || view.equals("children")
@@ -258,7 +255,7 @@ final class ZnodeReads {
         ReadViews.requireRead(readView, caller, path, node);
       }
       if (view.equals("children")) {
-        return conditional(firstPage(readView, node), node, NO_MTIME);
+        return conditional(firstPage(readView, node), NO_MTIME);
       }
       Response response =
           switch (view) {
@@ -279,8 +276,7 @@ final class ZnodeReads {
             default -> ZnodeViews.data(readView, requireUnmasked(readView, node));
           };
       boolean isValue = view.equals("data") || view.equals("text");
-      return conditional(
-          response.etag(etag(readView, node)), node, isValue ? node.mtime() : NO_MTIME);
+      return conditional(response.etag(etag(readView, node)), isValue ? node.mtime() : NO_MTIME);
     }
 
     /** Returns {@code node} for a response whose body is the value, which cannot be masked. */
@@ -321,13 +317,13 @@ final class ZnodeReads {
      *
      * @param mtimeMs the response's Last-Modified time, or {@link #NO_MTIME}
      */
-    private Response conditional(Response response, @Nullable Znode node, long mtimeMs) {
+    private Response conditional(Response response, long mtimeMs) {
       String header = response.headers().get("ETag");
       if (header == null) {
         return response;
       }
       String etag = header.substring(1, header.length() - 1);
-      ConditionalHeaders.requireMatch(request, etag, partEtags(node));
+      ConditionalHeaders.requireMatch(request, etag);
       boolean hasMtime = mtimeMs != NO_MTIME;
       if (hasMtime) {
         ConditionalHeaders.requireUnmodified(request, mtimeMs);
@@ -346,17 +342,6 @@ final class ZnodeReads {
                 }
               });
       return unchanged;
-    }
-
-    /** A view that combines several parts of a znode can also be conditional on one of them. */
-    private String[] partEtags(@Nullable Znode node) {
-      boolean isListing = view.equals("children");
-      if (node == null || view.equals("acl") || (isListing && include.isEmpty())) {
-        return new String[0];
-      }
-      return isListing
-          ? new String[] {Etags.data(node), Etags.listing(node, FormatLevel.COMPOUND_ETAGS)}
-          : new String[] {Etags.data(node)};
     }
 
     private Response firstPage(ReadView readView, Znode node) {

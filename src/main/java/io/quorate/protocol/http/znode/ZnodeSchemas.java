@@ -263,7 +263,7 @@ final class ZnodeSchemas {
           "A transaction condition: a path or a key plus one comparison field, or holding plus"
               + " fence.")
   record Condition(
-      @For("holding") String path,
+      String path,
       @For({"path", "key"}) @Nullable Boolean exists,
       @Schema(implementation = int.class) @For({"path", "key"}) @Nullable JsonNode version,
       @For("path") @Nullable String etag,
