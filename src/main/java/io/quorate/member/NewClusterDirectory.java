@@ -12,12 +12,9 @@ import io.quorate.server.RestoredState;
 import io.quorate.server.cluster.ClusterUpgrade.Build;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.state.ClusterSettings;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.State;
 import io.quorate.state.StateBuilder;
 import io.quorate.state.history.History;
-import io.quorate.state.mvcc.ApplyContext;
-import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.tree.ZooVector;
 import io.quorate.storage.checkpoint.CheckpointFailedException;
 import io.quorate.storage.checkpoint.CheckpointStore;
@@ -215,7 +212,7 @@ public final class NewClusterDirectory {
     if (revisionBump.isEmpty()) {
       return initialState(source, Clock.SYSTEM.wallMs());
     }
-    if (source.level() < FormatLevel.KEYS) {
+    if (!source.hasKeySpace()) {
       throw new IOException(
           "this data is from before etcd keys were supported and has no revision; omit --bump-revision");
     }
@@ -225,15 +222,6 @@ public final class NewClusterDirectory {
 
   private static State initialState(State source, long wallMs, long revision) {
     long zxid = zxidAfterLoss(source.zxid(), wallMs);
-    KeySpace keys = source.keys();
-    if (source.level() >= FormatLevel.KEYS) { // even if empty: keys may postdate the backup
-      keys =
-          keys.forRestoredCluster(
-              revision,
-              source.level() >= FormatLevel.KEY_STEPS
-                  ? ApplyContext.at(zxid, source.timeMs())
-                  : ApplyContext.LEVEL_4);
-    }
     var parts = new StateBuilder(source);
     parts.zxid = zxid;
     parts.term = 0;
@@ -242,7 +230,7 @@ public final class NewClusterDirectory {
     }
     parts.nextBatches = ZooVector.empty(Comparator.<Integer>naturalOrder());
     parts.history = History.startingAfter(zxid);
-    parts.keys = keys;
+    parts.keys = source.keysForRestoredCluster(revision, zxid);
     parts.migration = source.migration().forRestoredCluster();
     return parts.assemble(source.tree());
   }

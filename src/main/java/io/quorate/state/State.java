@@ -4,6 +4,7 @@ import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.History;
 import io.quorate.state.history.TreeEvent;
 import io.quorate.state.kept.KeptVersions;
+import io.quorate.state.mvcc.ApplyContext;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.rules.QuotaUsage;
 import io.quorate.state.rules.Rules;
@@ -387,6 +388,26 @@ public record State(
 
   public State withMigration(Migration other) {
     return with(next -> next.migration = other);
+  }
+
+  /** Whether the format level has etcd's keys. The data of the first releases has no revision. */
+  public boolean hasKeySpace() {
+    return level >= FormatLevel.KEYS;
+  }
+
+  /**
+   * Returns the keys for a cluster that is restored from this state. Even an empty key space gets
+   * the revision, because the lost cluster may have written keys after the backup.
+   */
+  public KeySpace keysForRestoredCluster(long revision, long restoredZxid) {
+    if (!hasKeySpace()) {
+      return keys;
+    }
+    return keys.forRestoredCluster(
+        revision,
+        level >= FormatLevel.KEY_STEPS
+            ? ApplyContext.at(restoredZxid, timeMs)
+            : ApplyContext.WITHOUT_ZXID);
   }
 
   public State withKeys(KeySpace other) {

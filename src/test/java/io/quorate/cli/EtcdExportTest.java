@@ -24,7 +24,8 @@ class EtcdExportTest extends CliTestBase {
   void exportNamesWhatItOmits() throws IOException {
     runOk("txn", PUT);
     runOk("set", "/shop", "open");
-    var addUser = new AccountChange.AddUser("legacy", EtcdPasswords.hashWithPbkdf2("secret"));
+    var addUser =
+        new AccountChange.AddUser("legacy", EtcdPasswords.hash("too long for bcrypt ".repeat(4)));
     server.member.submit(new Command.OfKeys(new KeyCommand.ChangeAccounts(addUser, true)));
     Path file = dir.resolve("snapshot.db");
 

@@ -46,8 +46,7 @@ public final class EtcdPasswords {
             Bytes.utf8(BCrypt.hashpw(bytes, BCrypt.gensalt(COST, RANDOM))), Bytes.EMPTY);
   }
 
-  /** PBKDF2 is the only hash that members at format level 4 can verify. */
-  public static PasswordHash hashWithPbkdf2(String password) {
+  private static PasswordHash hashWithPbkdf2(String password) {
     Bytes salt = random(SALT_BYTES);
     return new PasswordHash(Bytes.wrap(pbkdf2(password, salt)), salt);
   }

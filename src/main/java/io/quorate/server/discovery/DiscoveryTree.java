@@ -3,7 +3,6 @@ package io.quorate.server.discovery;
 import io.quorate.server.MigrationGate;
 import io.quorate.state.Command;
 import io.quorate.state.DiscoveryRoot;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.tree.Bytes;
@@ -56,9 +55,6 @@ public enum DiscoveryTree {
 
   /** Returns why nothing can be stored here, with the remedy. */
   public static Optional<String> whyUnavailable(State state) {
-    if (state.level() < FormatLevel.DRAIN_RECORDS) {
-      return Optional.of("the upgrade is not finalized; finalize it");
-    }
     if (!MigrationGate.ordersWrites(state)) {
       return Optional.of("a migration from ZooKeeper is in progress; finish it");
     }

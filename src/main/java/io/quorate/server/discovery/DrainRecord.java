@@ -1,7 +1,6 @@
 package io.quorate.server.discovery;
 
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.State;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
@@ -72,9 +71,6 @@ public record DrainRecord(
   /** Returns this record with what it must retain of the instance's znode in {@code state}. */
   public DrainRecord updatedFrom(State state, ZPath instance) {
     Znode node = state.find(instance);
-    if (state.level() < FormatLevel.MAINTENANCE) {
-      return this;
-    }
     if (node == null) {
       String recorded = find(state, instance).map(DrainRecord::selfDisabledProcess).orElse("");
       return new DrainRecord(drainedProcess, isOwn, recorded, snapshot);

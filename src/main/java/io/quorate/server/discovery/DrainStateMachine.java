@@ -1,7 +1,6 @@
 package io.quorate.server.discovery;
 
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -180,7 +179,7 @@ public final class DrainStateMachine {
   /** The instance must be registered. */
   public Recording recording() {
     boolean isNeeded = stored.isPresent() || InstanceCodec.process(node()).isPresent();
-    if (state.level() < FormatLevel.DRAIN_RECORDS || !isNeeded) {
+    if (!isNeeded) {
       return Recording.NOT_APPLICABLE;
     }
     if (!DrainRecord.isSupported(state) || !DrainRecord.hasCapacityFor(state, path)) {
@@ -231,9 +230,7 @@ public final class DrainStateMachine {
   /** Returns why {@link #setMaintenance} is impossible, as a sentence without its subject. */
   public Optional<String> whyCannotSetMaintenance() {
     Optional<String> obstacle = DiscoveryTree.whyUnavailable(state);
-    if (state.level() < FormatLevel.MAINTENANCE) {
-      obstacle = Optional.of("the upgrade is not finalized; finalize it");
-    } else if (!DrainRecord.hasCapacityFor(state, path)) {
+    if (!DrainRecord.hasCapacityFor(state, path)) {
       obstacle = Optional.of("the drain records are full; stop the instance");
     }
     return obstacle.map(reason -> "cannot have its maintenance recorded: " + reason);
@@ -257,9 +254,7 @@ public final class DrainStateMachine {
     if (node == null || stored.isPresent()) {
       return false;
     }
-    boolean isRecordDue =
-        state.level() >= FormatLevel.DRAIN_RECORDS && InstanceCodec.process(node).isPresent();
-    return isRecordDue
+    return InstanceCodec.process(node).isPresent()
         && InstanceCodec.decode(path.name(), node).filter(found -> !found.enabled()).isPresent();
   }
 

@@ -64,16 +64,10 @@ public final class EtcdLogins {
     return tokens.issue(accounts, name, user);
   }
 
-  /** Hashes a new password with an algorithm that every member of the cluster supports. */
+  /** Hashes a new password. */
   public CompletableFuture<PasswordHash> hash(
       String password, String client, BooleanSupplier abandoned) {
-    return queue.submit(
-        client,
-        abandoned,
-        () ->
-            store.supportsBcrypt()
-                ? EtcdPasswords.hash(password)
-                : EtcdPasswords.hashWithPbkdf2(password));
+    return queue.submit(client, abandoned, () -> EtcdPasswords.hash(password));
   }
 
   /**

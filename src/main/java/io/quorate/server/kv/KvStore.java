@@ -135,9 +135,6 @@ public interface KvStore {
 
   CompletableFuture<Void> changeAccounts(KeyCommand.ChangeAccounts change);
 
-  /** Whether all members can verify bcrypt hashes. False while any may be at format level 4. */
-  boolean supportsBcrypt();
-
   EtcdLogins logins();
 
   // Watches

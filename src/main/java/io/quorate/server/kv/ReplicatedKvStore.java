@@ -3,7 +3,6 @@ package io.quorate.server.kv;
 import io.quorate.server.Clock;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
-import io.quorate.server.Failures;
 import io.quorate.server.MigrationGate;
 import io.quorate.server.NotAppliedException;
 import io.quorate.server.NotAppliedException.Reason;
@@ -13,13 +12,11 @@ import io.quorate.server.kv.LeaseTracker.LeaseOp;
 import io.quorate.server.kv.LeaseTracker.LeaseRequest;
 import io.quorate.server.monitoring.ActivityTracker;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
-import io.quorate.state.mvcc.AccountChangeApplier;
 import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.KeyError;
 import io.quorate.state.mvcc.KeyOutcome;
@@ -170,9 +167,7 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
             + keys.currentBytes()
             + keys.keys().size() * KeySpace.EVENT_OVERHEAD_BYTES;
     boolean canWait = keys.retention().equals(standard) && bytesIfAllDeleted < standard.bytes() / 8;
-    return canWait || coordinator.state().level() < FormatLevel.RETENTION_BY_AGE
-        ? standard
-        : configured;
+    return canWait ? standard : configured;
   }
 
   @Override
@@ -276,11 +271,7 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
    */
   private <T> CompletableFuture<T> ifAllowed(
       Predicate<KeyPermissions> allowed, Supplier<CompletableFuture<T>> action) {
-    State local = coordinator.state();
-    // At format level 4 commands are not authorized on apply, so this is the only check.
-    boolean isOnlyCheck =
-        local.level() < FormatLevel.KEY_AUTHORIZATION && !local.keys().accounts().isUnused();
-    if (!isOnlyCheck && allowed.test(KeyPermissions.of(local, author.identities()))) {
+    if (allowed.test(KeyPermissions.of(coordinator.state(), author.identities()))) {
       return action.get();
     }
     return coordinator
@@ -339,19 +330,11 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
     if (hashRevision > keys.revision()) {
       return failWith(KeyError.FUTURE_REVISION);
     }
-    Long digest = keys.digestAt(hashRevision).orElse(null);
-    if (digest == null) {
+    if (keys.digestAt(hashRevision).isEmpty()) {
       return failWith(KeyError.COMPACTED);
     }
-    boolean isEtcdHash = state.level() >= FormatLevel.KEY_STEPS; // older members return the digest
     return CompletableFuture.supplyAsync(
-        () ->
-            new Revisioned<>(
-                keys.revision(),
-                isEtcdHash
-                    ? hasher.hash(keys, revision)
-                    : new Hash(Long.hashCode(digest), keys.compactRevision(), hashRevision)),
-        readers);
+        () -> new Revisioned<>(keys.revision(), hasher.hash(keys, revision)), readers);
   }
 
   @Override
@@ -410,38 +393,7 @@ public final class ReplicatedKvStore implements KvStore, AutoCloseable {
 
   @Override
   public CompletableFuture<Void> changeAccounts(KeyCommand.ChangeAccounts command) {
-    return coordinator.state().level() >= FormatLevel.KEY_AUTHORIZATION
-        ? authorizeAndSubmit(command).thenAccept(changed -> {})
-        : replaceAccounts(command);
-  }
-
-  /** Fallback for a cluster with members at format level 4: compare-and-set on all accounts. */
-  private CompletableFuture<Void> replaceAccounts(KeyCommand.ChangeAccounts command) {
-    return coordinator
-        .read(Consistency.LINEARIZABLE)
-        .thenComposeAsync(
-            state -> {
-              requirePermission(state, permissions -> permissions.mayApply(command));
-              Accounts before = state.keys().accounts();
-              return switch (AccountChangeApplier.apply(before, command.change())) {
-                case AccountChangeApplier.Rejected rejected -> failWith(rejected.error());
-                case AccountChangeApplier.Updated updated ->
-                    submit(new KeyCommand.SetAccounts(before.encoded(), updated.after()))
-                        .thenAccept(replaced -> {});
-              };
-            },
-            readers)
-        .exceptionallyCompose(
-            failure ->
-                Failures.causeOf(failure) instanceof KeyErrorException rejected
-                        && rejected.error() == KeyError.ACCOUNTS_CHANGED
-                    ? changeAccounts(command)
-                    : CompletableFuture.failedFuture(failure));
-  }
-
-  @Override
-  public boolean supportsBcrypt() {
-    return coordinator.state().level() >= FormatLevel.KEY_AUTHORIZATION;
+    return authorizeAndSubmit(command).thenAccept(changed -> {});
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.quorate.server.limit;
 
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.mvcc.KeyStep;
@@ -37,7 +36,7 @@ public final class KeyHistoryTrimmer {
 
   /** Returns the command that trims the history, if one should be proposed now. */
   public Optional<Command> maybeTrim(State state, long nowMs) {
-    if (state.level() < FormatLevel.KEY_STEPS || state.migration().locksOutEtcdClients()) {
+    if (state.migration().locksOutEtcdClients()) {
       return Optional.empty();
     }
     long through =

@@ -10,7 +10,6 @@ import io.quorate.server.session.SessionService;
 import io.quorate.server.watch.WatchTable;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.LockNode;
 import io.quorate.state.Outcome;
@@ -152,7 +151,6 @@ public final class RecipeService {
     Submission.IdempotencyKey key = submission.idempotencyKey();
     if (key == null
         || !(result instanceof AcquireResult.Granted(LockNode node, State state))
-        || state.level() < FormatLevel.LATE_RETRIES
         || state.idempotencyCache().findGrant(key).isPresent()) {
       return CompletableFuture.completedFuture(result);
     }
@@ -505,13 +503,10 @@ public final class RecipeService {
   public List<Submission> returnsOf(Author taker, ZPath queue, TakeResult result) {
     var author = new Author(0, Author.ANY_GENERATION, taker.identities());
     List<Item> items = result instanceof TakeResult.Taken taken ? taken.items() : List.of();
-    return items.stream().map(item -> Submission.of(author, returnCommand(queue, item))).toList();
-  }
-
-  private Command returnCommand(ZPath queue, Item item) {
-    return coordinator.state().level() >= FormatLevel.UNDELIVERED_ITEMS
-        ? new Command.ReturnItem(queue, item.name(), item.fencingToken())
-        : new Command.Lend(queue, item.name(), item.fencingToken(), 0);
+    return items.stream()
+        .map(item -> new Command.ReturnItem(queue, item.name(), item.fencingToken()))
+        .map(command -> Submission.of(author, command))
+        .toList();
   }
 
   // Subscriptions

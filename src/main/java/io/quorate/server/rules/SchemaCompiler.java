@@ -34,8 +34,6 @@ final class SchemaCompiler {
           Dialects.getDraft6(),
           Dialects.getDraft4());
 
-  private static final int LEVEL_5_DIALECTS = 3;
-
   /** The URI against which a relative {@code $id} or {@code $ref} is resolved. Never fetched. */
   private static final String BASE_URI = "https://schema.invalid/";
 
@@ -58,29 +56,6 @@ final class SchemaCompiler {
   /** Like {@link #compile}, but also checks the schema against its meta-schema and tries it out. */
   static CompiledSchema compileNew(String text) {
     return compile(text, true);
-  }
-
-  /** Returns whether the release of format level 5 can compile a valid schema too. */
-  static boolean compilesAtLevel5(String text) {
-    try {
-      JsonNode json = parse(text, ValidationLimits.MAX_SCHEMA_NODES);
-      List<Dialect> dialects =
-          DIALECTS.subList(0, LEVEL_5_DIALECTS).stream()
-              .map(dialect -> collecting(dialect, new ConcurrentSkipListSet<>()))
-              .toList();
-      JsonNode escaped = json.deepCopy();
-      SchemaReferences.escapeNumericNames(escaped);
-      return escaped.equals(json)
-          && DIALECTS.indexOf(dialectOf(json)) < LEVEL_5_DIALECTS
-          && WorkMeter.withMaxTicks(MAX_COMPILE_TICKS)
-              .run(
-                  () -> {
-                    registry(dialects, new SchemaPatterns()).getSchema(json).initializeValidators();
-                    return true;
-                  });
-    } catch (RuntimeException e) {
-      return false;
-    }
   }
 
   private static CompiledSchema compile(String text, boolean isNew) {

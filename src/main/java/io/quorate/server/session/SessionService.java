@@ -10,7 +10,6 @@ import io.quorate.server.monitoring.AuditLog;
 import io.quorate.server.overload.ClientProtocol;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.SeededSessions;
 import io.quorate.state.Session;
@@ -132,7 +131,7 @@ public final class SessionService {
       return open(timeoutMs, maxTimeoutMs);
     }
     var secret = SessionSecret.of(Arrays.copyOf(seed, SessionSecret.SIZE));
-    long nonce = coordinator.state().level() >= FormatLevel.LATE_RETRIES ? random.nextLong() : 0;
+    long nonce = random.nextLong();
     long id = SeededSessions.id(ByteBuffer.wrap(seed).getLong(SessionSecret.SIZE), nonce);
     return submitRenewing(
             openSubmission(id, secret, timeoutMs, maxTimeoutMs), SubmitOptions.DEFAULT)

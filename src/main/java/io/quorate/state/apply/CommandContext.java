@@ -493,7 +493,7 @@ final class CommandContext {
   ApplyContext keyContext() {
     return draft.level >= FormatLevel.KEY_STEPS
         ? ApplyContext.at(zxid, timeMs)
-        : ApplyContext.LEVEL_4;
+        : ApplyContext.WITHOUT_ZXID;
   }
 
   long timeMs() {

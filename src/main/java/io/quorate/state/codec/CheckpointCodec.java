@@ -56,12 +56,6 @@ public final class CheckpointCodec {
    */
   static final int VERSION = 3;
 
-  /**
-   * The version written at {@link FormatLevel#FIRST}, when some members may not support a newer
-   * one.
-   */
-  private static final int VERSION_OF_FIRST_LEVEL = 2;
-
   /** The oldest readable version. It stores each history entry separately. */
   static final int OLDEST_VERSION = 1;
 
@@ -204,28 +198,24 @@ public final class CheckpointCodec {
     Digest digest = state.tree().digest();
     var settings = new ByteWriter(64);
     PreconditionCodec.write(settings, state.settings());
-    if (state.level() == FormatLevel.FIRST) {
-      put(header, "version", new ByteWriter(16).writeVarint(VERSION_OF_FIRST_LEVEL));
-    } else {
-      put(header, "version", new ByteWriter(16).writeVarint(VERSION));
-      put(header, "level", new ByteWriter(16).writeVarint(state.level()));
-      put(header, "policies", encodePolicies(state.policies()));
-      if (!state.migration().equals(Migration.NONE)) {
-        var migration = new ByteWriter(128);
-        MigrationCodec.write(migration, state.migration());
-        put(header, "migration", migration);
-      }
-      if (!state.keys().isUnused()) {
-        put(header, "keys", KeyCheckpointCodec.encodeHeader(state.keys()));
-      }
-      if (state.rules().version() != 0) {
-        var rules = new ByteWriter(32 + state.rules().sizeBytes());
-        RuleCodec.write(rules, state.rules());
-        put(header, "rules", rules);
-      }
-      if (!state.kept().isUnused()) {
-        put(header, "kept", KeptCheckpointCodec.encodeHeader(state.kept()));
-      }
+    put(header, "version", new ByteWriter(16).writeVarint(VERSION));
+    put(header, "level", new ByteWriter(16).writeVarint(state.level()));
+    put(header, "policies", encodePolicies(state.policies()));
+    if (!state.migration().equals(Migration.NONE)) {
+      var migration = new ByteWriter(128);
+      MigrationCodec.write(migration, state.migration());
+      put(header, "migration", migration);
+    }
+    if (!state.keys().isUnused()) {
+      put(header, "keys", KeyCheckpointCodec.encodeHeader(state.keys()));
+    }
+    if (state.rules().version() != 0) {
+      var rules = new ByteWriter(32 + state.rules().sizeBytes());
+      RuleCodec.write(rules, state.rules());
+      put(header, "rules", rules);
+    }
+    if (!state.kept().isUnused()) {
+      put(header, "kept", KeptCheckpointCodec.encodeHeader(state.kept()));
     }
     put(header, "zxid", new ByteWriter(16).writeSigned(state.zxid()));
     put(header, "timeMs", new ByteWriter(16).writeSigned(state.timeMs()));

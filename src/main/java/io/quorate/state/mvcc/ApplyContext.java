@@ -7,8 +7,9 @@ package io.quorate.state.mvcc;
  * @param timeMs log time, recorded together with the zxid
  */
 public record ApplyContext(long zxid, long timeMs, Trimming trimming) {
-  /** The context for format level 4 and below. */
-  public static final ApplyContext LEVEL_4 = new ApplyContext(0, 0, Trimming.TO_AT_MOST_THE_LIMIT);
+  /** The context outside the log, and for format level 4 and below. */
+  public static final ApplyContext WITHOUT_ZXID =
+      new ApplyContext(0, 0, Trimming.TO_AT_MOST_THE_LIMIT);
 
   private static final long RECENT_MS = 1_000;
 

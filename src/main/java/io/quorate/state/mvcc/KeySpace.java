@@ -131,7 +131,7 @@ public record KeySpace(
 
   /** Like {@link #apply(KeyCommand, ApplyContext)}, with the rules of format level 4. */
   public Applied apply(KeyCommand command) {
-    return apply(command, ApplyContext.LEVEL_4);
+    return apply(command, ApplyContext.WITHOUT_ZXID);
   }
 
   /** Applies {@code command}. If it is rejected, the result refers to this instance. */
@@ -178,7 +178,7 @@ public record KeySpace(
     if (!txn.isReadOnly()) {
       throw new IllegalArgumentException("a transaction that writes");
     }
-    Applied read = new TxnExecutor(this, ApplyContext.LEVEL_4).apply(txn);
+    Applied read = new TxnExecutor(this, ApplyContext.WITHOUT_ZXID).apply(txn);
     return read.outcome instanceof KeyOutcome.Transacted(TxnResult result) && result.isDeferred()
         ? new Applied(this, new KeyOutcome.Transacted(result.evaluated()), read.keysScanned)
         : read;

@@ -172,16 +172,6 @@ class DrainReconcilerTest {
   }
 
   @Test
-  void recordsNeedAFinalizedUpgrade() {
-    apply(new Command.RaiseLevel(7));
-    assertThat(DiscoveryTree.whyUnavailable(state).orElseThrow()).contains("finalize");
-    assertThat(DrainRecord.isSupported(state)).isFalse();
-
-    apply(new Command.RaiseLevel(8));
-    assertThat(DrainRecord.isSupported(state)).isTrue();
-  }
-
-  @Test
   void subtreeThatAClientHasCreatedIsIgnored() {
     apply(new Command.RaiseLevel(FormatLevel.NEWEST));
     put(INSTANCE, instance(1, true));

@@ -153,22 +153,14 @@ class CheckpointCodecTest {
   }
 
   @Test
-  void checkpointKeepsVersion2UntilFormatLevelIsRaised() throws Exception {
+  void checkpointOfTheFirstFormatLevelKeepsItsLevel() throws Exception {
     State first = State.initial(ClusterSettings.DEFAULT);
-    State raised = raiseLevel(first, FormatLevel.NEWEST);
+    var store = new InMemoryCheckpoint();
 
-    assertThat(CheckpointCodec.header(first).get("version"))
-        .isEqualTo(
-            new ByteWriter(8)
-                .writeVarint(2)
-                .finishWithChecksum("version".getBytes(StandardCharsets.UTF_8)));
-    assertThat(CheckpointCodec.header(first)).doesNotContainKey("level");
-    assertThat(CheckpointCodec.header(raised).get("version"))
-        .isEqualTo(
-            new ByteWriter(8)
-                .writeVarint(3)
-                .finishWithChecksum("version".getBytes(StandardCharsets.UTF_8)));
-    assertThat(CheckpointCodec.isCurrent(CheckpointCodec.header(first))).isTrue();
+    store.write(first, null);
+
+    assertThat(store.restore().level()).isEqualTo(FormatLevel.FIRST);
+    assertThat(CheckpointCodec.isCurrent(store.header)).isTrue();
   }
 
   @Test

@@ -102,7 +102,7 @@ class KeyCheckpointCodecTest {
   void restoredClusterContinuesFromBumpedRevision() {
     State state = apply(initialState(), put("a", 0));
     State restored =
-        state.withKeys(state.keys().forRestoredCluster(1_000_000_002, ApplyContext.LEVEL_4));
+        state.withKeys(state.keys().forRestoredCluster(1_000_000_002, ApplyContext.WITHOUT_ZXID));
     var store = new InMemoryCheckpoint();
     store.write(restored, null);
 

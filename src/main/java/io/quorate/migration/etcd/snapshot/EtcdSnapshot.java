@@ -273,7 +273,7 @@ public final class EtcdSnapshot implements Closeable {
   /** Loads the key space, and never holds more history than {@code retention} allows. */
   KeySpace load(RevisionRetention retention) throws IOException {
     KeySpace empty = KeySpace.EMPTY.apply(new KeyCommand.SetRetention(retention)).after();
-    var applier = new KeyStepApplier(empty, ApplyContext.LEVEL_4);
+    var applier = new KeyStepApplier(empty, ApplyContext.WITHOUT_ZXID);
     boolean isUncompacted = compactRevision == 0 && firstRevision == 1;
     forEachStep(
         LOAD_CHUNK_BYTES,

@@ -164,11 +164,6 @@ public final class AuthService {
     if (hashed.isEmpty()) {
       return store.logins().hash(password, client.peer().name(), client.memory()::isClosed);
     }
-    if (!store.supportsBcrypt()) {
-      throw EtcdException.serverError(
-          GrpcStatus.FAILED_PRECONDITION,
-          "hashedPassword is accepted once all members are upgraded");
-    }
     return completedFuture(
         EtcdPasswords.parse(hashed)
             .orElseThrow(

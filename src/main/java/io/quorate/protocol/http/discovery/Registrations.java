@@ -325,7 +325,7 @@ final class Registrations {
         defaultAcls.parents(true, options.caller()),
         registration.precondition instanceof Precondition.Absent
             ? Command.LifetimeScope.NEW_ZNODE
-            : submitter.scopeOfRequiredLifetime(options, path, lifetime));
+            : Command.LifetimeScope.ANY_ZNODE);
   }
 
   /**

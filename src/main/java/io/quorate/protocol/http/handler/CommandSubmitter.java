@@ -10,19 +10,14 @@ import io.quorate.protocol.http.exchange.IdempotencyKeys;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
-import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.DryRun;
 import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.IdempotencyKey;
-import io.quorate.state.tree.Lifetime;
-import io.quorate.state.tree.ZPath;
-import io.quorate.state.tree.Znode;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -127,34 +122,6 @@ public final class CommandSubmitter {
         await(DryRun.predict(unrecorded.submission(command), state, coordinator.validator())),
         options,
         command);
-  }
-
-  /**
-   * Returns the scope of a put that names a lifetime. Below {@link FormatLevel#PUT_LIFETIME}, an
-   * existing znode keeps its lifetime, as on the members that are not upgraded yet.
-   */
-  public Command.LifetimeScope scopeOfNamedLifetime() {
-    // A lagging member may not have applied the finalization.
-    return coordinator.state().level() >= FormatLevel.PUT_LIFETIME
-            || await(coordinator.read(Consistency.LINEARIZABLE)).level() >= FormatLevel.PUT_LIFETIME
-        ? Command.LifetimeScope.ANY_ZNODE
-        : Command.LifetimeScope.NEW_ZNODE;
-  }
-
-  /**
-   * Returns the scope of a put that is useless without its lifetime. If the format level cannot
-   * change that of the existing znode, the put will be rejected, unless it is an idempotent retry.
-   */
-  public Command.LifetimeScope scopeOfRequiredLifetime(
-      WriteOptions options, ZPath path, Lifetime lifetime) {
-    Command.LifetimeScope supported = scopeOfNamedLifetime();
-    State state = coordinator.state();
-    Znode node = state.find(path);
-    IdempotencyKey key = options.idempotencyKey;
-    boolean isRetry = key != null && state.idempotencyCache().find(key).isPresent();
-    return node == null || node.lifetime().equals(lifetime) || isRetry
-        ? supported
-        : Command.LifetimeScope.ANY_ZNODE;
   }
 
   private static WriteResult unlessRejected(

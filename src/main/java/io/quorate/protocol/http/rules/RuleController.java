@@ -18,18 +18,13 @@ import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.server.Coordinator;
-import io.quorate.server.NotAppliedException;
 import io.quorate.server.WriteResult;
 import io.quorate.server.rules.Folders;
 import io.quorate.server.rules.InvalidRuleException;
-import io.quorate.server.rules.SchemaFormatLevel;
 import io.quorate.server.rules.ValueValidator;
 import io.quorate.server.rules.Violation;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
-import io.quorate.state.Outcome;
-import io.quorate.state.Precondition;
 import io.quorate.state.RulePermissions;
 import io.quorate.state.State;
 import io.quorate.state.WrittenValue;
@@ -99,19 +94,9 @@ class RuleController implements RuleApi {
     requireChangeable(state, scope, caller);
     List<Rule> rules = RuleDocuments.read(scope, bodyReader.json(request, body));
     boolean hasQuota = RuleSet.quotaOf(rules).hasLimit();
-    if (hasQuota && state.level() < FormatLevel.QUOTAS) { // also for a dry run
-      throw new NotAppliedException(
-          NotAppliedException.Reason.UPGRADING,
-          "quotas are not supported until all members are upgraded and the upgrade is finalized");
-    }
-    if (RuleSet.limitsKeptBytes(rules) && state.level() < FormatLevel.KEPT_BYTES_LIMIT) {
-      throw new NotAppliedException(
-          NotAppliedException.Reason.UPGRADING,
-          "maxKeptBytes is not supported until all members are upgraded and the upgrade is"
-              + " finalized");
-    }
-    List<String> ignoredKeywords = checkSchemas(rules, state.level());
-    var command = new Command.SetRules(scope, rules, precondition(request, target, state, caller));
+    List<String> ignoredKeywords = checkSchemas(rules);
+    var command =
+        new Command.SetRules(scope, rules, ConditionalHeaders.writePrecondition(request, target));
     Long version = null;
     Response response = Response.of(200).zxid(state.zxid());
     if (isDryRun) {
@@ -145,26 +130,19 @@ class RuleController implements RuleApi {
   }
 
   /** Returns the keywords that have no effect. */
-  private List<String> checkSchemas(List<Rule> rules, int formatLevel) {
+  private List<String> checkSchemas(List<Rule> rules) {
     List<String> schemas = rules.stream().map(Rule::schema).filter(Objects::nonNull).toList();
     try {
       return await(
           validator.submit(
               checks ->
                   schemas.stream()
-                      .flatMap(schema -> checkSchema(checks, schema, formatLevel).stream())
+                      .flatMap(schema -> checks.checkSchema(schema).stream())
                       .distinct()
                       .toList()));
     } catch (InvalidRuleException e) {
       throw Problem.badArguments(String.valueOf(e.getMessage()));
     }
-  }
-
-  private static List<String> checkSchema(
-      ValueValidator.Request checks, String schema, int formatLevel) {
-    List<String> ignoredKeywords = checks.checkSchema(schema);
-    SchemaFormatLevel.require(schema, formatLevel);
-    return ignoredKeywords;
   }
 
   @Override
@@ -175,7 +153,8 @@ class RuleController implements RuleApi {
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
     requireChangeable(state, scope, caller);
-    var remove = new Command.RemoveRules(scope, precondition(request, target, state, caller));
+    var remove =
+        new Command.RemoveRules(scope, ConditionalHeaders.writePrecondition(request, target));
     return Response.of(204, submitter.submit(request, target, body, remove));
   }
 
@@ -193,21 +172,6 @@ class RuleController implements RuleApi {
                   + " above the mirrored path")
           .atZxid(state.zxid());
     }
-  }
-
-  /** Returns the precondition for the log. Checks it here if an older member could not apply it. */
-  private static Precondition precondition(
-      HttpServletRequest request, RequestTarget target, State state, HttpCaller caller) {
-    Precondition precondition = ConditionalHeaders.writePrecondition(request, target);
-    if (state.level() >= FormatLevel.CONDITIONAL_RULES) {
-      return precondition;
-    }
-    Outcome.Rejected rejection =
-        new Command.RemoveRules(scope(target), precondition).checkPrecondition(state.rules());
-    if (rejection != null) {
-      throw Problems.of(rejection, caller, state.settings());
-    }
-    return Precondition.NONE;
   }
 
   @Override
@@ -377,8 +341,8 @@ class RuleController implements RuleApi {
       var value = JsonRecords.read(element, "a value", RuleSchemas.Value.class);
       String encoded = value.dataBase64();
       Bytes data = encoded == null ? Bytes.utf8(value.data()) : base64("dataBase64", encoded);
-      if (encoded != null && !value.data().isEmpty() && !data.equals(Bytes.utf8(value.data()))) {
-        throw Problem.badArguments("\"data\" and \"dataBase64\" differ; send only one");
+      if (encoded != null && !value.data().isEmpty()) {
+        throw Problem.badArguments("send only one of \"data\" and \"dataBase64\"");
       }
       values.add(Map.entry(ZPath.of(value.path()), data));
     }

@@ -97,7 +97,7 @@ final class ZnodeWrites {
             target.parameter("mode") == null && createOptions.ttl == null
                     || expected instanceof Precondition.Absent
                 ? Command.LifetimeScope.NEW_ZNODE
-                : submitter.scopeOfNamedLifetime());
+                : Command.LifetimeScope.ANY_ZNODE);
     return writeResponse(
         submitter.submit(
             target.parameter("acl") == null

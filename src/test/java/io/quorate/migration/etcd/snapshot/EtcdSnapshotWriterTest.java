@@ -110,7 +110,7 @@ class EtcdSnapshotWriterTest {
   }
 
   private static KeySpace applySteps(Path file, int chunkBytes) {
-    var applier = new KeyStepApplier(KeySpace.EMPTY, ApplyContext.LEVEL_4);
+    var applier = new KeyStepApplier(KeySpace.EMPTY, ApplyContext.WITHOUT_ZXID);
     try (EtcdSnapshot snapshot = EtcdSnapshot.open(file)) {
       snapshot.forEachStep(
           chunkBytes,

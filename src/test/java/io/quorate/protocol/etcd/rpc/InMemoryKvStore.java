@@ -319,11 +319,6 @@ public final class InMemoryKvStore implements KvStore {
   }
 
   @Override
-  public boolean supportsBcrypt() {
-    return true;
-  }
-
-  @Override
   public EtcdLogins logins() {
     return logins;
   }
