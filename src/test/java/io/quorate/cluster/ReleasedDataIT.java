@@ -50,6 +50,9 @@ class ReleasedDataIT {
   private static final String LEVEL_7_RELEASE = "5c19e24a";
   private static final String LEVEL_8_RELEASE = "04f29699";
   private static final String LEVEL_9_RELEASE = "9cb5cd70";
+  private static final String LEVEL_10_RELEASE = "6df058be";
+  private static final String WITH_ACLS = "&include=data,stat,acl";
+  private static final List<String> ITEM_FOLDERS = List.of("ready", "taken", "delayed");
   private static final String ADD_ONE = "{\"add\":1}";
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -173,9 +176,7 @@ class ReleasedDataIT {
   /** The same recipes are below {@code /checkpoint} and {@code /log}. */
   @Test
   void recipesOfLevelEightOpenUnchangedAndKeepWorking(@TempDir Path dir) throws Exception {
-    // Once finalized, the tree shows the queue's current ACL on its items.
-    open(LEVEL_8_RELEASE, dir, "&include=data,stat,acl", "--quorate.upgrade.finalize=manual");
-    await().until(() -> formatLevel(send("POST", "/cluster/upgrade", "")) == FormatLevel.NEWEST);
+    open(LEVEL_8_RELEASE, dir, WITH_ACLS);
 
     for (String root : List.of("/checkpoint", "/log")) {
       assertThat(send("POST", "/locks" + root + "/held/value", "{\"ttl\":\"1m\"}").body())
@@ -198,13 +199,13 @@ class ReleasedDataIT {
   @Test
   void retriesOfLevelNineAreNotAppliedAgainBeforeOrAfterFinalization(@TempDir Path dir)
       throws Exception {
-    open(LEVEL_9_RELEASE, dir, "&include=data,stat,acl", "--quorate.upgrade.finalize=manual");
+    open(LEVEL_9_RELEASE, dir, WITH_ACLS, "--quorate.upgrade.finalize=manual");
 
-    assertRetriesChangeNothing("checkpoint", sequencedKey("1", 1));
-    assertRetriesChangeNothing("log", sequencedKey("2", 1));
+    assertRetriesChangeNothing("checkpoint", sequencedKey("1", 1, ""));
+    assertRetriesChangeNothing("log", sequencedKey("2", 1, ""));
     await().until(() -> formatLevel(send("POST", "/cluster/upgrade", "")) == FormatLevel.NEWEST);
-    assertRetriesChangeNothing("checkpoint", sequencedKey("1", 1));
-    assertRetriesChangeNothing("log", sequencedKey("2", 1));
+    assertRetriesChangeNothing("checkpoint", sequencedKey("1", 1, ""));
+    assertRetriesChangeNothing("log", sequencedKey("2", 1, ""));
 
     assertThat(get("/services/log?view=health").body()).contains("drained");
     assertThat(get("/policies").body()).contains("/checkpoint/shared", "/log/shared");
@@ -232,8 +233,47 @@ class ReleasedDataIT {
         .contains("NOTHELD");
   }
 
+  /** The same requests were sent below {@code /checkpoint} and {@code /log}. */
+  @Test
+  void sequencedKeysAndRecipesOfLevelTenKeepWorking(@TempDir Path dir) throws Exception {
+    open(LEVEL_10_RELEASE, dir, WITH_ACLS, "--quorate.upgrade.finalize=manual");
+
+    assertSequencedRetriesChangeNothing("checkpoint", "1");
+    assertSequencedRetriesChangeNothing("log", "2");
+    await().until(() -> formatLevel(send("POST", "/cluster/upgrade", "")) == FormatLevel.NEWEST);
+    assertSequencedRetriesChangeNothing("checkpoint", "1");
+    assertSequencedRetriesChangeNothing("log", "2");
+
+    for (String root : List.of("checkpoint", "log")) {
+      assertThat(get("/znodes/" + root + "/claimed").statusCode()).isEqualTo(401);
+      assertThat(send("POST", "/locks/" + root + "/held", "{\"ttl\":\"1m\"}").body())
+          .contains("LOCKED");
+      assertThat(send("PUT", "/znodes/" + root + "/size", "true").statusCode()).isEqualTo(422);
+      assertThat(send("PUT", "/znodes/" + root + "/shared", "denied").statusCode()).isEqualTo(401);
+      await().ignoreExceptions().until(() -> etcd().get(root + "/leased").equals("alive"));
+    }
+    etcd().enableAuth("root-password");
+    assertThat(etcd().login("checkpoint", "checkpoint-password").get("checkpoint/colour"))
+        .isEqualTo("blue");
+    assertThatThrownBy(() -> etcd().login("log", "log-password").get("checkpoint/colour"))
+        .hasMessageContaining("permission denied");
+    assertThat(member.output()).doesNotContain("ERROR");
+  }
+
+  /** The client's write 3 has acknowledged write 1, but not write 2. */
+  private void assertSequencedRetriesChangeNothing(String root, String client) throws Exception {
+    String counter = "/counters/" + root + "/sequenced";
+    String body = "{\"add\": 1}"; // byte for byte that of the first attempt
+
+    assertThat(send("POST", counter, body, sequencedKey(client, 1, "")).body())
+        .contains("KEYSTALE");
+    assertThat(send("POST", counter, body, sequencedKey(client, 2, "1")).body())
+        .contains("\"value\":2");
+    assertThat(get(counter).body()).contains("\"value\":3");
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {LEVEL_8_RELEASE, LEVEL_9_RELEASE})
+  @ValueSource(strings = {LEVEL_8_RELEASE, LEVEL_9_RELEASE, LEVEL_10_RELEASE})
   void clusterFromInitKeepsItsGrantsAndGetsNewClients(String release, @TempDir Path dir)
       throws Exception {
     Path directory = Releases.unpack(Releases.fixture(release), "init", dir);
@@ -281,13 +321,33 @@ class ReleasedDataIT {
     Path fixture = Releases.fixture(release);
     var allOptions = new ArrayList<>(List.of(options));
     allOptions.add("--quorate.etcd.port=" + etcdPort);
+    allOptions.add("--quorate.container-delay=1d");
     Path data = Releases.unpack(fixture, "data", dir);
     member = MemberProcess.start(data, MemberProcess.freePort(), allOptions);
     member.awaitReady();
 
     JsonNode expectedTree = JSON.readTree(Files.readString(fixture.resolve("tree.json")));
     JsonNode actualTree = JSON.readTree(get("/znodes/?view=tree&depth=9" + treeParameters).body());
+    if (release.equals(LEVEL_8_RELEASE)) {
+      inheritRecipeAcls(expectedTree);
+    }
     assertThat(stableNodes(actualTree)).isEqualTo(stableNodes(expectedTree));
+  }
+
+  /**
+   * From level 9 on, the tree shows the ACL of a restricted queue or lock on its items and lock
+   * nodes. {@code ReleasedLogReplayTest} checks the stored ACLs.
+   */
+  private static void inheritRecipeAcls(JsonNode node) {
+    boolean isRestricted = !node.at("/acl/0/scheme").asString().equals("world");
+    for (JsonNode child : node.path("children")) {
+      String name = child.path("name").asString();
+      if (isRestricted && (ITEM_FOLDERS.contains(name) || name.startsWith("_c_"))) {
+        ((ObjectNode) child).set("acl", node.get("acl"));
+        child.path("children").forEach(item -> ((ObjectNode) item).set("acl", node.get("acl")));
+      }
+      inheritRecipeAcls(child);
+    }
   }
 
   /**
@@ -318,9 +378,9 @@ class ReleasedDataIT {
     return await().ignoreExceptions().until(() -> etcd().login(user, password), Objects::nonNull);
   }
 
-  /** Returns a key that acknowledges all earlier writes of a client whose ID repeats one digit. */
-  private static String sequencedKey(String digit, int number) {
-    return "qseq1." + digit.repeat(24) + "." + number + ".." + "a".repeat(16);
+  /** Returns a key of a client whose ID repeats one digit. */
+  private static String sequencedKey(String digit, int number, String openWrites) {
+    return "qseq1.%s.%d.%s.%s".formatted(digit.repeat(24), number, openWrites, "a".repeat(16));
   }
 
   private static int formatLevel(HttpResponse<String> cluster) {
