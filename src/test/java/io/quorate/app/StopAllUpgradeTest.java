@@ -105,6 +105,46 @@ class StopAllUpgradeTest {
     assertWritesReachAllMembers();
   }
 
+  /** Only member 3 then has the last write, so its log must open whole. */
+  @ParameterizedTest
+  @EnumSource
+  @Tag("campaign")
+  void majorityServesUntilTheAbsentVoterRejoins(ClusterFixture fixture) throws Exception {
+    unpack(fixture);
+
+    start(fixture, 2, 3);
+
+    assertAllMembersMatch(fixture);
+    assertThat(read(2).level()).isEqualTo(FormatLevel.MIN_SERVING);
+    assertWritesReachAllMembers();
+
+    start(fixture, 1, OBSERVER);
+
+    awaitLevel(FormatLevel.NEWEST);
+    assertWritesReachAllMembers();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"LEVEL_0", "LEVEL_9"})
+  void manualFinalizationStopsAtTheMinimumLevel(ClusterFixture fixture) throws Exception {
+    unpack(fixture);
+    settings.put("quorate.upgrade.finalize", "manual");
+
+    start(fixture, 1, 2, 3, OBSERVER);
+
+    assertAllMembersMatch(fixture);
+    assertWritesReachAllMembers();
+    assertThat(read(1).level()).isEqualTo(FormatLevel.MIN_SERVING);
+
+    await("reports of all members")
+        .ignoreExceptionsInstanceOf(ExecutionException.class)
+        .untilAsserted(
+            () -> running(1).member().server().cluster().upgrade().finalizeUpgrade().get());
+
+    assertThat(read(2).level()).isEqualTo(FormatLevel.NEWEST);
+    assertWritesReachAllMembers();
+  }
+
   @ParameterizedTest
   @MethodSource("io.quorate.testing.ClusterFixture#withBackups")
   void restoredBackupServesAllData(ClusterFixture fixture) throws Exception {
