@@ -373,7 +373,7 @@ class ReleasedDataIT {
     return EtcdGateway.at(etcdPort);
   }
 
-  /** Retries, because a member may open its etcd port after it is ready. */
+  /** Retries until the etcd port serves. */
   private EtcdGateway login(String user, String password) {
     return await().ignoreExceptions().until(() -> etcd().login(user, password), Objects::nonNull);
   }

@@ -94,7 +94,7 @@ class RollingUpgradeIT {
     return EtcdGateway.at(etcdPorts.get(id));
   }
 
-  /** Retries, because a member may open its etcd port after it is ready. */
+  /** Retries until the etcd port serves. */
   private EtcdGateway login(int id, String user, String password) {
     return await().ignoreExceptions().until(() -> etcd(id).login(user, password), Objects::nonNull);
   }
