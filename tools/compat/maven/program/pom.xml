@@ -11,8 +11,6 @@
     <maven.compiler.release>21</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <spring-boot.version>4.1.2</spring-boot.version>
-    <embedded.artifact>quorate-embedded</embedded.artifact>
-    <embedded.classifier/>
   </properties>
 
   <repositories>
@@ -51,9 +49,8 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>${embedded.artifact}</artifactId>
+      <artifactId>quorate-embedded</artifactId>
       <version>${quorate.version}</version>
-      <classifier>${embedded.classifier}</classifier>
       <scope>test</scope>
     </dependency>
     <dependency>
