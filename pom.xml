@@ -980,7 +980,8 @@
               </execution>
             </executions>
           </plugin>
-          <!-- Fails the build on a binary or source incompatibility in the public API; reports are in target/japicmp. -->
+          <!-- Fails the build on a binary or source incompatibility in the public API; reports are in target/japicmp.
+               An exclusion needs an entry in tools/compat/upgrade/exceptions.toml. -->
           <plugin>
             <groupId>com.github.siom79.japicmp</groupId>
             <artifactId>japicmp-maven-plugin</artifactId>

@@ -20,7 +20,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          fetch-depth: 0 # earlier releases are built from their commits
+          fetch-depth: 0 # the last release is built from its commit
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
@@ -74,7 +74,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          fetch-depth: 0 # earlier releases are built from their commits
+          fetch-depth: 0 # the last release is built from its commit
       - uses: actions/setup-java@v5
         with:
           distribution: temurin

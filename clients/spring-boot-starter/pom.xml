@@ -176,6 +176,7 @@
       </build>
     </profile>
     <!-- Fails the build on a binary or source incompatibility in the public API; reports are in target/japicmp.
+         An exclusion needs an entry in tools/compat/upgrade/exceptions.toml.
          clients/spring-boot-starter/check activates it. Off by default, because the baseline is outside this module. -->
     <profile>
       <id>public-api</id>

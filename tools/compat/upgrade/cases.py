@@ -5,7 +5,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from samples import BODIES, SELECTORS, SUBJECTS, VALUES, VIEWS
+from samples import BODIES, PATH_IN_URL, SUBJECTS, VALUES, VIEWS
+
+# The description declares it for all operations, as a security scheme.
+SESSION_HEADER = {"name": "Quorate-Session", "in": "header"}
 
 
 @dataclass(frozen=True)
@@ -33,18 +36,21 @@ class Request:
 
 
 def generate(description: dict[str, Any]) -> Iterator[list[Request]]:
-    """Yields the requests of each view: the plain one, then that with one more parameter, header or JSON field."""
+    """Yields the requests of each view: the plain one, then that with one more parameter, header or JSON field.
+
+    A request has only the parts that its own operation declares.
+    """
     operations = {(m.upper(), route): o for route, item in description["paths"].items() for m, o in item.items()}
     for (method, route), operation in operations.items():
-        parameters = [{"name": "Quorate-Session", "in": "header"}]
-        for other, sibling in operations.items():
-            if resource(*other) == resource(method, route):
-                parameters += [p for p in declared(sibling) if other[0] == method or p["in"] == "header"]
         content = operation.get("requestBody", {}).get("content", {})
         schema = content.get("application/json", {}).get("schema", {}).get("$ref", "").rpartition("/")[2]
         fields = description["components"]["schemas"].get(schema, {}).get("properties", {})
-        for view in views(plain(method, route, operation), operation):
-            requests = [view, *with_parameters(view, parameters), *with_bodies(view, fields)]
+        bodies = BODIES.get(f"{method} {route}", [])
+        if undeclared := {name for body in bodies for name in body} - fields.keys():
+            raise LookupError(f"{method} {route} does not declare {undeclared}; correct BODIES in samples.py")
+        parameters = [SESSION_HEADER, *declared(operation)]
+        for view in views(plain(method, route, operation, bodies), operation):
+            requests = [view, *with_parameters(view, parameters), *with_bodies(view, bodies, fields)]
             yield list({str(request): request for request in requests}.values())
 
 
@@ -53,11 +59,10 @@ def resource(method: str, route: str) -> str:
 
 
 def declared(operation: dict[str, Any]) -> list[dict[str, Any]]:
-    # Early descriptions list Spring's condition "!Upgrade" as a header.
-    return [p for p in operation.get("parameters", []) if p["in"] != "path" and p["name"] != "!Upgrade"]
+    return [p for p in operation.get("parameters", []) if p["in"] != "path"]
 
 
-def plain(method: str, route: str, operation: dict[str, Any]) -> Request:
+def plain(method: str, route: str, operation: dict[str, Any], bodies: list[Any]) -> Request:
     request = Request(method, route)
     names = [parameter["name"] for parameter in declared(operation)]
     subject = next((name for name in SUBJECTS if name in names), None)
@@ -68,8 +73,8 @@ def plain(method: str, route: str, operation: dict[str, Any]) -> Request:
     content = operation.get("requestBody", {}).get("content", {})
     if method == "POST" and route in ("/locks", "/groups", "/barriers"):
         request = replace(request, headers={"Quorate-Session": "$token"})
-    if bodies(request):
-        return replace(request, body=bodies(request)[0])
+    if bodies:
+        return replace(request, body=bodies[0])
     if list(content) == ["application/json"]:
         raise LookupError(f"{method} {route} has no sample body; add one to BODIES in samples.py")
     if list(content) == ["text/plain"]:
@@ -84,16 +89,12 @@ def views(request: Request, operation: dict[str, Any]) -> Iterator[Request]:
         route, selector = VIEWS[key]
         yield replace(request, route=route, query=request.query | selector)
     parameters = {parameter["name"]: parameter for parameter in declared(operation)}
-    if key in SELECTORS and SELECTORS[key].keys() <= parameters.keys():
-        yield replace(request, query=request.query | SELECTORS[key], body=None)
     for name in parameter_values(parameters["view"]) if "view" in parameters else []:
-        view = request.having(parameters["view"], name)
-        yield replace(view, body=next(iter(bodies(view)), view.body))
+        yield request.having(parameters["view"], name)
 
 
 def with_parameters(view: Request, parameters: list[dict[str, Any]]) -> Iterator[Request]:
-    yield replace(view, query=view.query | {"_": "1"})  # a cache-busting parameter
-    if "path" in view.query:
+    if "path" in view.query and view.route in PATH_IN_URL:
         rest = {name: value for name, value in view.query.items() if name != "path"}
         yield replace(view, route=view.route + "$path", query=rest)
     for parameter in parameters:
@@ -104,20 +105,14 @@ def with_parameters(view: Request, parameters: list[dict[str, Any]]) -> Iterator
                 yield replace(request, query=request.query | {"version": "1"})
 
 
-def with_bodies(view: Request, fields: dict[str, Any]) -> Iterator[Request]:
-    if view.body is not None:
-        yield from (replace(view, body=body) for body in bodies(view))
+def with_bodies(view: Request, bodies: list[Any], fields: dict[str, Any]) -> Iterator[Request]:
+    yield from (replace(view, body=body) for body in bodies)
     # Other values of the cluster's settings would affect all later requests.
     if isinstance(view.body, dict) and view.route != "/cluster/settings":
         for name in sorted(fields.keys() - view.body.keys()):
             yield from (replace(view, body=view.body | {name: value}) for value in values(name, fields[name]))
         if "ttl" in fields:  # instead of a session
             yield replace(view, headers={}, body=view.body | {"ttl": "30s"})
-
-
-def bodies(request: Request) -> list[Any]:
-    route = "/acl" if request.query.get("view") == "acl" else request.route
-    return BODIES.get(f"{request.method} {route}", [])
 
 
 def parameter_values(parameter: dict[str, Any]) -> list[Any]:

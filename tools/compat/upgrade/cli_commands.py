@@ -1,5 +1,6 @@
 """Runs a release's CLI against one member, and records the exit statuses and the output."""
 
+import json
 import re
 import shlex
 import subprocess
@@ -71,14 +72,11 @@ backup quorate.backup
 
 
 def documented(release: Path) -> set[str]:
-    """The commands in the release's CLI reference, if it has one."""
-    reference = release / "docs/using/cli-reference.md"
-    return set(re.findall(r"^## (quorate \S+)", reference.read_text(), re.MULTILINE)) if reference.exists() else set()
+    """The commands in the release's CLI reference."""
+    return set(re.findall(r"^## (quorate \S+)", (release / "docs/using/cli-reference.md").read_text(), re.MULTILINE))
 
 
 def record(release: Path, member: Member) -> dict[str, Any]:
-    if not (release / "src/main/java/io/quorate/cli").exists():
-        return {}
     item_names = ItemNames()
     results: dict[str, Any] = {}
     zxid = taken = ""
@@ -97,8 +95,6 @@ def record(release: Path, member: Member) -> dict[str, Any]:
                 text=True,
                 timeout=TIMEOUT_S,
             )
-            if re.match("quorate: (unknown|there is no) command ", done.stderr):  # a later release added it
-                continue
             if line.startswith("take "):
                 taken = done.stdout.partition("\n")[0]
             zxid = zxid or member.require("GET", "/znodes/cli").headers["quorate-zxid"]
@@ -106,7 +102,8 @@ def record(release: Path, member: Member) -> dict[str, Any]:
             if line == "doctor" and done.returncode == 1 and not done.stderr:
                 result["status"] = 0  # it worked: an unfinalized upgrade is one of its findings
             if line in COMMANDS.splitlines():
-                result["output"] = item_names.numbered(re.sub(" +", " ", done.stdout).splitlines())
+                lines = item_names.numbered(re.sub(" +", " ", done.stdout).splitlines())
+                result["output"] = [json.loads(text) if text.startswith("{") else text for text in lines]
             results[f"quorate {line} (step {len(results) + 1})"] = result
     member.connection.close()  # the member may have closed it as idle
     member.close_sessions()

@@ -5,7 +5,6 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-import cli_commands
 import metrics
 import restricted_client
 from harness import HOST, free_port
@@ -13,11 +12,8 @@ from member import ENVIRONMENT, JAVA, TIMEOUT_S, Member, running
 from restricted_client import Identity, Ports
 
 
-def record(release: Path, jar: Path, directory: Path, level: int) -> dict[str, dict[str, Any]]:
-    """Returns the results by phase. `level` is the release's format level."""
-    if "quorate init" not in cli_commands.documented(release):
-        print("SKIPPED closed: this release has no init command")
-        return {}
+def record(release: Path, jar: Path, directory: Path) -> dict[str, dict[str, Any]]:
+    """Returns the results by phase."""
     old_jar, files, archive = release / "quorate.jar", directory / "init", directory / "archive"
     archive.mkdir(parents=True)
     init = ["init", str(files), f"--member={HOST}", "--client=app", "--client=stranger", f"--archive={archive}"]
@@ -42,6 +38,7 @@ def record(release: Path, jar: Path, directory: Path, level: int) -> dict[str, d
         return results
 
     with running(old_jar, directory / "data", *options, tls=tls) as operator:
+        level = operator.level()
         grant_znodes(operator)
         grant_keys(Member(etcd, tls))
         phases = {"release": record_phase(operator, "case00001")}

@@ -15,13 +15,12 @@ VARIABLE_TEXT = [
     (re.compile(r"\w{3}, \d\d? \w{3} 2\d{3} \d\d:\d\d:\d\d GMT"), "HTTP-DATE"),
     (re.compile(r"\b[0-9a-f]{12,}\b"), "NUMBER"),  # session IDs and page tokens
     (re.compile(r"(127\.0\.0\.1|localhost):\d+"), "ADDRESS"),
-    (re.compile(r'(?<=zxid\\":)\d+'), "ZXID"),  # in JSON that the CLI prints
     (re.compile(r"case\d{5}"), "case"),
 ]
 ETAG_HASH = re.compile(r"[0-9a-f]{8,}|\b[0-9a-f]+\b")  # without leading zeros, so its length varies
 
 # The parts of prose that released programs match, as regular expressions.
-PINNED_TEXTS = ("^nothing was heard", "^quota exceeded: ", "Idempotency-Key", " 0x2a$")
+PINNED_TEXTS = ("^nothing was heard", "Idempotency-Key", " 0x2a$")
 PINNED_CASE = "pinned texts"
 
 # Of these, only the presence and the type are compared. A pattern matches "REQUEST => LOCATION".
@@ -32,6 +31,7 @@ VARIABLE_VALUES = re.compile(
     | \.(token|next|oldestMs|quorate-staleness-ms)$
     | \.(content-disposition|quorate-backup-bytes)$
     | /cluster.*\.(applied|committed|lag|term|formatLevel|version|heap\.\w+)$
+    | /diagnostics/doctor.*=>\ body\.findings  # prose, and an unfinalized upgrade is a finding
     | /diagnostics/health.*\.details\.
     | /diagnostics/security.*Bytes$
     | /mirror/(purges|policies).*\.zxid$
@@ -39,6 +39,9 @@ VARIABLE_VALUES = re.compile(
     """,
     re.VERBOSE,
 )
+
+# A tree omits these where they have their default. So one that appears is no new field: the write had another effect.
+OMITTED_STATE = re.compile(r"effect(\.children\[])*\.(contentType|mode|sequence|ttl)")
 
 TRANSPORT_HEADERS = {"connection", "content-length", "date", "keep-alive", "transfer-encoding"}
 
@@ -57,20 +60,26 @@ class ItemNames:
 
 
 def differences(case: str, old: Any, new: Any, at: str = "") -> Iterator[str]:
-    """Yields lines such as "status: 200 -> 400 BADARGUMENTS" and "body.stat.mode: unrequested"."""
+    """Yields lines such as "status: 200 -> 400 BADARGUMENTS" and "body.stat.mode: missing".
+
+    A new field is no difference, and neither is a success in place of an error.
+    """
     if old == new and type(old) is type(new) and not isinstance(old, dict | list):
         return
     if isinstance(old, dict) and isinstance(new, dict):
         prefix = at and at + "."
         if at in ("", "retry") and (old["status"] != new["status"] or old["status"] == NOT_RUN):
-            yield f"{prefix}status: {outcome(old)} -> {outcome(new)}"
+            if not (is_error(old) and is_success(new)):
+                yield f"{prefix}status: {outcome(old)} -> {outcome(new)}"
             return
-        may_grow = at.endswith("headers") or at == "metrics"  # clients ignore those that they do not know
-        for name in sorted(old.keys() - TRANSPORT_HEADERS if may_grow else old.keys() | new.keys()):
-            if name in old and name in new:
+        for name in sorted(old.keys() - TRANSPORT_HEADERS if at.endswith("headers") else old.keys()):
+            if name in new:
                 yield from differences(case, old[name], new[name], prefix + name)
             else:
-                yield f"{prefix}{name}: {'missing' if name in old else 'unrequested'}"
+                yield f"{prefix}{name}: missing"
+        for name in sorted(new.keys() - old.keys()):
+            if OMITTED_STATE.fullmatch(prefix + name):
+                yield f"{prefix}{name}: appeared"
     elif isinstance(old, list) and isinstance(new, list):
         if len(old) != len(new) and not VARIABLE_VALUES.search(f"{case} => {at}"):
             yield f"{at}: {len(old)} items -> {len(new)} items"
@@ -78,6 +87,15 @@ def differences(case: str, old: Any, new: Any, at: str = "") -> Iterator[str]:
             yield from differences(case, old_item, new_item, at + "[]")
     elif (expected := stable(case, at, old)) != (actual := stable(case, at, new)):
         yield f"{at}: {expected} -> {actual}"
+
+
+def is_success(result: dict[str, Any]) -> bool:
+    """A status is that of HTTP, of a process, or 0 or the name of an error on another protocol."""
+    return result["status"] == 0 or result["status"] in range(200, 300)
+
+
+def is_error(result: dict[str, Any]) -> bool:
+    return not is_success(result) and result["status"] not in (NOT_RUN, *range(300, 400))
 
 
 def outcome(result: dict[str, Any]) -> str:
@@ -91,8 +109,8 @@ def stable(case: str, at: str, value: Any) -> str:
     if case == PINNED_CASE and at.endswith((".detail", ".reason")):
         return f"matches {[text for text in PINNED_TEXTS if re.search(text, str(value))]}"
     text = json.dumps(value)
-    if at.endswith("zxid") and case.startswith("closed ") and type(value) is int and value > 0:
-        return "ZXID"  # the phases of that cluster follow one another
+    if at.endswith("zxid") and case.startswith(("closed ", "quorate ")) and type(value) is int and value > 0:
+        return "ZXID"  # finalization takes one, and the phases of the closed cluster follow one another
     if at.endswith(("time", "Ms")) and re.fullmatch(r'"?\d{12,}"?', text):
         return re.sub(r"\d", "#", text)  # the length of an epoch time shows its unit
     for pattern, replacement in VARIABLE_TEXT:

@@ -1,4 +1,4 @@
-"""Runs the same programs against a release, and against this build before and after it finalizes the upgrade.
+"""Runs the same programs against the release, and against this build before and after it finalizes the upgrade.
 
 Usage: differential.py RELEASE_DIRECTORY JAR OUTPUT_DIRECTORY PART...
 """
@@ -6,66 +6,75 @@ Usage: differential.py RELEASE_DIRECTORY JAR OUTPUT_DIRECTORY PART...
 import json
 import multiprocessing
 import os
-import re
 import shutil
 import sys
+from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 from typing import Any
 
+import breaks
 import cli_commands
 import closed_cluster
 import generated_clients
 import http_requests
+import japicmp
 import metrics
 import pinned_texts
 import planted_changes
 import report
 import spring_example
 import uncovered
-from comparison import PINNED_CASE
-from member import running
+from breaks import Difference
+from comparison import differences
+from member import REPOSITORY, running
 
 # The parts that share an open member, in their order.
 OPEN_PARTS = {"cli": cli_commands.record, "generated": generated_clients.record, "requests": http_requests.record}
-PHASES = ("release", *report.PHASES)
+PHASES = ("release", *breaks.PHASES)
+
+# The results of one phase, by part and case.
+Results = dict[str, dict[str, Any]]
 
 
 def main(release: Path, jar: Path, output: Path, parts: list[str]) -> bool:
-    results: dict[str, dict[str, Any]] = {phase: {} for phase in PHASES}
+    results: dict[str, Results] = {phase: {} for phase in PHASES}
     closed = spring = None
     # A forked process would take the same ports as its parent.
     with ProcessPoolExecutor(len(PHASES) + 2, multiprocessing.get_context("spawn")) as pool:
         if "closed" in parts:
-            closed = pool.submit(closed_cluster.record, release, jar, output / "closed", newest_level(release))
+            closed = pool.submit(closed_cluster.record, release, jar, output / "closed")
         if "spring" in parts:
             spring = pool.submit(spring_example.check, release, jar, output / "spring")
         if OPEN_PARTS.keys() & parts:
-            prepare(release, output, parts)
-            runs = {phase: pool.submit(record, release, jar, output / phase, parts) for phase in PHASES}
+            level = prepare(release, output, parts)
+            runs = {phase: pool.submit(record, release, jar, output / phase, parts, level) for phase in PHASES}
             results = {phase: run.result() for phase, run in runs.items()}
     for phase, cases in closed.result().items() if closed else ():
-        results[phase] |= cases
-    passed = parts == ["spring"] or evaluate(release, results, output, parts)
+        results[phase]["closed"] = cases
+    (output / "results.json").write_text(json.dumps(results))
+    passed = evaluate(release, results, output, parts)
     if spring:
         spring.result()
     return passed
 
 
-def prepare(release: Path, output: Path, parts: list[str]) -> None:
+def prepare(release: Path, output: Path, parts: list[str]) -> int:
+    """Returns the release's format level."""
     if "generated" in parts:
         generated_clients.prepare(release, output / "generator")
     with running(release / "quorate.jar", output / "release") as old:
         old.require("PUT", "/znodes/written-by-release", "1")
-    for phase in report.PHASES:  # all members start from the same files
+        level = old.level()
+    for phase in breaks.PHASES:  # all members start from the same files
         shutil.copytree(output / "release", output / phase)
+    return level
 
 
-def record(release: Path, jar: Path, data: Path, parts: list[str]) -> dict[str, Any]:
+def record(release: Path, jar: Path, data: Path, parts: list[str], level: int) -> Results:
     """Runs the phase after which `data` is named."""
-    results: dict[str, Any] = {}
-    is_upgraded, level = data.name != "release", newest_level(release)
-    with running(jar if is_upgraded else release / "quorate.jar", data) as member:
+    results: Results = {}
+    with running(release / "quorate.jar" if data.name == "release" else jar, data) as member:
         member.require("GET", "/znodes/written-by-release")
         if data.name == "finalized":
             member.require_level(level)
@@ -74,29 +83,40 @@ def record(release: Path, jar: Path, data: Path, parts: list[str]) -> dict[str, 
         for name, part in OPEN_PARTS.items():
             if name in parts:
                 member.connection.close()  # the member may have closed it as idle
-                results |= part(release, member)
+                results[name] = part(release, member)
         if "requests" in parts:
-            results |= pinned_texts.record(release, member)
-            results["open metrics"] = metrics.record(member)
-        if is_upgraded:  # early releases do not report their level
-            member.require_level(level)
+            results["requests"] |= pinned_texts.record(member)
+            results["requests"]["open metrics"] = metrics.record(member)
+        member.require_level(level)
         if "requests" in parts:
-            results |= http_requests.record(release, member, finalizing=True)
+            results["requests"] |= http_requests.record(release, member, finalizing=True)
     shutil.rmtree(data)
     return results
 
 
-def newest_level(sources: Path) -> int:
-    file = sources / "src/main/java/io/quorate/state/FormatLevel.java"
-    return int(re.findall(r"int NEWEST = (\d+)", file.read_text())[0]) if file.exists() else 0
+def evaluate(release: Path, results: dict[str, Results], output: Path, parts: list[str]) -> bool:
+    complete_parts = set(parts) - {"requests"} if os.environ.get("UPGRADE_ROUTES") else set(parts)
+    old = {case: result for cases in results["release"].values() for case, result in cases.items()}
+    found = [*compare(results), *(japicmp.exclusions(REPOSITORY) if "japicmp" in parts else ())]
+    details = output / "differences.tsv"
+    details.write_text("".join(f"{d.part}\t{d.phase}\t{d.case}\t{d.text}\n" for d in found))
+    checks = [
+        uncovered.passes(old, cli_commands.documented(release) if "cli" in parts else set()),
+        planted_changes.check_comparison(old, "requests" in complete_parts),
+        planted_changes.check_exceptions(),
+    ]
+    verdict = report.evaluate(found, breaks.load(), complete_parts)
+    report.show(verdict)
+    print(f"cases={len(old)}, differences={len(found)}, unexpected={len(verdict.unexpected)}, details={details}")
+    return verdict.passes and all(checks)
 
 
-def evaluate(release: Path, results: dict[str, dict[str, Any]], output: Path, parts: list[str]) -> bool:
-    (output / "results.json").write_text(json.dumps(results))
-    old = results["release"]
-    is_covered = uncovered.passes(old, cli_commands.documented(release) if "cli" in parts else set())
-    is_sensitive = planted_changes.are_caught(old, PINNED_CASE in old and not os.environ.get("UPGRADE_ROUTES"))
-    return report.passes(release.name, results, output / "differences.tsv") and is_covered and is_sensitive
+def compare(results: dict[str, Results]) -> Iterator[Difference]:
+    for part, cases in results["release"].items():
+        for case, old in cases.items():
+            for phase in breaks.PHASES:
+                for text in dict.fromkeys(differences(case, old, results[phase][part][case])):
+                    yield Difference(part, phase, case, text)
 
 
 if __name__ == "__main__":

@@ -36,9 +36,9 @@ def targets(view: Request) -> list[str]:
 class Fixture:
     """A target in a subtree of its own: a znode, lock, queue or whatever the view operates on."""
 
-    def __init__(self, member: Member, name: str, view: Request, target: str, unreachable: str, include: str) -> None:
+    def __init__(self, member: Member, name: str, view: Request, target: str, unreachable: str) -> None:
         self.member, self.name, self.view, self.target, self.unreachable = member, name, view, target, unreachable
-        self.kind, self.include = kind(view), include
+        self.kind = kind(view)
         self.path, self.key = f"/{name}/target", f"{name}/target"
         self.key_base64 = base64.b64encode(self.key.encode()).decode()
         self.item, self.fence = "5-0000000000000001", "0x1"
@@ -74,7 +74,7 @@ class Fixture:
                 self.write("PUT", f"/services/{self.name}/a", {"port": 1}, self.session_header)
 
     def change_lifetime(self, before: str, after: str) -> None:
-        """Recreates the target, because a PUT changes no lifetime in earlier releases."""
+        """Recreates the target and its child with another lifetime."""
         self.write("PUT", f"/znodes{self.path}?parents=true&{before}", "1")
         self.write("PUT", f"/znodes{self.path}/a", "3")
         self.first_zxid = self.zxid
@@ -121,7 +121,7 @@ class Fixture:
 
     @property
     def state_url(self) -> str:
-        """Shows the effect of a write."""
+        """Shows the effect of a write. With acl, a tree also shows each znode's lifetime and sequence counter."""
         if self.view.route == "/acl" or self.view.query.get("view") == "acl":
             return f"/znodes{self.path}?view=acl"
         if self.view.route.endswith("/failure"):
@@ -134,7 +134,7 @@ class Fixture:
             "rules": "/rules",
             "secrets": "/rules",
             "services": f"/services/{self.name}/a",
-        }.get(self.kind, f"/znodes/{self.name}?view=tree&depth=3&include={self.include}")
+        }.get(self.kind, f"/znodes/{self.name}?view=tree&depth=3&include=data,stat,acl")
 
     @cached_property
     def session(self) -> dict[str, str]:

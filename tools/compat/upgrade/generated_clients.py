@@ -20,7 +20,7 @@ COMMANDS = {
 def prepare(release: Path, data: Path) -> None:
     """Generates the clients once, with the release's own script, which also tests them against a temporary member."""
     marker = release / CLIENTS / "complete"
-    if marker.exists() or not (release / PROGRAMS).exists():
+    if marker.exists():
         return
     with running(release / "quorate.jar", data) as member:
         subprocess.run(
@@ -34,8 +34,6 @@ def prepare(release: Path, data: Path) -> None:
 
 
 def record(release: Path, member: Member) -> dict[str, Any]:
-    if not (release / PROGRAMS).exists():
-        return {}
     results = {}
     for language, command in COMMANDS.items():
         done = subprocess.run(

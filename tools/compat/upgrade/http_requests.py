@@ -20,8 +20,6 @@ from member import Member, Response
 def record(release: Path, member: Member, finalizing: bool = False) -> dict[str, Any]:
     """Sends either the requests that finalize an upgrade, or all others."""
     description = yaml.load((release / "openapi/quorate.yaml").read_text(), yaml.CSafeLoader)
-    # With acl, a tree also shows each znode's lifetime and sequence counter.
-    include = "data,stat,acl" if "data and acl" in str(description) else "data,stat"
     # Reads go first, so that a write with a different effect does not also change the cluster-wide listings.
     views = sorted(generate(description), key=lambda requests: order(requests[0]))
     views = [requests for requests in views if re.search(os.environ.get("UPGRADE_ROUTES", ""), str(requests[0]))]
@@ -36,7 +34,7 @@ def record(release: Path, member: Member, finalizing: bool = False) -> dict[str,
         for target in targets(view):
             for batch in [requests] if is_read(view) else [[request] for request in requests]:
                 name = f"{'last' if finalizing else 'case'}{len(results):05}"
-                fixture = Fixture(member, name, view, target, unreachable, include)
+                fixture = Fixture(member, name, view, target, unreachable)
                 results.update(zip((f"{r} on {target}" for r in batch), run(batch, fixture), strict=True))
     return results
 

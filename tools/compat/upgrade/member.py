@@ -19,7 +19,6 @@ JAVA = [str(JAVA_BIN / "java"), C1_ONLY, "-XX:+UseSerialGC", *NO_VERIFICATION]
 TIMEOUT_S = 300
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("QUORATE_")}
 
-# As variables, because a release rejects options that it does not know.
 SETTINGS = {
     "QUORATE_ETCD_PORT": "-1",
     "QUORATE_UPGRADE_FINALIZE": "manual",
@@ -81,10 +80,13 @@ class Member:
             raise RuntimeError(f"{method} {url} failed: status={response.status}, body={response.body!r}")
         return response
 
-    def require_level(self, expected: int) -> None:
+    def level(self) -> int:
         self.connection.close()  # the member may have closed it as idle
-        level = self.require("GET", "/cluster").json()["formatLevel"]
-        if level != expected:
+        level: int = self.require("GET", "/cluster").json()["formatLevel"]
+        return level
+
+    def require_level(self, expected: int) -> None:
+        if (level := self.level()) != expected:
             raise RuntimeError(f"wrong format level: expected={expected}, actual={level}")
 
     def finalize(self) -> int:

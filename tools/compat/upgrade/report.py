@@ -1,66 +1,64 @@
-"""Prints the differences from a release, and decides with exceptions.toml whether they fail the gate."""
+"""Prints the differences from the release, and decides with the deliberate breaks whether they fail the gate."""
 
+import os
 import re
-import tomllib
 from collections import defaultdict
+from collections.abc import Collection
 from dataclasses import dataclass
-from pathlib import Path
-from typing import Any
 
-from comparison import differences
+from breaks import PHASES, Difference, Exemption
+from uncovered import operation
 
-KINDS = ("corrected wrong result", "closed hole", "contradiction", "allowed field")
-PHASES = ("unfinalized", "finalized")
 MAX_EXAMPLES = 3
 
 
 @dataclass(frozen=True)
-class Exemption:
-    """An entry of exceptions.toml, which describes the fields."""
+class Verdict:
+    excepted: dict[Exemption, list[Difference]]
+    unexpected: list[Difference]
+    unused: list[Exemption]
 
-    kind: str
-    reason: str
-    releases: str
-    case: str
-    difference: str
-    phase: str = ""
-
-    def __post_init__(self) -> None:
-        if self.kind not in KINDS:
-            raise ValueError(f"exceptions.toml: kind {self.kind!r} is not one of {KINDS}")
-
-    def covers(self, commit: str, phase: str, case: str, difference: str) -> bool:
-        return bool(
-            commit.startswith(tuple(self.releases.split()))
-            and self.phase in ("", phase)
-            and re.search(self.case, case)
-            and re.search(self.difference, difference)
-        )
+    @property
+    def passes(self) -> bool:
+        return not self.unexpected and not self.unused
 
 
-def passes(commit: str, results: dict[str, dict[str, Any]], details: Path) -> bool:
-    """Compares the results of each phase with those of "release". Every difference is listed in `details`."""
-    entries = tomllib.loads(Path(__file__).with_name("exceptions.toml").read_text())["exception"]
-    exemptions = [Exemption(**entry) for entry in entries]
-    breaks: dict[str, list[str]] = defaultdict(list)
-    excepted: dict[Exemption, list[str]] = defaultdict(list)
-    with details.open("w") as out:
-        for phase in PHASES:
-            for case, old in results["release"].items():
-                for difference in dict.fromkeys(differences(case, old, results[phase][case])):
-                    exemption = next((e for e in exemptions if e.covers(commit, phase, case, difference)), None)
-                    print(exemption.kind if exemption else "BREAK", phase, case, difference, sep="\t", file=out)
-                    if exemption:
-                        excepted[exemption].append(f"{case} => {difference}")
-                    else:
-                        breaks[difference].append(f"{phase}: {case}")
-    for exemption, examples in excepted.items():
-        show(f"excepted, {exemption.kind}: {exemption.reason}", examples)
-    for difference, examples in breaks.items():
-        show(f"BREAK {difference}", examples)
-    print(f"cases={len(results['release'])}, breaks={len(breaks)}, details={details}", flush=True)
-    return not breaks
+def evaluate(found: list[Difference], exemptions: list[Exemption], complete_parts: Collection[str]) -> Verdict:
+    """An exemption must match a difference if all cases of its part have run."""
+    excepted = {exemption: covered for exemption in exemptions if (covered := list(filter(exemption.covers, found)))}
+    unexpected = [difference for difference in found if not any(e.covers(difference) for e in exemptions)]
+    unused = [exemption for exemption in exemptions if exemption not in excepted and exemption.part in complete_parts]
+    return Verdict(excepted, unexpected, unused)
 
 
-def show(heading: str, examples: list[str]) -> None:
-    print(f"{heading} ({len(examples)} times)", *examples[:MAX_EXAMPLES], sep="\n    ")
+def show(verdict: Verdict) -> None:
+    for exemption, covered in verdict.excepted.items():
+        show_examples(f"deliberate break: {exemption.changelog}", covered)
+    groups: dict[tuple[str, str, str], list[Difference]] = defaultdict(list)
+    for difference in verdict.unexpected:
+        groups[difference.part, operation(difference.case), difference.text].append(difference)
+    for group in groups.values():
+        show_examples("BREAK", group)
+        print(f"    {entry(group)},")
+    if groups:
+        print("Fix each BREAK. If it is deliberate, describe it in CHANGELOG.md, and add its { … } to exceptions.toml")
+    for exemption in verdict.unused:
+        print(f"UNUSED exception; remove it from exceptions.toml: {exemption}")
+
+
+def show_examples(heading: str, group: list[Difference]) -> None:
+    examples = (f"{d.phase or d.part}: {d.case} => {d.text}" for d in group[:MAX_EXAMPLES])
+    print(f"{heading} ({len(group)} times)", *examples, sep="\n    ")
+
+
+def entry(group: list[Difference]) -> str:
+    """Returns the entry of exceptions.toml that covers these differences, which have one part and one text."""
+    cases, phases = sorted({d.case for d in group}), {d.phase for d in group}
+    case = escape(os.path.commonprefix(cases)) + ("$" if len(cases) == 1 else "")
+    phase = f' phase = "{group[0].phase}",' if phases < set(PHASES) else ""
+    return f"{{ part = \"{group[0].part}\",{phase} case = '^{case}', difference = '^{escape(group[0].text)}$' }}"
+
+
+def escape(text: str) -> str:
+    """Returns a regular expression that fits into a literal string of TOML. Unlike re.escape, it leaves spaces."""
+    return re.sub(r"[][\\.^$*+?(){}|]", r"\\\g<0>", text).replace("'", r"\x27").replace("\n", r"\n")

@@ -5,23 +5,20 @@ A $name is an attribute of the request's Fixture.
 
 from typing import Any
 
-# (method, route): the resource, and the query that selects the same view of it.
+ZNODE_VIEWS = ("node", "stat", "children", "tree", "history", "acl", "text")
+
+# (method, route): the resource, and the query that selects the same view of it, as the description's prose says.
 VIEWS: dict[tuple[str, str], tuple[str, dict[str, str]]] = {
-    **{("GET", f"/{v}"): ("/znodes", {"view": v}) for v in ("node", "stat", "children", "tree", "history", "acl")},
-    ("GET", "/text"): ("/znodes", {"view": "data"}),
+    **{("GET", f"/{v}"): ("/znodes", {"view": v}) for v in ZNODE_VIEWS},
     ("GET", "/children/details"): ("/znodes", {"view": "children", "include": "stat,data"}),
-    ("PUT", "/text"): ("/znodes", {"view": "data"}),
     ("PUT", "/acl"): ("/znodes", {"view": "acl"}),
     ("POST", "/queue-items/take"): ("/queues", {"take": "1"}),
     ("PUT", "/queue-items/lease"): ("/queues", {"item": "$item"}),
     ("GET", "/permissions"): ("/policies", {"path": "$path"}),
 }
 
-# Parameters that select a view, in descriptions that have one operation for all views.
-SELECTORS: dict[tuple[str, str], dict[str, str]] = {
-    ("POST", "/queues"): {"take": "1"},
-    ("PUT", "/queues"): {"item": "$item", "fence": "$fence"},
-}
+# These also take the parameter "path" as the rest of the URL's path.
+PATH_IN_URL = ("/znodes", "/locks", "/groups", "/queues", "/counters", "/barriers", "/watch")
 
 # An operation takes one of these. Its plain request has the first one that it declares.
 SUBJECTS = ["path", "key", "prefix", "keyBase64", "prefixBase64"]
@@ -73,9 +70,9 @@ QUERY = {"sql": "SELECT path, size FROM znodes WHERE path LIKE ? ORDER BY path",
 
 # JSON bodies; the plain request has the first. The description's examples are not sent, because some name other hosts.
 BODIES: dict[str, list[Any]] = {
-    "PUT /acl": [ACL, {"acl": ACL}, {"acl": ACL, "path": "$path", "aversion": 0}],
+    "PUT /acl": [{"acl": ACL}],
     "POST /barriers": [{"parties": 1}, {"parties": 2}],
-    "POST /cluster/leader": [{"id": 1}, {"id": 1, "role": "leader"}, {"id": 9}],
+    "POST /cluster/leader": [{"id": 1}, {"id": 9}],
     "POST /cluster/members": [{"id": 1, "address": "$unreachable"}],
     "PATCH /cluster/members/{id}": [{"address": "$unreachable"}],
     "PATCH /cluster/settings": [{"maxDataSize": "2MB"}],

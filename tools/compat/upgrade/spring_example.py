@@ -24,10 +24,6 @@ REACTOR = """<project>
 
 def check(release: Path, jar: Path, directory: Path) -> None:
     """Raises an error unless the example loads and rebinds its configuration, registers, and finds a service."""
-    pom = release / EXAMPLE / "pom.xml"
-    if not pom.exists() or "quorate-spring-boot-starter" not in pom.read_text():
-        print("SKIPPED spring: this release has no example that uses the starter")
-        return
     class_path = build(release, directory)
     zookeeper, shop = free_port(), Member(free_port())
     with running(jar, directory / "data", f"--quorate.zookeeper.port={zookeeper}") as member:

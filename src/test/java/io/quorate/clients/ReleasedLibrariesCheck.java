@@ -3,19 +3,18 @@ package io.quorate.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.quorate.cluster.LocalCluster;
+import io.quorate.cluster.SecureCluster;
+import io.quorate.state.FormatLevel;
 import io.quorate.testing.Releases;
 import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -31,10 +30,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 
 /**
- * Runs the client libraries of an earlier release through each stage of the upgrade of its 3-member
- * cluster. If that is the last release, this build's libraries also run against it, and through the
- * upgrade. This is the part "libraries" of {@code tools/compat/upgrade/run}; Maven does not select
- * a class of this name.
+ * Upgrades a secure 3-member cluster of the last release, rolls it back, upgrades it again and
+ * finalizes it, under load from that release's client libraries and this build's. The release's
+ * libraries also play their scenarios before and after finalization. This is the part "libraries"
+ * of {@code tools/compat/upgrade/run}; Maven does not select a class of this name.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ReleasedLibrariesCheck {
@@ -42,22 +41,42 @@ class ReleasedLibrariesCheck {
 
   private static final Path CURRENT_CLIENTS = Path.of("clients").toAbsolutePath();
 
+  /** Selects scenarios by the end of their name. */
+  private static final String SELECTED_SCENARIO = System.getProperty("quorate.scenario", "");
+
+  /** The child of the root that holds the results of the loads. */
+  private static final String LOADS = "loads";
+
   @TempDir static Path directory;
+  private static DeliberateBreaks breaks;
   private static Path releasedClients;
-  private static boolean isLastRelease;
-  private static LocalCluster cluster;
+  private static SecureCluster cluster;
   private static ScenarioRunner runner;
+  private static LibraryLoad upgradeLoad;
+  private static LibraryLoad finalizationLoad;
   private static int releasedLevel;
 
   @BeforeAll
   static void startReleasedCluster() throws IOException, InterruptedException {
-    String release =
+    String breaksFile =
         Objects.requireNonNull(
-            System.getProperty("quorate.release"), "start this with tools/compat/upgrade/run");
-    releasedClients = Releases.directory(release).resolve("clients");
-    isLastRelease = release.startsWith(Releases.last());
-    cluster = LocalCluster.ofRelease(release, 3, directory);
+            System.getProperty("quorate.breaks"), "start this with tools/compat/upgrade/run");
+    breaks = new DeliberateBreaks(Files.readString(Path.of(breaksFile)));
+    releasedClients = Releases.directory(Releases.last()).resolve("clients");
+    Map<String, Path> loadPrograms = new TreeMap<>();
+    programs(releasedClients)
+        .forEach(program -> loadPrograms.put("released-" + Player.language(program), program));
+    programs(CURRENT_CLIENTS)
+        .forEach(program -> loadPrograms.put("current-" + Player.language(program), program));
+    String[] clients =
+        Stream.concat(ScenarioRunner.PLAYER_NAMES.stream(), loadPrograms.keySet().stream())
+            .toArray(String[]::new);
+    cluster = SecureCluster.ofRelease(Releases.last(), directory, 3, clients);
     runner = new ScenarioRunner(cluster, directory);
+    upgradeLoad = new LibraryLoad(cluster, loadPrograms, "/" + LOADS + "/upgrade", directory);
+    finalizationLoad =
+        new LibraryLoad(cluster, loadPrograms, "/" + LOADS + "/finalization", directory);
+    releasedLevel = formatLevel(cluster.leader());
   }
 
   @AfterAll
@@ -67,41 +86,35 @@ class ReleasedLibrariesCheck {
 
   @TestFactory
   @Order(0)
-  Stream<DynamicTest> currentScenariosPassOnTheLastRelease() throws Exception {
+  Stream<DynamicTest> currentScenariosPassOnTheLastRelease() throws IOException {
     // All scenarios take minutes, so only the weekly run has them.
     Predicate<Scenario> filter =
         Boolean.getBoolean("quorate.allScenarios")
             ? ReleasedLibrariesCheck::usesSharedCluster
             : scenario -> ClientsIT.BASIC_SCENARIOS.contains(scenario.name());
-    return isLastRelease ? play(CURRENT_CLIENTS, filter, 2) : Stream.empty();
+    return play(runner, CURRENT_CLIENTS, filter);
   }
 
   @Test
   @Order(1)
-  void rollingUpgradeLosesNoWriteLockOrEvent() throws Exception {
+  void upgradeRollbackAndSecondUpgradeLoseNoWriteLockOrEvent() throws Exception {
     runner.restartDeadMembers();
-    deleteAllZnodes();
-    cluster.installThisBuild();
 
-    assertClientsWorkDuring(
+    upgradeLoad.runDuring(
         () -> {
-          int leader = cluster.leader();
-          for (int i = 1; i <= cluster.size(); i++) {
-            int id = (leader + i - 1) % cluster.size() + 1; // the leader is last
-            cluster.member(id).terminate(Waits.TIMEOUT);
-            cluster.start(id).awaitReady();
-            if (i == 1) {
-              releasedLevel = formatLevel(id); // early releases do not report it
-            }
-          }
-          return cluster.leader();
+          cluster.installThisBuild();
+          restartEachMember(FormatLevel.NEWEST);
+          cluster.installRelease(Releases.last());
+          restartEachMember(releasedLevel);
+          cluster.installThisBuild();
+          restartEachMember(FormatLevel.NEWEST);
         });
   }
 
   @TestFactory
   @Order(2)
   Stream<DynamicTest> scenariosPassBeforeFinalization() throws Exception {
-    return play(releasedClients, ReleasedLibrariesCheck::usesSharedCluster, 0);
+    return playReleasedScenarios("unfinalized", ReleasedLibrariesCheck::usesSharedCluster);
   }
 
   @Test
@@ -109,20 +122,60 @@ class ReleasedLibrariesCheck {
   void finalizationLosesNoWriteLockOrEvent() throws Exception {
     runner.restartDeadMembers();
     assertThat(formatLevel(cluster.leader())).isEqualTo(releasedLevel);
-    deleteAllZnodes();
 
-    assertClientsWorkDuring(
-        () ->
-            await()
-                .until(
-                    () -> cluster.send(1, "POST", "/cluster/upgrade", "").statusCode(),
-                    status -> status == 200));
+    finalizationLoad.runDuring(
+        () -> {
+          await()
+              .until(
+                  () -> cluster.send(1, "POST", "/cluster/upgrade", "").statusCode(),
+                  status -> status == 200);
+          for (int id = 1; id <= cluster.size(); id++) {
+            int member = id;
+            await().until(() -> formatLevel(member), level -> level == FormatLevel.NEWEST);
+          }
+        });
+
+    upgradeLoad.assertResultsOnEachMember();
   }
 
   @TestFactory
   @Order(4)
   Stream<DynamicTest> scenariosPassAfterFinalization() throws Exception {
-    return play(releasedClients, scenario -> true, 1);
+    return playReleasedScenarios("finalized", scenario -> true);
+  }
+
+  @TestFactory
+  @Order(5)
+  Stream<DynamicTest> eachDeliberateBreakOccurred() {
+    return SELECTED_SCENARIO.isEmpty()
+        ? Stream.of(
+            DynamicTest.dynamicTest(
+                "exceptions.toml",
+                () ->
+                    assertThat(breaks.unused()).as("UNUSED entries of exceptions.toml").isEmpty()))
+        : Stream.empty();
+  }
+
+  /**
+   * Restarts one member at a time, the leader last. The cluster must keep the release's level.
+   *
+   * @param supportedLevel the highest format level of the installed build
+   */
+  private static void restartEachMember(int supportedLevel) throws Exception {
+    int leader = cluster.leader();
+    for (int i = 1; i <= cluster.size(); i++) {
+      int id = (leader + i - 1) % cluster.size() + 1;
+      cluster.member(id).terminate(Waits.TIMEOUT);
+      cluster.start(id).awaitReady();
+      assertThat(formatLevel(id)).isEqualTo(releasedLevel);
+    }
+    await("the level that each member supports")
+        .untilAsserted(
+            () ->
+                assertThat(get(leader, "/cluster").required("members"))
+                    .hasSize(cluster.size())
+                    .extracting(member -> member.path("formatLevel").asInt(0))
+                    .containsOnly(supportedLevel));
   }
 
   /** A scenario with a partition starts a finalized cluster of this build. */
@@ -130,66 +183,37 @@ class ReleasedLibrariesCheck {
     return !scenario.hasPartition();
   }
 
-  /** Each library holds a lock and an ephemeral znode, and keeps writing and watching. */
-  private static void assertClientsWorkDuring(Callable<?> step) throws Exception {
-    var players = new ArrayList<Player>();
-    try (var executor = Executors.newSingleThreadExecutor()) {
-      startPlayers("released-", releasedClients, players);
-      if (isLastRelease) {
-        startPlayers("current-", CURRENT_CLIENTS, players);
-      }
-      expect(players, "lock $home/lock held", "held *");
-      expect(players, "create $home/alive 0 ephemeral", "ok");
-      expect(players, "set $home/value 0", "ok");
-      expect(players, "watch $home/value changes", "ok");
-      Future<?> running = executor.submit(step);
-      int round = 0;
-      while (!running.isDone()) {
-        writeAndVerify(players, ++round);
-        Thread.sleep(100);
-      }
-      running.get();
-      writeAndVerify(players, round + 1);
-    } finally {
-      players.forEach(Player::close);
-    }
-  }
-
-  private static void startPlayers(String prefix, Path clients, List<Player> started)
-      throws IOException {
-    for (Path program : programs(clients)) {
-      String name = prefix + Player.language(program);
-      started.add(new Player(name, program, runner.httpPorts(), "30s", directory));
-    }
-  }
-
-  private static void writeAndVerify(List<Player> players, int round) throws Exception {
-    expect(players, "add $home/counter 1", Integer.toString(round));
-    expect(players, "write held $home/value " + round, "ok");
-    expect(players, "events changes 1", "changed:$home/value");
-    expect(players, "set $home/alive " + round, "ok");
-    expect(players, "get $home/alive", round + " " + round); // a recreated znode has version 0
-    expect(players, "put $home/queue " + round, "ok");
-    expect(players, "take $home/queue item", Integer.toString(round));
-    expect(players, "done item", "ok");
-  }
-
-  private static void expect(List<Player> players, String command, String pattern)
+  private static Stream<DynamicTest> playReleasedScenarios(String phase, Predicate<Scenario> filter)
       throws Exception {
-    for (Player player : players) {
-      player.send(inHome(player, command));
-    }
-    for (Player player : players) {
-      assertThat(player.readResponse())
-          .as("%s: %s", player, command)
-          .matches(
-              response -> Scenario.matches(inHome(player, pattern), response, new HashMap<>()),
-              pattern);
-    }
+    runner.restartDeadMembers();
+    deleteZnodesOfScenarios();
+    var gatedRunner =
+        new ScenarioRunner(cluster, directory, mismatch -> breaks.assertCovers(phase, mismatch));
+    return play(gatedRunner, releasedClients, filter);
   }
 
-  private static String inHome(Player player, String text) {
-    return text.replace("$home", "/upgrade/" + player.name());
+  /**
+   * Assigns the libraries to the players as {@link SecureClientsIT} does, which checks the grants.
+   */
+  private static Stream<DynamicTest> play(
+      ScenarioRunner scenarioRunner, Path clients, Predicate<Scenario> filter) throws IOException {
+    List<Scenario> scenarios = scenarios(clients);
+    assertThat(scenarios)
+        .as("scenarios in %s", clients)
+        .anyMatch(ReleasedLibrariesCheck::isSelected);
+    return scenarios.stream()
+        .filter(filter.and(ReleasedLibrariesCheck::isSelected))
+        .map(
+            scenario ->
+                DynamicTest.dynamicTest(
+                    scenario.name(),
+                    () ->
+                        scenarioRunner.play(
+                            scenario, programs(clients), scenarios.indexOf(scenario))));
+  }
+
+  private static boolean isSelected(Scenario scenario) {
+    return scenario.name().endsWith(SELECTED_SCENARIO + ".scenario");
   }
 
   private static List<Path> programs(Path clients) {
@@ -199,35 +223,20 @@ class ReleasedLibrariesCheck {
   }
 
   private static List<Scenario> scenarios(Path clients) throws IOException {
-    String suffix = System.getProperty("quorate.scenario", "") + ".scenario";
     var scenarios = new ArrayList<Scenario>();
     try (Stream<Path> entries = Files.list(clients.resolve("scenarios"))) {
       for (Path file :
-          entries.filter(entry -> entry.toString().endsWith(suffix)).sorted().toList()) {
+          entries.filter(entry -> entry.toString().endsWith(".scenario")).sorted().toList()) {
         scenarios.add(Scenario.read(file));
       }
     }
-    assertThat(scenarios).as("scenarios in %s", clients).isNotEmpty();
     return scenarios;
   }
 
-  private static Stream<DynamicTest> play(Path clients, Predicate<Scenario> filter, int rotation)
-      throws IOException {
-    List<Scenario> scenarios = scenarios(clients).stream().filter(filter).toList();
-    return scenarios.stream()
-        .map(
-            scenario ->
-                DynamicTest.dynamicTest(
-                    scenario.name(),
-                    () ->
-                        runner.play(
-                            scenario, programs(clients), scenarios.indexOf(scenario) + rotation)));
-  }
-
   /** Scenarios use fixed paths, and expect them to be missing. */
-  private static void deleteAllZnodes() throws Exception {
-    for (JsonNode child : get(1, "/children?path=/").path("children")) {
-      if (!child.asString().equals("zookeeper")) {
+  private static void deleteZnodesOfScenarios() throws Exception {
+    for (JsonNode child : get(1, "/children?path=/").required("children")) {
+      if (!List.of("zookeeper", LOADS).contains(child.asString())) {
         var response =
             cluster.send(1, "DELETE", "/znodes/" + child.asString() + "?recursive=true", "");
         assertThat(response.statusCode()).as(response::body).isIn(204, 404);
@@ -235,11 +244,11 @@ class ReleasedLibrariesCheck {
     }
   }
 
-  private static int formatLevel(int member) throws Exception {
+  private static int formatLevel(int member) throws IOException, InterruptedException {
     return get(member, "/cluster").required("formatLevel").asInt();
   }
 
-  private static JsonNode get(int member, String path) throws Exception {
+  private static JsonNode get(int member, String path) throws IOException, InterruptedException {
     return JSON.readTree(cluster.send(member, "GET", path, "").body());
   }
 }

@@ -1,6 +1,5 @@
 package io.quorate.clients;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.clients.Scenario.Line;
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import tools.jackson.databind.ObjectMapper;
 
@@ -31,16 +31,42 @@ final class ScenarioRunner {
   /** This many heartbeats of one session span its timeout. */
   private static final int LAGGING_HEARTBEATS = 4;
 
+  /**
+   * A response that does not match the scenario's pattern.
+   *
+   * @param location the scenario's file and line, and the library: {@code lock.scenario:7 python}
+   * @param details the player's name, the captured variables and the standard error output
+   */
+  record Mismatch(String location, String pattern, String response, String details) {
+    String describe() {
+      return "%s responded \"%s\" instead of \"%s\": %s"
+          .formatted(location, response, pattern, details);
+    }
+  }
+
   private final LocalCluster cluster;
   private final Path directory;
+  private final Consumer<Mismatch> onMismatch;
   private Optional<MemberProcess> pausedLeader = Optional.empty();
 
   /** Replaces {@link #cluster} during a scenario with a partition. */
   private Optional<ObserverCluster> observerCluster = Optional.empty();
 
+  /** Creates a runner that fails at the first mismatch. */
   ScenarioRunner(LocalCluster cluster, Path directory) {
+    this(
+        cluster,
+        directory,
+        mismatch -> {
+          throw new AssertionError(mismatch.describe());
+        });
+  }
+
+  /** Creates a runner that continues after a mismatch, unless {@code onMismatch} throws. */
+  ScenarioRunner(LocalCluster cluster, Path directory, Consumer<Mismatch> onMismatch) {
     this.cluster = cluster;
     this.directory = directory;
+    this.onMismatch = onMismatch;
   }
 
   List<Integer> httpPorts() {
@@ -167,24 +193,21 @@ final class ScenarioRunner {
     }
   }
 
-  private static void assertMatches(
+  private void assertMatches(
       Scenario scenario,
       Line line,
       Player player,
       String response,
       String pattern,
       Map<String, String> variables) {
-    assertThat(Scenario.matches(pattern, response, variables))
-        .as(
-            "%s:%d: %s responded \"%s\" instead of \"%s\", variables=%s, stderr=%s",
-            scenario.name(),
-            line.number(),
-            player,
-            response,
-            pattern,
-            variables,
-            player.readStderr())
-        .isTrue();
+    if (!Scenario.matches(pattern, response, variables)) {
+      String location =
+          "%s:%d %s".formatted(scenario.name(), line.number(), Player.language(player.program()));
+      String details =
+          "player=%s, variables=%s, stderr=%s"
+              .formatted(player.name(), variables, player.readStderr());
+      onMismatch.accept(new Mismatch(location, pattern, response, details));
+    }
   }
 
   /** Repeats a command until its response matches. Returns the last response on timeout. */

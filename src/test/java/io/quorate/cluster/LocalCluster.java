@@ -47,7 +47,7 @@ public sealed class LocalCluster implements AutoCloseable permits SecureCluster 
   private final IntFunction<Map<String, String>> environment;
   private final HttpClient client;
 
-  /** The release that members start with; empty for this build. */
+  /** The release that the members of a {@link SecureCluster} start with; empty for this build. */
   private Optional<String> release;
 
   /** Starts members 1 to {@code size} and waits until all are ready. */
@@ -83,7 +83,7 @@ public sealed class LocalCluster implements AutoCloseable permits SecureCluster 
     this(size, dir, options, tls, init, environment, Optional.empty());
   }
 
-  private LocalCluster(
+  LocalCluster(
       int size,
       Path dir,
       List<String> options,
@@ -117,19 +117,6 @@ public sealed class LocalCluster implements AutoCloseable permits SecureCluster 
     }
   }
 
-  /** Starts members of an earlier release, which is used until {@link #installThisBuild}. */
-  public static LocalCluster ofRelease(String release, int size, Path dir)
-      throws InterruptedException {
-    return new LocalCluster(
-        size,
-        dir,
-        List.of(),
-        Optional.empty(),
-        Optional.empty(),
-        id -> Map.of("QUORATE_UPGRADE_FINALIZE", "manual"),
-        Optional.of(release));
-  }
-
   public int size() {
     return size;
   }
@@ -139,9 +126,9 @@ public sealed class LocalCluster implements AutoCloseable permits SecureCluster 
     return init;
   }
 
-  /** Makes {@link #start} use this build, which leaves the finalization to the test. */
-  public void installThisBuild() {
-    release = Optional.empty();
+  /** Makes {@link #start} use a release, or this build if it is empty. */
+  final void install(Optional<String> release) {
+    this.release = release;
   }
 
   public final MemberProcess start(int id) {
@@ -154,15 +141,17 @@ public sealed class LocalCluster implements AutoCloseable permits SecureCluster 
     if (init.isPresent()) {
       allOptions.add("--quorate.zookeeper.secure-port=" + secureZooKeeperPort(id));
       members[id] =
-          init.get()
-              .start(
-                  id,
-                  List.of(),
-                  "127.0.0.1",
-                  directory(id),
-                  ports[id],
-                  allOptions,
-                  environment.apply(id));
+          release.isPresent()
+              ? init.get().startRelease(id, release.get(), directory(id), ports[id], allOptions)
+              : init.get()
+                  .start(
+                      id,
+                      List.of(),
+                      "127.0.0.1",
+                      directory(id),
+                      ports[id],
+                      allOptions,
+                      environment.apply(id));
       return members[id];
     }
     allOptions.add("--quorate.id=" + id);
@@ -177,15 +166,8 @@ public sealed class LocalCluster implements AutoCloseable permits SecureCluster 
           allOptions.add("--quorate.zookeeper.secure-port=" + secureZooKeeperPort(id));
         });
     members[id] =
-        release.isPresent()
-            ? MemberProcess.startRelease(release.get(), directory(id), ports[id], allOptions)
-            : MemberProcess.start(
-                List.of(),
-                "127.0.0.1",
-                directory(id),
-                ports[id],
-                allOptions,
-                environment.apply(id));
+        MemberProcess.start(
+            List.of(), "127.0.0.1", directory(id), ports[id], allOptions, environment.apply(id));
     return members[id];
   }
 

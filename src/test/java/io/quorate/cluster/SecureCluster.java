@@ -18,9 +18,10 @@ import javax.net.ssl.SSLContext;
 public final class SecureCluster extends LocalCluster {
   private final InitDirectory files;
 
-  private SecureCluster(Path dir, int size, List<String> options, InitDirectory files)
+  private SecureCluster(
+      Path dir, int size, List<String> options, InitDirectory files, Optional<String> release)
       throws InterruptedException {
-    super(size, dir, options, Optional.empty(), Optional.of(files), id -> Map.of());
+    super(size, dir, options, Optional.empty(), Optional.of(files), id -> Map.of(), release);
     this.files = files;
   }
 
@@ -28,7 +29,30 @@ public final class SecureCluster extends LocalCluster {
   public static SecureCluster start(Path dir, int size, List<String> options, String... clients)
       throws InterruptedException {
     var files = InitDirectory.create(dir, Collections.nCopies(size, "127.0.0.1"), clients);
-    return new SecureCluster(dir, size, options, files);
+    return new SecureCluster(dir, size, options, files, Optional.empty());
+  }
+
+  /**
+   * Like {@link #start}, with the {@code init} command and the server of an earlier release. An
+   * upgrade of this cluster is finalized only on request.
+   */
+  public static SecureCluster ofRelease(String release, Path dir, int size, String... clients)
+      throws IOException, InterruptedException {
+    var files =
+        InitDirectory.createWithRelease(
+            release, dir, Collections.nCopies(size, "127.0.0.1"), clients);
+    return new SecureCluster(
+        dir, size, List.of("--quorate.upgrade.finalize=manual"), files, Optional.of(release));
+  }
+
+  /** Makes each later start of a member use this build. */
+  public void installThisBuild() {
+    install(Optional.empty());
+  }
+
+  /** Makes each later start of a member use an earlier release. */
+  public void installRelease(String release) {
+    install(Optional.of(release));
   }
 
   public ClientIdentity operator() {

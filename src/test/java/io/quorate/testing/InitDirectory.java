@@ -47,15 +47,28 @@ public final class InitDirectory {
   /** Runs {@code quorate init} on a new directory in {@code parent}, with one member per host. */
   public static InitDirectory create(Path parent, List<String> hosts, String... clients) {
     Path directory = parent.resolve("init").toAbsolutePath();
-    var arguments = new ArrayList<>(List.of("init", directory.toString(), "--client", STRANGER));
-    hosts.forEach(host -> arguments.addAll(List.of("--member", host)));
-    Stream.of(clients).forEach(client -> arguments.addAll(List.of("--client", client)));
     try {
-      MemberProcess.command(arguments.toArray(String[]::new));
+      MemberProcess.command(initArguments(directory, hosts, clients));
     } catch (IOException | InterruptedException e) {
       throw new IllegalStateException(e);
     }
     return new InitDirectory(directory);
+  }
+
+  /** Like {@link #create}, with the CLI of an earlier release. */
+  public static InitDirectory createWithRelease(
+      String release, Path parent, List<String> hosts, String... clients)
+      throws IOException, InterruptedException {
+    Path directory = parent.resolve("init").toAbsolutePath();
+    MemberProcess.commandOfRelease(release, initArguments(directory, hosts, clients));
+    return new InitDirectory(directory);
+  }
+
+  private static String[] initArguments(Path directory, List<String> hosts, String... clients) {
+    var arguments = new ArrayList<>(List.of("init", directory.toString(), "--client", STRANGER));
+    hosts.forEach(host -> arguments.addAll(List.of("--member", host)));
+    Stream.of(clients).forEach(client -> arguments.addAll(List.of("--client", client)));
+    return arguments.toArray(String[]::new);
   }
 
   /** Uses the output of an earlier run, which must have a client named {@code stranger}. */
@@ -77,14 +90,26 @@ public final class InitDirectory {
       int httpsPort,
       List<String> options,
       Map<String, String> environment) {
+    return MemberProcess.start(
+            prefix, host, dataDir, httpsPort, serverArguments(id, options), environment)
+        .overHttps(stranger());
+  }
+
+  /** Starts a member of an earlier release from its configuration, on loopback. */
+  public MemberProcess startRelease(
+      int id, String release, Path dataDir, int httpsPort, List<String> options) {
+    return MemberProcess.startRelease(release, dataDir, httpsPort, serverArguments(id, options))
+        .overHttps(stranger());
+  }
+
+  private List<String> serverArguments(int id, List<String> options) {
     var arguments = new ArrayList<>(List.of("server", "--config", member(id).toString()));
     arguments.addAll(options);
     if (options.stream()
         .noneMatch(option -> option.startsWith("--quorate.zookeeper.secure-port"))) {
       arguments.add("--quorate.zookeeper.secure-port=-1");
     }
-    return MemberProcess.start(prefix, host, dataDir, httpsPort, arguments, environment)
-        .overHttps(stranger());
+    return arguments;
   }
 
   public ClientIdentity operator() {

@@ -112,6 +112,17 @@ public final class MemberProcess implements AutoCloseable {
    */
   public static MemberProcess startRelease(
       String release, Path dataDir, int httpPort, List<String> options) {
+    return start(
+        List.of(),
+        releasedProgram(release, options),
+        "127.0.0.1",
+        dataDir,
+        httpPort,
+        options,
+        Map.of());
+  }
+
+  private static List<String> releasedProgram(String release, List<String> options) {
     var program = new ArrayList<>(List.of(JAVA));
     program.addAll(jvmOptions(options));
     // Without an AOT cache, these starts are the most expensive of all tests.
@@ -123,7 +134,7 @@ public final class MemberProcess implements AutoCloseable {
             "-Xms256m",
             "-XX:MetaspaceSize=128m"));
     program.addAll(List.of("-jar", Releases.directory(release).resolve("quorate.jar").toString()));
-    return start(List.of(), program, "127.0.0.1", dataDir, httpPort, options, Map.of());
+    return program;
   }
 
   private static MemberProcess start(
@@ -154,7 +165,7 @@ public final class MemberProcess implements AutoCloseable {
           new ProcessBuilder(command)
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()));
-      builder.environment().put("QUORATE_ETCD_PORT", "-1"); // older releases ignore it
+      builder.environment().put("QUORATE_ETCD_PORT", "-1");
       builder.environment().put("QUORATE_WARM_UP", "1s"); // enough for C1
       builder.environment().putAll(environment);
       Process process = builder.start();
@@ -245,7 +256,19 @@ public final class MemberProcess implements AutoCloseable {
   /** Runs a CLI command with additional environment variables. */
   public static String command(Map<String, String> environment, String... arguments)
       throws IOException, InterruptedException {
-    var command = new ArrayList<>(List.of(program().split(" ")));
+    return run(List.of(program().split(" ")), environment, arguments);
+  }
+
+  /** Runs a CLI command of an earlier release. */
+  static String commandOfRelease(String release, String... arguments)
+      throws IOException, InterruptedException {
+    return run(releasedProgram(release, List.of()), Map.of(), arguments);
+  }
+
+  private static String run(
+      List<String> program, Map<String, String> environment, String... arguments)
+      throws IOException, InterruptedException {
+    var command = new ArrayList<>(program);
     command.addAll(List.of(arguments));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().putAll(environment);
