@@ -2,7 +2,6 @@ package io.quorate.state.apply;
 
 import io.quorate.state.LockNode;
 import io.quorate.state.RecipeZnodes;
-import io.quorate.state.Submission.Author;
 import io.quorate.state.Submission.DefaultAcl;
 import io.quorate.state.WaitQueue;
 import io.quorate.state.tree.Acl;
@@ -13,31 +12,32 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Gives the containers of a lock or counter the ACL and the lifetime that a later write would have
- * given them, had they not existed. A mirror is exempt, because it copies the results. Not
- * thread-safe.
+ * Lets a write give its ACL to a znode that exists only because a lock or counter needed it. A
+ * client that locks {@code /a} and then writes a private value there would otherwise find the znode
+ * already created, and open. Not thread-safe.
+ *
+ * <ul>
+ *   <li>An ACL is <em>open</em> if it grants everything to everyone.
+ *   <li>A znode is <em>claimable</em> if it is open, has no value, and is one of the {@link
+ *       RecipeContainers} of a lock or counter.
+ *   <li>A write <em>claims</em> it if the write's ACL is not open, and its author could have
+ *       created the znode or may change its ACL. The znode then gets that ACL, with CREATE for
+ *       everyone, and becomes persistent.
+ *   <li>The <em>enclosing</em> containers are the claimable ancestors. They stand for the parents
+ *       that the write would have created, and so get the author's default ACL.
+ * </ul>
  */
 final class ContainerClaims {
   /** Lets every client lock, and create the paths of its own recipes. */
   private static final Acl.Entry ANYONE_CREATES = new Acl.Entry(Acl.CREATE, "world", "anyone");
 
-  /** The name of a lock node of kazoo: a UUID in hex, its kind, and the sequence number. */
-  private static final int KAZOO_UUID_CHARS = 32;
-
-  private static final List<String> KAZOO_KINDS = List.of("__lock__", "__rlock__");
-
   private final CommandContext context;
-  private final PreconditionChecker preconditions;
+  private final RecipeContainers containers;
   private boolean hasRecipeOperation;
 
-  ContainerClaims(CommandContext context, PreconditionChecker preconditions) {
+  ContainerClaims(CommandContext context, RecipeContainers containers) {
     this.context = context;
-    this.preconditions = preconditions;
-  }
-
-  private boolean applies() {
-    return context.level() >= RecipeZnodes.CLAIMED_CONTAINERS
-        && !context.author().equals(Author.CLUSTER);
+    this.containers = containers;
   }
 
   /** Returns the unresolved ACL of a write that names none. */
@@ -45,39 +45,34 @@ final class ContainerClaims {
     // A client with only an etcd token, for example, has no identity that an ACL can name.
     boolean isCreator =
         context.author().defaultAcl() == DefaultAcl.CREATOR
-            && applies()
+            && containers.areManaged()
             && !context.resolveAcl(Acl.CREATOR).isEmpty();
     return isCreator ? Acl.CREATOR : Acl.OPEN;
   }
 
-  /** Whether a write with the unresolved {@code acl} restricts {@code node}. */
-  boolean restricts(Acl acl, ZPath path, Znode node) {
+  /** Whether a write with the unresolved {@code acl} claims {@code node}. */
+  boolean isClaimedBy(Acl acl, ZPath path, Znode node) {
     return !isOpen(acl) && isClaimable(path, node) && mayChooseAcl(path, node);
   }
 
-  /** Only the znode of a lock or counter that is still open to all clients can be restricted. */
-  private boolean isClaimable(ZPath path, Znode node) {
-    return !path.isRoot() && applies() && isOpen(node.acl()) && belongsToLockOrCounter(path, node);
-  }
-
-  private static boolean isOpen(Acl acl) {
+  static boolean isOpen(Acl acl) {
     return acl == Acl.OPEN || acl.allows(Acl.ALL, List.of());
   }
 
-  /** The clients of a queue, group or barrier need more than the permission to create. */
-  private boolean belongsToLockOrCounter(ZPath path, Znode node) {
-    // A container that kazoo has made persistent keeps its marker.
-    if (node.dataLength() > 0 || !(isMarked(node) || isCuratorContainer(path, node))) {
-      return false;
-    }
-    WaitQueue waitQueue = context.waitQueue(path);
-    return !waitQueue.serves(LockNode.Family.GROUP)
-        && !waitQueue.serves(LockNode.Family.BARRIER)
-        && !RecipeZnodes.isQueue(context.tree(), path, node);
+  private boolean isClaimable(ZPath path, Znode node) {
+    return !path.isRoot()
+        && isOpen(node.acl())
+        && node.dataLength() == 0
+        && containers.isContainer(path, node)
+        && !needsMoreThanCreate(path, node);
   }
 
-  private static boolean isMarked(Znode node) {
-    return RecipeZnodes.MARKER.equals(node.contentType().orElse(null));
+  /** A claim would lock out the clients of a queue, group or barrier. */
+  private boolean needsMoreThanCreate(ZPath path, Znode node) {
+    WaitQueue waitQueue = context.waitQueue(path);
+    return waitQueue.serves(LockNode.Family.GROUP)
+        || waitQueue.serves(LockNode.Family.BARRIER)
+        || RecipeZnodes.isQueue(context.tree(), path, node);
   }
 
   /** A policy may grant no more than WRITE, which must not suffice to lock out the readers. */
@@ -86,8 +81,8 @@ final class ContainerClaims {
         || context.isAllowed(Acl.CREATE, path.parent(), context.existing(path.parent()));
   }
 
-  /** Returns the ACL of a container that a write with {@code acl} restricts; empty if invalid. */
-  List<Acl.Entry> restrictedAcl(Acl acl) {
+  /** Returns the ACL of a znode that a write with {@code acl} claims; empty if that is invalid. */
+  List<Acl.Entry> claimedAcl(Acl acl) {
     var entries = new ArrayList<>(context.resolveAcl(acl));
     if (!entries.isEmpty() && !new Acl(entries).allows(Acl.CREATE, List.of())) {
       entries.add(ANYONE_CREATES);
@@ -96,18 +91,30 @@ final class ContainerClaims {
   }
 
   /**
-   * Restricts {@code node} and the containers around it, and returns its new version. This is a
-   * change of its own, which must precede the value, so that no event shows the value as open.
+   * Claims {@code node} and the enclosing containers, and returns its new version. This is a change
+   * of its own, which must precede the value, so that no event shows the value as open.
    *
-   * @param acl a valid result of {@link #restrictedAcl}
+   * @param acl a valid result of {@link #claimedAcl}
    */
-  Znode restrict(ZPath path, Znode node, List<Acl.Entry> acl) {
-    Znode restricted = storeAcl(path, node, acl);
-    restrictEnclosing(path);
-    return restricted;
+  Znode claim(ZPath path, Znode node, List<Acl.Entry> acl) {
+    Znode claimed = storeAcl(path, node, acl);
+    claimEnclosing(path);
+    return claimed;
   }
 
-  private void restrictEnclosing(ZPath path) {
+  /** Claims the enclosing containers of a znode that the command has just created. */
+  void onCreated(ZPath path, Znode node) {
+    if (!isOpen(node.acl())) {
+      claimEnclosing(path);
+    }
+  }
+
+  /** Records that the command's new containers may come from a recipe, such as a counter. */
+  void onRecipeOperation() {
+    hasRecipeOperation = true;
+  }
+
+  private void claimEnclosing(ZPath path) {
     Acl acl = defaultAcl();
     if (isOpen(acl)) {
       return;
@@ -116,10 +123,10 @@ final class ContainerClaims {
       Znode node = context.existing(folder);
       // A copy, restore or import names the ACL of each container that it creates.
       boolean hasNamedAcl = node.czxid() == context.zxid() && !hasRecipeOperation;
-      if (hasNamedAcl || !restricts(acl, folder, node)) {
+      if (hasNamedAcl || !isClaimedBy(acl, folder, node)) {
         return;
       }
-      storeAcl(folder, node, restrictedAcl(acl));
+      storeAcl(folder, node, claimedAcl(acl));
     }
   }
 
@@ -134,62 +141,12 @@ final class ContainerClaims {
     return after;
   }
 
-  /** Records that the command's new containers may come from a recipe, such as a counter. */
-  void onRecipeOperation() {
-    hasRecipeOperation = true;
-  }
-
-  /** Claims the containers around a znode that the command has just created. */
-  void onCreated(ZPath path, Znode node, Znode parentBefore) {
-    if (!applies()) {
-      return;
-    }
-    if (!isOpen(node.acl())) {
-      restrictEnclosing(path);
-    }
-    if (parentBefore.isReapable() && isKazooLockNode(path.name())) {
-      keepForKazoo(path.parent());
-    }
-  }
-
-  private static boolean isKazooLockNode(String name) {
-    return KAZOO_KINDS.stream().anyMatch(kind -> name.startsWith(kind, KAZOO_UUID_CHARS));
-  }
-
-  /** A {@code Lock} of kazoo creates its path only once, and fails for good without it. */
-  private void keepForKazoo(ZPath path) {
-    Znode node = context.existing(path);
-    if (RecipeZnodes.isRecipeContainer(node) || isUnwrittenContainer(node)) {
-      // Once persistent, Curator's container is recognized only by a marker.
-      Znode marked = node.withContentType(node.contentType().orElse(RecipeZnodes.MARKER));
-      // The new aversion causes an event, from which a mirror learns the lifetime.
-      context.replace(path, node, marked.withAcl(node.acl()).withLifetime(Lifetime.PERSISTENT));
-    }
-  }
-
-  /** Whether an empty write must leave {@code node} marked, so that a later value can claim it. */
-  boolean needsMarker(ZPath path, Znode node) {
-    boolean holdsNoValue =
-        node.dataLength() == 0 || RecipeZnodes.Content.of(node) == RecipeZnodes.Content.LAST_GRANT;
-    boolean isKeptForLock =
-        node.lifetime().equals(Lifetime.PERSISTENT)
-            && holdsNoValue
-            && isMarked(node)
-            && isOpen(node.acl());
-    return applies() && (isKeptForLock || isCuratorContainer(path, node));
-  }
-
-  /** Whether {@code node} must stay marked while it stores the last grant of a periodic lock. */
-  boolean marksLastGrant(ZPath path, Znode node) {
-    return applies() && (isMarked(node) || isCuratorContainer(path, node));
-  }
-
   /**
-   * Whether the author may change the owner in its own lock node without WRITE. A restricted
-   * container grants other clients only CREATE, with which they set the first owner too.
+   * Whether the author may change the owner in its own lock node without WRITE. A claimed lock
+   * grants other clients only CREATE, with which they set the first owner too.
    */
   boolean mayChangeOwner(LockNode lockNode, Znode node) {
-    return applies()
+    return containers.areManaged()
         && lockNode.mode().family() != LockNode.Family.GROUP
         && node.aversion() == 0
         && maySetFirstOwner(lockNode);
@@ -202,28 +159,5 @@ final class ContainerClaims {
         && context
             .policies()
             .isAllowed(Acl.WRITE, context.author().identities(), lockNode.path(), Acl.OPEN);
-  }
-
-  /** Whether a value that the author writes to {@code node} must outlive Curator's lock there. */
-  boolean keepsValue(ZPath path, Znode node) {
-    return applies() && isCuratorContainer(path, node);
-  }
-
-  /**
-   * Curator marks nothing, so its container is recognized by a lock that is in use. A ZooKeeper
-   * client gets ZooKeeper's behaviour.
-   */
-  private boolean isCuratorContainer(ZPath path, Znode node) {
-    return isUnwrittenContainer(node)
-        && !context.author().isZooKeeperClient()
-        && (preconditions.holdsLockWithin(path) || !context.waitQueue(path).lockNodes(1).isEmpty());
-  }
-
-  private static boolean isUnwrittenContainer(Znode node) {
-    return node.isReapable()
-        && node.lifetime().equals(Lifetime.CONTAINER)
-        && node.version() == 0
-        && node.dataLength() == 0
-        && node.contentType().isEmpty();
   }
 }

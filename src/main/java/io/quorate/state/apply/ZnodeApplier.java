@@ -43,12 +43,14 @@ final class ZnodeApplier {
 
   private final CommandContext context;
   private final PreconditionChecker preconditions;
+  private final RecipeContainers containers;
   private final ContainerClaims claims;
 
   ZnodeApplier(CommandContext context, PreconditionChecker preconditions) {
     this.context = context;
     this.preconditions = preconditions;
-    this.claims = new ContainerClaims(context, preconditions);
+    this.containers = new RecipeContainers(context, preconditions);
+    this.claims = new ContainerClaims(context, containers);
   }
 
   /** Returns the unresolved ACL of a write that names none. */
@@ -58,7 +60,7 @@ final class ZnodeApplier {
 
   /** Returns the content type for the last grant of the periodic lock at {@code path}. */
   @Nullable String lastGrantType(ZPath path, Znode lock) {
-    return claims.marksLastGrant(path, lock) ? RecipeZnodes.MARKER : null;
+    return containers.isContainer(path, lock) ? RecipeZnodes.MARKER : null;
   }
 
   Outcome apply(Command.OfZnode command) {
@@ -136,7 +138,8 @@ final class ZnodeApplier {
     if (usage != null) {
       context.setDataSilently(path, node, usage);
     }
-    claims.onCreated(path, node, parent);
+    claims.onCreated(path, node);
+    containers.onCreated(path, parent);
     return new Outcome.Created(path, node.stat());
   }
 
@@ -338,8 +341,8 @@ final class ZnodeApplier {
     preconditions.recordCondition(path, put.precondition());
     boolean continuesVersion =
         context.level() >= FormatLevel.LIFETIME_CHANGES && preconditions.hasVersionCondition(path);
-    boolean restricts = claims.restricts(put.acl(), path, node);
-    Acl acl = restricts ? new Acl(claims.restrictedAcl(put.acl())) : node.acl();
+    boolean isClaimed = claims.isClaimedBy(put.acl(), path, node);
+    Acl acl = isClaimed ? new Acl(claims.claimedAcl(put.acl())) : node.acl();
     context.setSavepoint();
     context.remove(path, node);
     Outcome outcome =
@@ -413,16 +416,16 @@ final class ZnodeApplier {
       return rejection;
     }
     boolean keepsValue =
-        lifetime == null && after.dataLength() > 0 && claims.keepsValue(set.path(), node);
-    if (claims.restricts(acl, set.path(), node)) {
-      List<Acl.Entry> restricted = claims.restrictedAcl(acl);
+        lifetime == null && after.dataLength() > 0 && containers.isCurators(set.path(), node);
+    if (claims.isClaimedBy(acl, set.path(), node)) {
+      List<Acl.Entry> restricted = claims.claimedAcl(acl);
       if (restricted.isEmpty()) {
         return Rejections.invalidAcl(set.path());
       }
-      node = claims.restrict(set.path(), node, restricted);
+      node = claims.claim(set.path(), node, restricted);
       after = node.withData(data, internedType, context.zxid(), context.timeMs());
     }
-    if (lifetime == null && after.dataLength() == 0 && claims.needsMarker(set.path(), node)) {
+    if (lifetime == null && after.dataLength() == 0 && containers.needsMarker(set.path(), node)) {
       after = after.withContentType(RecipeZnodes.MARKER);
     }
     after =
