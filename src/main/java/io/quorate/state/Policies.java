@@ -153,10 +153,17 @@ public final class Policies {
 
   /** Whether the nearest policy grants all of {@code perms} to one of {@code identities}. */
   private boolean policyAllows(int perms, List<Identity> identities, ZPath path) {
+    Acl grants = grantsAt(path);
+    return grants == Acl.OPEN || grants.allows(perms, identities);
+  }
+
+  /** Returns the grants of the nearest policy, or their default. */
+  Acl grantsAt(ZPath path) {
     Policy nearest = nearest(path);
-    return nearest == null
-        ? !closed || identities.contains(Identity.SUPER)
-        : nearest.grants.allows(perms, identities);
+    if (nearest != null) {
+      return nearest.grants;
+    }
+    return closed ? Acl.NONE : Acl.OPEN;
   }
 
   /**

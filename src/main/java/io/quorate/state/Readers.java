@@ -8,63 +8,75 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The clients that may read one value: operators, and those that the policy and all of the ACLs
- * admit. {@link State} authorizes one client; this form of the same rules can be enumerated.
- * Immutable.
+ * admit. The ACLs are collected from the {@link AclRules} that authorize a read. Immutable.
  *
  * @param policy the grants of the nearest policy, or their default
  */
 public record Readers(Acl policy, List<Acl> acls) {
-  private static final Acl NO_GRANTS = new Acl(List.of());
-
   public Readers {
     acls = List.copyOf(acls);
   }
 
   /** Returns the readers of a path whose znode would have the open ACL. */
   public static Readers ofPolicy(State state, ZPath path) {
-    return new Readers(grantsAt(state.policies(), path), List.of());
+    return new Readers(state.policies().grantsAt(path), List.of());
   }
 
-  /** Corresponds to {@link State#isAllowed}. */
+  /** Returns the clients that {@link State#isAllowed} lets read. */
   public static Readers ofCurrent(State state, ZPath path, Znode node) {
-    return new Readers(grantsAt(state.policies(), path), currentAcls(state, path, node));
+    return collect(
+        state, path, check -> AclRules.checkCurrent(check, path, node, state.level(), state::tree));
   }
 
   /**
-   * Corresponds to {@link State#isAllowedInHistory}.
+   * Returns the clients that {@link State#isAllowedInHistory} lets read.
    *
-   * @param earlier the history that precedes that of {@code state}, if that is a prediction
+   * @param history that of {@code state} or, if that is a prediction, the one that precedes it
    */
   public static Readers ofRetained(
-      State state, History earlier, ZPath path, Acl acl, EventPosition position) {
+      State state, History history, ZPath path, Acl acl, EventPosition position) {
     ZPath owner = RecipeZnodes.ownerOf(path, state.level());
-    if (owner != null
-        && state.find(path) instanceof Znode node
-        && node.mzxid() <= position.zxid()) {
-      return ofCurrent(state, path, node);
-    }
-    var acls = new ArrayList<>(List.of(acl));
-    for (ZPath governing : owner == null ? List.of(path) : List.of(path, owner)) {
-      if (state.find(governing) instanceof Znode current) {
-        acls.addAll(currentAcls(state, governing, current));
-      }
-      Acl lastAcl = lastAcl(state, earlier, governing, position);
-      if (lastAcl != null) {
-        acls.add(lastAcl);
-      }
-    }
-    return new Readers(grantsAt(state.policies(), path), acls);
+    return collect(
+        state,
+        path,
+        check -> AclRules.checkPast(check, state, history, path, owner, acl, position));
   }
 
   /** Returns the readers that a deleted znode's own ACLs admit, regardless of any other grant. */
   public static Readers ofDeleted(State state, ZPath path, Acl acl, EventPosition position) {
-    Acl lastAcl = state.lastAcl(path, position);
-    return new Readers(Acl.OPEN, lastAcl == null ? List.of(acl) : List.of(acl, lastAcl));
+    return new Readers(
+        Acl.OPEN, List.of(acl, AclRules.lastAcl(state, state.history(), path, position)));
+  }
+
+  private static Readers collect(State state, ZPath path, Predicate<AclRules.Check> rule) {
+    var collector = new Collector();
+    boolean canPass = rule.test(collector);
+    return new Readers(
+        state.policies().grantsAt(path), canPass ? collector.acls : List.of(Acl.NONE));
+  }
+
+  /** Passes every ACL, so that a rule goes through all of them. */
+  private static final class Collector implements AclRules.Check {
+    private final List<Acl> acls = new ArrayList<>();
+
+    @Override
+    public boolean passes(Acl acl) {
+      acls.add(acl);
+      return true;
+    }
+
+    @Override
+    public boolean eitherPasses(Acl first, Supplier<Acl> second) {
+      return passes(
+          new Acl(
+              Stream.concat(first.entries().stream(), second.get().entries().stream()).toList()));
+    }
   }
 
   public boolean isEveryone() {
@@ -79,35 +91,5 @@ public record Readers(Acl policy, List<Acl> acls) {
   /** Returns the ACLs, followed by the policy's grants. */
   public List<Acl> conditions() {
     return Stream.concat(acls.stream(), Stream.of(policy)).toList();
-  }
-
-  private static Acl grantsAt(Policies policies, ZPath path) {
-    if (policies.nearest(path) instanceof Policies.Policy nearest) {
-      return nearest.grants();
-    }
-    return policies.isClosed() ? NO_GRANTS : Acl.OPEN;
-  }
-
-  /** Corresponds to {@link RecipeZnodes#aclsAllow}. */
-  private static List<Acl> currentAcls(State state, ZPath path, Znode node) {
-    ZPath owner = RecipeZnodes.ownerOf(path, node, state.level(), state::tree);
-    if (owner == null) {
-      return List.of(node.acl());
-    }
-    var entries = new ArrayList<>(node.acl().entries());
-    if (RecipeZnodes.hasCopiedAcl(state.tree(), path, node)) {
-      entries.addAll(aclAt(state, path.parent()).entries());
-    }
-    return List.of(aclAt(state, owner), new Acl(entries));
-  }
-
-  private static Acl aclAt(State state, ZPath path) {
-    return state.find(path) instanceof Znode node ? node.acl() : NO_GRANTS;
-  }
-
-  private static @Nullable Acl lastAcl(
-      State state, History earlier, ZPath path, EventPosition position) {
-    Acl lastAcl = earlier.lastAcl(path, position);
-    return lastAcl != null ? lastAcl : state.lastAcl(path, position);
   }
 }

@@ -2,7 +2,6 @@ package io.quorate.state;
 
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
-import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -10,7 +9,6 @@ import io.quorate.state.tree.ZnodeTree;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -177,32 +175,7 @@ public final class RecipeZnodes {
         : List.of();
   }
 
-  /**
-   * Whether the ACLs that govern {@code node} grant {@code perms}. The znodes of a queue or lock
-   * need its current ACL. A copy of an earlier one restricts nothing that their parent allows.
-   *
-   * @param tree only called for a recipe's znodes, because it flushes the write buffer of apply
-   */
-  public static boolean aclsAllow(
-      int perms,
-      List<Identity> identities,
-      ZPath path,
-      Znode node,
-      int level,
-      Supplier<ZnodeTree> tree) {
-    boolean ownAllows = node.acl() == Acl.OPEN || node.acl().allows(perms, identities);
-    ZPath owner = ownerOf(path, node, level, tree);
-    if (owner == null) {
-      return ownAllows;
-    }
-    Predicate<ZPath> allows =
-        above ->
-            tree.get().find(above) instanceof Znode found && found.acl().allows(perms, identities);
-    return allows.test(owner)
-        && (ownAllows || (hasCopiedAcl(tree.get(), path, node) && allows.test(path.parent())));
-  }
-
-  /** Returns one ACL for views and copies. It grants nothing that {@link #aclsAllow} denies. */
+  /** Returns one ACL for views and copies. It grants nothing that {@link AclRules} deny. */
   public static Acl effectiveAcl(ZnodeTree tree, ZPath path, Znode node, int level) {
     ZPath owner = ownerOf(path, node, level, () -> tree);
     if (owner == null

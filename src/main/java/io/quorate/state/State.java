@@ -215,7 +215,8 @@ public record State(
   }
 
   private boolean isAllowedByAcl(int perms, List<Identity> identities, ZPath path, Znode node) {
-    return RecipeZnodes.aclsAllow(perms, identities, path, node, level, this::tree);
+    return AclRules.checkCurrent(
+        new AclRules.Request(perms, identities), path, node, level, this::tree);
   }
 
   /** Returns the ACL of {@code node}, as far as that of its queue or lock leaves it in effect. */
@@ -250,28 +251,9 @@ public record State(
       @Nullable ZPath owner,
       Acl acl,
       EventPosition position) {
-    if (owner != null && tree.find(path) instanceof Znode node && node.mzxid() <= position.zxid()) {
-      return isAllowed(perms, identities, path, node); // this version is the current one
-    }
-    return policies.isAllowed(perms, identities, path, acl)
-        && isAllowedSince(perms, identities, path, position)
-        && (owner == null || isAllowedSince(perms, identities, owner, position));
-  }
-
-  private boolean isAllowedSince(
-      int perms, List<Identity> identities, ZPath path, EventPosition position) {
-    Znode current = tree.find(path);
-    if (current != null && !isAllowedByAcl(perms, identities, path, current)) {
-      return false;
-    }
-    Acl lastAcl = lastAcl(path, position);
-    return lastAcl == null || lastAcl.allows(perms, identities);
-  }
-
-  /** Returns the last ACL of the znode at {@code position}, if it has been deleted since. */
-  @Nullable Acl lastAcl(ZPath path, EventPosition position) {
-    Acl lastAcl = history.lastAcl(path, position);
-    return lastAcl != null ? lastAcl : kept.lastAcl(path, position.zxid());
+    var request = new AclRules.Request(perms, identities);
+    return policies.isAllowed(perms, identities, path, Acl.OPEN)
+        && AclRules.checkPast(request, this, history, path, owner, acl, position);
   }
 
   /**
@@ -312,7 +294,8 @@ public record State(
       Acl lastAcl = history.lastAcl(owner, position);
       return lastAcl == null || lastAcl.allows(Acl.READ, identities);
     }
-    return isAllowedSince(Acl.READ, identities, owner, position);
+    return AclRules.checkSince(
+        new AclRules.Request(Acl.READ, identities), this, history, owner, position);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.quorate.state.apply;
 
+import io.quorate.state.AclRules;
 import io.quorate.state.ApplyResult;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.ErrorCode;
@@ -587,7 +588,8 @@ final class CommandContext {
    * builds skip this check, and all members must compute the same work budget.
    */
   boolean isAllowedWithoutCost(int perms, ZPath path, Znode node) {
-    return RecipeZnodes.aclsAllow(perms, author.identities(), path, node, draft.level, tree::tree)
+    return AclRules.checkCurrent(
+            new AclRules.Request(perms, author.identities()), path, node, draft.level, tree::tree)
         && draft.policies.isAllowed(perms, author.identities(), path, Acl.OPEN);
   }
 

@@ -36,6 +36,9 @@ public record Acl(List<Entry> entries) {
    */
   public static final Acl CREATOR = new Acl(List.of(new Entry(ALL, "auth", "")));
 
+  /** Grants nothing, so only operators pass it. It is not valid for a znode. */
+  public static final Acl NONE = new Acl(List.of());
+
   public Acl {
     entries = List.copyOf(entries);
   }

@@ -44,7 +44,6 @@ import org.springframework.stereotype.Component;
  */
 @Component
 public final class WiderAccessGuard {
-  private static final Acl NO_ACL = new Acl(List.of());
 
   private final StateReader stateReader;
   private final CommandSubmitter submitter;
@@ -114,7 +113,7 @@ public final class WiderAccessGuard {
         .forEach(
             (path, origin) -> {
               if (state.find(path) instanceof Znode node && !origin.readers().isEveryone()) {
-                var checked = new CheckedAcl(Precondition.Etags.acl(node), NO_ACL);
+                var checked = new CheckedAcl(Precondition.Etags.acl(node), Acl.NONE);
                 conditions.add(new Command.Condition(path, checked));
               }
             });
