@@ -63,7 +63,7 @@ final class IdleSessions {
    */
   private static void measureExpiryQueue(int count) {
     var expiryQueue = new ExpiryQueue();
-    var cluster = new ClusterOverload(1, () -> OverloadReport.ofFlag(false), () -> 0);
+    var cluster = new ClusterOverload(1, () -> OverloadReport.HEALTHY, () -> 0);
     HeartbeatRoute route = new HeartbeatRoutes(cluster).through(1, ClientProtocol.HTTP);
     for (int id = 0; id < count; id++) {
       expiryQueue.add(id, 30_000, 0, route);
