@@ -94,15 +94,13 @@ public final class MigrationMonitor {
 
   private Status status(byte[] response) {
     State state = coordinator.state();
-    if (response.length == 0) { // from a leader that runs an older version
+    if (response.length == 0) { // the leader has not registered its handler
       return new Status(state, 0, List.of(), List.of());
     }
     try (var in = new DataInputStream(new ByteArrayInputStream(response))) {
       long lagTransactions = in.readLong();
       List<String> problems = readMessages(in);
-      // Older leaders send no warnings.
-      return new Status(
-          state, lagTransactions, problems, in.available() > 0 ? readMessages(in) : List.of());
+      return new Status(state, lagTransactions, problems, readMessages(in));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot decode the leader's response", e);
     }

@@ -14,7 +14,6 @@ import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.NotAppliedException;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.auth.Accounts;
 import jakarta.servlet.http.HttpServletRequest;
@@ -89,12 +88,6 @@ class KeyFeedController implements KeyFeedApi, SmartLifecycle {
     long digest = longOption(target, "digest");
     State state = stateReader.linearizableState();
     authorize(request, state);
-    if (state.level() < FormatLevel.KEY_STEPS) {
-      throw new Problem(
-          501,
-          "UNIMPLEMENTED",
-          "keys cannot be mirrored until all members of this cluster are upgraded");
-    }
     if (activeFeeds.get() >= MAX_FEEDS) {
       throw Problems.throttled(
           "this member already serves the maximum of "

@@ -1,6 +1,5 @@
 package io.quorate.migration.mirror;
 
-import io.quorate.state.FormatLevel;
 import io.quorate.state.State;
 import java.util.Optional;
 
@@ -12,19 +11,16 @@ final class KeyMirroringReasons {
 
   private KeyMirroringReasons() {}
 
-  /** Returns why the mirror's paths or this cluster's format level rule out keys, or empty. */
-  static Optional<String> unsupportedReason(Mirror mirror, State state) {
-    if (!mirror.coversWholeCluster()) {
-      return Optional.of("only a mirror of / into / includes keys");
-    }
-    return state.level() < FormatLevel.KEY_STEPS
-        ? Optional.of("not all members of this cluster are upgraded")
-        : Optional.empty();
+  /** Returns why the mirror's paths rule out keys, or empty. */
+  static Optional<String> unsupportedReason(Mirror mirror) {
+    return mirror.coversWholeCluster()
+        ? Optional.empty()
+        : Optional.of("only a mirror of / into / includes keys");
   }
 
   /** Like {@link #unsupportedReason}, but also requires that this cluster has no keys yet. */
   static Optional<String> cannotStartReason(Mirror mirror, State state) {
-    return unsupportedReason(mirror, state)
+    return unsupportedReason(mirror)
         .or(() -> state.keys().isEmpty() ? Optional.empty() : Optional.of(NOT_EMPTY));
   }
 }

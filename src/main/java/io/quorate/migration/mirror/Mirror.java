@@ -3,7 +3,6 @@ package io.quorate.migration.mirror;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
@@ -144,15 +143,13 @@ record Mirror(
         JsonFields.flag(fields, "accessChanged", false));
   }
 
-  /** Returns the data of the mirror znode at a format level. */
-  Bytes serialize(int level) {
+  /** Returns the data of the mirror znode. */
+  Bytes serialize() {
     var fields = new LinkedHashMap<String, Object>();
     fields.put("from", from.toString());
     fields.put("path", path.toString());
     fields.put("user", user);
-    if (level >= FormatLevel.MIRROR_SOURCE_ID) {
-      origin.writeTo(fields);
-    }
+    origin.writeTo(fields);
     fields.put("position", position);
     fields.put("newest", lastSnapshotPath);
     fields.put("whole", initialSyncDone);

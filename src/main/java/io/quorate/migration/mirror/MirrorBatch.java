@@ -153,7 +153,7 @@ final class MirrorBatch {
     allOps.add(
         new Command.SetData(
             MirroredTree.MIRROR,
-            mirror.serialize(state.level()),
+            mirror.serialize(),
             MirroredTree.CONTENT_TYPE,
             isUnchanged(state)));
     if (mirror.hasKeys() != initialMirror.hasKeys()) {
@@ -253,7 +253,7 @@ final class MirrorBatch {
       edits.create(path, data, type, acl, event.lifetime());
     } else {
       if (!path.equals(mirror.into())) {
-        edits.trySetLifetime(path, event.lifetime());
+        edits.setLifetime(path, event.lifetime());
       }
       // Writing the same data renews a TTL, and a snapshot does not show whether that happened.
       boolean isRenewed =
@@ -280,11 +280,9 @@ final class MirrorBatch {
 
   // The following methods return false if there are more znodes to delete than fit in this batch.
 
-  /** Deletes a znode that the source has recreated with another lifetime. */
+  /** Deletes a subtree whose root the source has recreated as an ephemeral znode. */
   private boolean deleteIfReplaced(ZPath path, SourceEvent event) {
-    return edits.find(path) == null
-        || !event.isEphemeral() && edits.trySetLifetime(path, event.lifetime())
-        || edits.prune(path, MAX_OPERATIONS); // the snapshot delivers the descendants later
+    return !event.isEphemeral() || edits.prune(path, MAX_OPERATIONS);
   }
 
   private boolean finishSnapshot() {

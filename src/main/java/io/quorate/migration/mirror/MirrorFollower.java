@@ -11,7 +11,6 @@ import io.quorate.server.QuorateServer;
 import io.quorate.server.WriteResult;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
@@ -36,7 +35,7 @@ public final class MirrorFollower implements SmartLifecycle {
   private static final long RETRY_BACKOFF_MS = 2_000;
 
   /**
-   * How often a mirror without keys checks whether it can add them, for example after an upgrade.
+   * How often a mirror without keys checks whether it can add them, for example after a new grant.
    */
   private static final long KEYS_RETRY_MS = 30_000;
 
@@ -146,7 +145,7 @@ public final class MirrorFollower implements SmartLifecycle {
     Mirror stored = Mirror.of(state).orElseThrow();
     Mirror mirror =
         verifySource(stored.withOrigin(stored.origin().merge(progress.origin())), state);
-    if (!mirror.origin().equals(stored.origin()) && state.level() >= FormatLevel.MIRROR_SOURCE_ID) {
+    if (!mirror.origin().equals(stored.origin())) {
       if (submit(new MirrorBatch(state, mirror).toCommand()).outcome().isRejection()) {
         throw new IOException("failed to store the source's cluster ID");
       }
@@ -173,9 +172,7 @@ public final class MirrorFollower implements SmartLifecycle {
         if (now() - lastRulesCopyMs >= RULES_INTERVAL_MS) {
           lastRulesCopyMs = now();
           copyRules(mirror, source);
-          if (coordinator.state().level() >= FormatLevel.RULES) {
-            connection.repeatPurges();
-          }
+          connection.repeatPurges();
         }
         if (now() - lastKeysCheckMs >= KEYS_RETRY_MS) {
           lastKeysCheckMs = now();
@@ -204,9 +201,7 @@ public final class MirrorFollower implements SmartLifecycle {
 
   /** A rule that cannot be copied is logged, and does not stop the replication of data. */
   private void copyRules(Mirror mirror, Source source) {
-    if (coordinator.state().level() < FormatLevel.RULES) {
-      return;
-    }
+
     try {
       Optional<JsonNode> rules = source.rules();
       if (rules.isEmpty() || !isActive()) {

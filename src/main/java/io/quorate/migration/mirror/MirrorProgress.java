@@ -13,7 +13,7 @@ final class MirrorProgress {
 
   private long zxid;
 
-  /** Stands in for the stored origin until the format level allows storing it. */
+  /** Remembers a rollback of the source even if storing that fact fails. */
   private Origin origin = Origin.UNKNOWN;
 
   /** When the standby was last known to be caught up (monotonic clock), or -1 if never. */

@@ -15,7 +15,6 @@ import io.quorate.server.QuorateServer;
 import io.quorate.server.WriteResult;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
@@ -84,14 +83,14 @@ final class MirrorService {
     }
     requireEmpty(state, requested.into());
     if (requested.hasPolicies()) {
-      requirePolicyMirroring(requested, state);
+      fetchPolicies(requested);
     }
     Optional<String> keysReason = keysExcludedReason(requested, state);
     Mirror mirror =
         keysReason.isEmpty() ? requested.withKeyPhase(Mirror.KeyPhase.COPYING) : requested;
     requireNoRuleLoss(mirror, state);
     var ops = new ArrayList<Command.Op>();
-    ops.add(creation(mirror, state));
+    ops.add(creation(mirror));
     if (state.find(mirror.into()) == null) {
       ops.add(
           new Command.Put(
@@ -119,22 +118,12 @@ final class MirrorService {
     return statusDocument(mirror, result.state(), status);
   }
 
-  private void requirePolicyMirroring(Mirror mirror, State state) {
-    if (state.level() < FormatLevel.MIRRORED_POLICIES) {
-      throw new NotAppliedException(
-          NotAppliedException.Reason.UPGRADING,
-          "policies cannot be mirrored until all members are upgraded and the upgrade is finalized");
-    }
-    fetchPolicies(mirror);
-  }
-
   private MirroredPolicies fetchPolicies(Mirror mirror) {
     var policies = new MirroredPolicies(sources.source(mirror));
     try {
       policies.fetch(0);
     } catch (IOException e) {
-      throw sourceFailure(
-          mirror, "did not send its policies, which needs this release and an operator there", e);
+      throw sourceFailure(mirror, "did not send its policies, which needs an operator there", e);
     }
     return policies;
   }
@@ -148,12 +137,12 @@ final class MirrorService {
         source.isSourceClosed() && !state.policies().isClosed());
   }
 
-  private static Command.Op creation(Mirror mirror, State state) {
+  private static Command.Op creation(Mirror mirror) {
     return new Command.Create(
         MirroredTree.MIRROR.parent(),
         MirroredTree.MIRROR.name(),
         Command.Naming.EXACT,
-        mirror.serialize(state.level()),
+        mirror.serialize(),
         MirroredTree.CONTENT_TYPE,
         NO_ACCESS_ACL,
         Lifetime.PERSISTENT,
@@ -162,7 +151,7 @@ final class MirrorService {
 
   /** Returns why the new mirror cannot include keys, or empty if it can. */
   private Optional<String> keysExcludedReason(Mirror mirror, State state) {
-    Optional<String> reason = KeyMirroringReasons.unsupportedReason(mirror, state);
+    Optional<String> reason = KeyMirroringReasons.unsupportedReason(mirror);
     try {
       reason = reason.isPresent() ? reason : sources.source(mirror).keysUnavailableReason();
     } catch (IOException e) {
@@ -210,8 +199,11 @@ final class MirrorService {
     return Origin.of(clusterId);
   }
 
-  /** Only the log has the cause, because it can quote whatever runs at the address. */
+  /** Only the log has an unexpected cause, because it can quote whatever runs at the address. */
   private static Problem sourceFailure(Mirror mirror, String what, IOException cause) {
+    if (cause instanceof Source.UnusableException) {
+      return conflict(String.valueOf(cause.getMessage()));
+    }
     LOG.warn("The mirror's source {}: from={}, cause={}", what, mirror.from(), cause.toString());
     return new Problem(
         502, "CONNECTIONLOSS", mirror.from() + " " + what + "; this member's log has the cause");
@@ -257,9 +249,8 @@ final class MirrorService {
 
   /** Like {@link #resync}, and mirrors the policies from now on. */
   MirrorStatus resyncWithPolicies() {
-    State state = linearizableState();
-    Mirror mirror = requireMirror(state).withPolicies(true);
-    requirePolicyMirroring(mirror.withOrigin(Origin.UNKNOWN), state);
+    Mirror mirror = requireMirror(linearizableState()).withPolicies(true);
+    fetchPolicies(mirror.withOrigin(Origin.UNKNOWN));
     return restart(mirror);
   }
 
@@ -277,9 +268,7 @@ final class MirrorService {
             .withKeyPhase(current.hasKeys() ? Mirror.KeyPhase.COPYING : current.keys());
     // A new znode is a new mirror to the leader, which therefore discards its progress.
     WriteResult result =
-        submit(
-            new Command.Multi(
-                List.of(Mirror.fence(state), DELETE_MIRROR, creation(mirror, state))));
+        submit(new Command.Multi(List.of(Mirror.fence(state), DELETE_MIRROR, creation(mirror))));
     return statusDocument(mirror, result.state(), Json.MAPPER.createObjectNode());
   }
 
@@ -350,9 +339,7 @@ final class MirrorService {
   private boolean tryCopyRulesAndPurges() {
     State state = linearizableState();
     Mirror mirror = requireMirror(state);
-    if (state.level() < FormatLevel.RULES) {
-      return true;
-    }
+
     var commands = new ArrayList<Command>();
     try {
       Source source = sources.source(mirror);
@@ -386,22 +373,17 @@ final class MirrorService {
         });
   }
 
-  /** Raises the zxid above the source's. A failover must also work during a rolling upgrade. */
+  /** Raises the zxid above the source's. */
   private Command promotion(Command removal, long sourceZxid) {
-    State state = coordinator.state();
-    long known = Math.max(state.zxid(), sourceZxid);
-    return state.level() < FormatLevel.PROMOTION
-        ? removal
-        : new Command.Promote(NewClusterDirectory.zxidAfterLoss(known, clock.wallMs()), removal);
+    long known = Math.max(coordinator.state().zxid(), sourceZxid);
+    return new Command.Promote(NewClusterDirectory.zxidAfterLoss(known, clock.wallMs()), removal);
   }
 
   private static Command removal(State state, List<KeyStep> finalSteps) {
     Mirror mirror = requireMirror(state);
     List<Command.Op> ops = List.of(new Command.Read(MirroredTree.MIRROR), DELETE_MIRROR);
     // The leader may add keys first. A fence would make the removal fail when disk space is low.
-    boolean mayGetKeys =
-        KeyMirroringReasons.unsupportedReason(mirror, state).isEmpty()
-            && !state.migration().locksOutEtcdClients();
+    boolean mayGetKeys = mirror.coversWholeCluster() && !state.migration().locksOutEtcdClients();
     return mirror.hasKeys() || mayGetKeys
         ? new Command.KeySteps(ops, finalSteps)
         : new Command.Multi(ops);
@@ -440,14 +422,14 @@ final class MirrorService {
         Json.hex(replicatedZxid(mirror, status)),
         mirror.hasKeys() ? "mirrored" : "not mirrored",
         mirror.hasKeys() ? state.keys().revision() : null,
-        mirror.hasKeys() ? null : keysReason(mirror, state, status),
+        mirror.hasKeys() ? null : keysReason(mirror, status),
         status.has("lagMs") ? status.path("lagMs").asLong() : null,
         problem.isEmpty() ? null : problem);
   }
 
-  private static String keysReason(Mirror mirror, State state, JsonNode status) {
+  private static String keysReason(Mirror mirror, JsonNode status) {
     String reason = status.path("keysReason").asString("");
-    return KeyMirroringReasons.unsupportedReason(mirror, state)
+    return KeyMirroringReasons.unsupportedReason(mirror)
         .orElse(reason.isEmpty() ? "the source has not provided a key feed" : reason);
   }
 

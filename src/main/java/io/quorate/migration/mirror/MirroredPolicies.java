@@ -50,7 +50,7 @@ final class MirroredPolicies {
       digest = sourceDigest;
     }
     zxid = sourceZxid;
-    isClosed = response.path("closed").asBoolean(false);
+    isClosed = SourceCluster.readClosed(response);
   }
 
   /**

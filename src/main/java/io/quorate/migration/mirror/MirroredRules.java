@@ -3,7 +3,6 @@ package io.quorate.migration.mirror;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.rules.RuleDocuments;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersions;
@@ -37,12 +36,6 @@ final class MirroredRules {
   static List<Command> changes(Mirror mirror, JsonNode source, State state) throws IOException {
     Rules local = state.rules();
     Map<RuleScope, List<Rule>> wanted = read(mirror, source);
-    if (state.level() < FormatLevel.QUOTAS) { // a quota must not hold back the other rules
-      wanted.replaceAll((scope, rules) -> rules.stream().map(Rule::withoutQuota).toList());
-    }
-    if (state.level() < FormatLevel.KEPT_BYTES_LIMIT) {
-      wanted.replaceAll((scope, rules) -> withKeptLimit(rules, Quota.UNLIMITED));
-    }
     var commands = new ArrayList<Command>();
     wanted.forEach(
         (scope, rules) -> {

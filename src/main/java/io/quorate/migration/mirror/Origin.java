@@ -54,7 +54,7 @@ record Origin(String clusterId, boolean isRolledBack) {
   /**
    * Rejects a response from another cluster.
    *
-   * @param responderId empty if the source's release does not send it
+   * @param responderId empty for a message without one, or a member that is in no cluster yet
    */
   void requireSameCluster(String responderId) throws MismatchException {
     if (isKnown() && !responderId.isEmpty() && !responderId.equals(clusterId)) {

@@ -22,6 +22,15 @@ interface Source {
   /** The cluster at the source's address, and its latest zxid, confirmed by a majority. */
   record Head(String clusterId, long zxid) {}
 
+  /** The source responds, but cannot be mirrored. The message quotes nothing of the response. */
+  final class UnusableException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    UnusableException(String reasonAndRemedy) {
+      super(reasonAndRemedy);
+    }
+  }
+
   /** A stream from the source. Confined to one thread. */
   interface Stream<T> extends Closeable {
     /** Returns the next message, or null if none has arrived. */
@@ -33,7 +42,9 @@ interface Source {
     void send(Map<String, Object> message) throws IOException;
   }
 
-  /** Fetches the head of any cluster. Fails while that cluster has no majority. */
+  /**
+   * Fetches the head of any cluster. Fails while it has no majority, or if its release is too old.
+   */
   Head head() throws IOException;
 
   /** Fetches the source's latest zxid. Fails while the source has no majority. */
@@ -45,10 +56,10 @@ interface Source {
    */
   void requireAccess() throws IOException;
 
-  /** Fetches the source's rules; empty if it predates rules or may not serve them. */
+  /** Fetches the source's rules; empty if it denies them. */
   Optional<JsonNode> rules() throws IOException;
 
-  /** Fetches the source's purges after a zxid; empty if it predates them or may not serve them. */
+  /** Fetches the source's purges after a zxid; empty if it denies them. */
   Optional<JsonNode> purges(long afterZxid) throws IOException;
 
   /** Fetches a response of {@link PolicyFeed}, by a linearizable read. */

@@ -4,6 +4,7 @@ import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Policies;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.ZPath;
@@ -96,27 +97,26 @@ final class SourceCluster implements Source {
     }
     long zxid = readZxid(response);
     String clusterId = clusterIdOf(response);
-    return new Head(clusterId.isEmpty() ? clusterId() : clusterId, zxid);
+    requireSupportedRelease();
+    if (clusterId.isEmpty()) {
+      throw new IOException("the source belongs to no cluster");
+    }
+    return new Head(clusterId, zxid);
   }
 
   private static String clusterIdOf(HttpResponse<?> response) {
     return response.headers().firstValue(Response.CLUSTER).orElse("");
   }
 
-  /** Fetches the cluster ID, also from a release that has no header for it. */
-  String clusterId() throws IOException {
-    HttpResponse<InputStream> response = send(request("/cluster").build());
-    try (InputStream body = response.body()) {
-      if (response.statusCode() != 200) {
-        throw new IOException("the source returned HTTP " + response.statusCode());
-      }
-      String id = Json.parse(body.readNBytes(MAX_RESPONSE_BYTES)).path("clusterId").asString("");
-      if (id.isEmpty()) {
-        throw new IOException("the source belongs to no cluster");
-      }
-      return id;
-    } catch (Problem e) {
-      throw new IOException("the source's response is not a valid Quorate response", e);
+  /** A closed source shows its level only to grantees, and every operator is one. */
+  private void requireSupportedRelease() throws IOException {
+    Optional<JsonNode> cluster = fetch("/cluster", MAX_RESPONSE_BYTES);
+    int level =
+        cluster.map(found -> found.path("formatLevel").asInt(0)).orElse(FormatLevel.MIN_SERVING);
+    if (level < FormatLevel.MIN_SERVING) {
+      throw new UnusableException(
+          "the source has format level %d, and a mirror needs %d: upgrade the source, and finalize that upgrade"
+              .formatted(level, FormatLevel.MIN_SERVING));
     }
   }
 
@@ -139,15 +139,52 @@ final class SourceCluster implements Source {
     return isDenied(stat) && isClosed();
   }
 
+  /**
+   * The last release returns the field only with {@code view=all}. An open source denies nobody.
+   */
   private boolean isClosed() throws IOException {
-    HttpResponse<InputStream> response = send(request("/cluster/settings?view=all").build());
+    Optional<JsonNode> settings = fetch("/cluster/settings?view=all", MAX_RESPONSE_BYTES);
+    return settings.isEmpty() || readClosed(settings.get());
+  }
+
+  /** Fails without the field, since a closed source must never be taken for an open one. */
+  static boolean readClosed(JsonNode response) throws IOException {
+    if (!response.path("closed").isBoolean()) {
+      throw new IOException("the source does not say whether it is closed");
+    }
+    return response.path("closed").asBoolean();
+  }
+
+  /** Returns the body of a successful response, or empty if the source denies the request. */
+  private Optional<JsonNode> fetch(String resource, int maxBytes) throws IOException {
+    return read(send(request(resource).build()), maxBytes);
+  }
+
+  private static Optional<JsonNode> read(HttpResponse<InputStream> response, int maxBytes)
+      throws IOException {
     try (InputStream body = response.body()) {
       requireAvailable(response);
-      return response.statusCode() == 200
-          ? Json.parse(body.readNBytes(MAX_RESPONSE_BYTES)).path("closed").asBoolean(false)
-          : isDenied(response);
+      if (isDenied(response)) {
+        return Optional.empty();
+      }
+      if (response.statusCode() != 200) {
+        throw new IOException("the source returned HTTP " + response.statusCode());
+      }
+      return Optional.of(Json.parse(body.readNBytes(maxBytes)));
     } catch (Problem e) {
       throw new IOException("the source's response is not a valid Quorate response", e);
+    }
+  }
+
+  /** Closes and rejects a response from another cluster than the mirror's origin. */
+  private HttpResponse<InputStream> fromOrigin(HttpResponse<InputStream> response)
+      throws IOException {
+    try {
+      origin.requireSameCluster(clusterIdOf(response));
+      return response;
+    } catch (Origin.MismatchException e) {
+      response.body().close();
+      throw e;
     }
   }
 
@@ -190,36 +227,17 @@ final class SourceCluster implements Source {
     if (isDenied(response) && !hasSubscribed) {
       response = retryAsEtcdUser(resource, response);
     }
-    try (InputStream body = response.body()) {
-      origin.requireSameCluster(clusterIdOf(response));
-      requireAvailable(response);
-      if (response.statusCode() != 200) {
-        throw new IOException(
-            isDenied(response)
-                ? "the source sends policies only to its operators: add the mirror's user or this"
-                    + " member's certificate to its quorate.operators"
-                : "the source runs a release that cannot send policies: upgrade its members");
-      }
-      return Json.parse(body.readNBytes(MAX_POLICIES_BYTES));
-    } catch (Problem e) {
-      throw new IOException("the source's response is not a valid Quorate response", e);
-    }
+    return read(fromOrigin(response), MAX_POLICIES_BYTES)
+        .orElseThrow(
+            () ->
+                new IOException(
+                    "the source sends policies only to its operators: add the mirror's user or this"
+                        + " member's certificate to its quorate.operators"));
   }
 
   private Optional<JsonNode> fetchList(String resource, String field) throws IOException {
-    HttpResponse<InputStream> response = send(request(resource).build());
-    try (InputStream body = response.body()) {
-      origin.requireSameCluster(clusterIdOf(response));
-      if (response.statusCode() == 429 || response.statusCode() == 503) {
-        throw new IOException("the source returned HTTP " + response.statusCode());
-      }
-      return response.statusCode() == 200
-          ? Optional.of(Json.parse(body.readNBytes(MAX_RULES_BYTES)))
-              .filter(document -> document.path(field).isArray())
-          : Optional.empty();
-    } catch (Problem e) {
-      throw new IOException("the source's response is not a valid Quorate response", e);
-    }
+    return read(fromOrigin(send(request(resource).build())), MAX_RULES_BYTES)
+        .filter(document -> document.path(field).isArray());
   }
 
   @Override
@@ -255,7 +273,7 @@ final class SourceCluster implements Source {
     }
   }
 
-  /** The source is reachable, but its version or permissions prevent it from sending keys. */
+  /** The source is reachable, but denies the mirror its keys. */
   static final class KeysUnavailableException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -277,13 +295,7 @@ final class SourceCluster implements Source {
     if (isDenied(response)) {
       response = retryAsEtcdUser(path, response);
     }
-    try {
-      origin.requireSameCluster(clusterIdOf(response));
-    } catch (Origin.MismatchException e) {
-      response.body().close();
-      throw e;
-    }
-    int status = response.statusCode();
+    int status = fromOrigin(response).statusCode();
     if (status == 200
         && response
             .headers()
@@ -293,17 +305,11 @@ final class SourceCluster implements Source {
       return response.body();
     }
     response.body().close();
-    throw switch (status) {
-      case 401, 403 ->
-          new KeysUnavailableException(
-              "the source sends keys only to its operators: set \"user\" to an operator's"
-                  + " credentials");
-      case 200, 404, 405, 501 ->
-          new KeysUnavailableException(
-              "the source runs a release that cannot send keys: upgrade all of its members");
-      default ->
-          new IOException("the source returned HTTP " + status + " for the key feed request");
-    };
+    throw isDenied(response)
+        ? new KeysUnavailableException(
+            "the source sends keys only to its operators: set \"user\" to an operator's"
+                + " credentials")
+        : new IOException("the source returned HTTP " + status + " for the key feed request");
   }
 
   private static boolean isDenied(HttpResponse<?> response) {

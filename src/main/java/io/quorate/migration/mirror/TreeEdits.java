@@ -1,7 +1,6 @@
 package io.quorate.migration.mirror;
 
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
@@ -101,17 +100,13 @@ final class TreeEdits {
     }
   }
 
-  /** Gives a znode the lifetime, and returns false if the format level cannot change it. */
-  boolean trySetLifetime(ZPath path, Lifetime lifetime) {
+  void setLifetime(ZPath path, Lifetime lifetime) {
     Znode node = existing(path);
     Znode changed = node.withLifetime(lifetime);
-    boolean isEqual = ZnodeAttribute.LIFETIME.isEqual(node, changed);
-    if (!isEqual && state.level() >= FormatLevel.MIRRORED_LIFETIMES) {
+    if (!ZnodeAttribute.LIFETIME.isEqual(node, changed)) {
       ops.add(new Command.SetLifetime(path, lifetime));
       drafts.put(path.toString(), changed);
-      return true;
     }
-    return isEqual;
   }
 
   /** Sets the counter that numbers a znode's sequential children. */

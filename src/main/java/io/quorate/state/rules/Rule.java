@@ -83,10 +83,6 @@ public record Rule(
     }
   }
 
-  public Rule withoutQuota() {
-    return new Rule(match, format, schema, secret, keepVersions, Quota.NONE, maxKeptBytes);
-  }
-
   public Rule withMaxKeptBytes(long limit) {
     return new Rule(match, format, schema, secret, keepVersions, quota, limit);
   }

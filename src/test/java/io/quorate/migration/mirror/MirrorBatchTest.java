@@ -40,7 +40,7 @@ class MirrorBatchTest {
             MirroredTree.MIRROR.parent(),
             MirroredTree.MIRROR.name(),
             Command.Naming.EXACT,
-            mirror.serialize(state.level()),
+            mirror.serialize(),
             MirroredTree.CONTENT_TYPE,
             Acl.OPEN,
             Lifetime.PERSISTENT,

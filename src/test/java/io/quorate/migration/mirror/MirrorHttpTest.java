@@ -445,7 +445,7 @@ class MirrorHttpTest {
 
   private static boolean hasSameClusterId(WebServer server, SourceCluster source) {
     try {
-      return source.clusterId().equals(server.replicator().membership().clusterId());
+      return source.head().clusterId().equals(server.replicator().membership().clusterId());
     } catch (IOException e) {
       return false;
     }

@@ -67,7 +67,7 @@ final class MirrorSimulation {
   private final SimLink link;
   private final SourceWorkload workload;
   private final Mirror requested;
-  private final boolean isUpgrading;
+
   private final StandbyModel model;
   private final SimCluster.Config sourceConfig;
   private final SimCluster standby;
@@ -95,15 +95,15 @@ final class MirrorSimulation {
             List.of("/", "/"),
             List.of("/a", "/copy/x"),
             pick(List.of("/a", "/"), List.of("/", "/copy")));
-    isUpgrading = oneIn(5);
+
     requested =
         Mirror.initial(
                 URI.create("http://source"),
                 ZPath.of(paths.getFirst()),
                 ZPath.of(paths.getLast()),
                 "")
-            .withPolicies(!isUpgrading && !oneIn(3));
-    model = new StandbyModel(trace, reached, requested.path(), requested.into(), isUpgrading);
+            .withPolicies(!oneIn(3));
+    model = new StandbyModel(trace, reached, requested.path(), requested.into());
     sourceConfig =
         new SimCluster.Config(
             1,
@@ -117,13 +117,13 @@ final class MirrorSimulation {
             pick(1, 3, 3),
             settings(100, pick(5, 1_000)),
             RevisionRetention.DEFAULT,
-            isUpgrading ? Finalization.MANUAL : Finalization.AUTO);
+            Finalization.AUTO);
     source = new SimCluster(random, nowMs, sourceConfig, null, history);
     standby = new SimCluster(random, nowMs, standbyConfig, null, model);
     link = new SimLink(random, () -> nowMs, threads, () -> source.nodes());
     link.hasKeyFeed = !oneIn(6);
     model.onNewSource(history);
-    trace.add(paths + ", upgrading=" + isUpgrading + ", " + sourceConfig + ", " + standbyConfig);
+    trace.add(paths + ", " + sourceConfig + ", " + standbyConfig);
   }
 
   private static ClusterSettings settings(int historyEvents, int maxDeleteTree) {
@@ -158,15 +158,11 @@ final class MirrorSimulation {
 
   private void startMirror() {
     heal();
-    int level = isUpgrading ? FormatLevel.MIRROR_SOURCE_ID - 1 : FormatLevel.NEWEST;
     await(
         "both clusters have their format level",
-        () -> {
-          if (isUpgrading) {
-            raiseStandbyLevel(level);
-          }
-          return model.latest().level() == level && history.latest().level() == FormatLevel.NEWEST;
-        });
+        () ->
+            model.latest().level() == FormatLevel.NEWEST
+                && history.latest().level() == FormatLevel.NEWEST);
     write(random.nextInt(150));
     await(
         "the mirror starts",
@@ -174,10 +170,6 @@ final class MirrorSimulation {
     assertThat(mirror().hasKeys())
         .as("keys are mirrored")
         .isEqualTo(link.hasKeyFeed && requested.path().isRoot() && requested.into().isRoot());
-  }
-
-  private void raiseStandbyLevel(int level) {
-    submit(standby, Submission.of(Submission.Author.CLUSTER, new Command.RaiseLevel(level)));
   }
 
   private void step() {
@@ -195,7 +187,7 @@ final class MirrorSimulation {
       case 9, 10, 11, 12 -> oldVolumes = source.copyVolumes();
       case 13 -> resync(true);
       case 14, 15, 16, 17 -> settle();
-      case 18 -> raiseStandbyLevel(FormatLevel.NEWEST);
+
       case 20, 21, 22 -> link.hasKeyFeed = true;
       case 23 -> {
         if (oneIn(2)) {
@@ -278,7 +270,7 @@ final class MirrorSimulation {
   /** The source keeps its ID. It gets no writes until the standby has had time to notice. */
   private void rollBackSource() {
     SimCluster.Volumes volumes = oldVolumes;
-    if (volumes == null || isUpgrading) {
+    if (volumes == null) {
       return;
     }
     settle();
@@ -335,7 +327,7 @@ final class MirrorSimulation {
           MirrorStatus status = call("status", MirrorService::status, false);
           if (status != null && requiresResync(status)) {
             reached.add(Branch.STOPPED);
-            assertThat(isSourceReplaced || isUpgrading || mirror().hasAccessChanged())
+            assertThat(isSourceReplaced || mirror().hasAccessChanged())
                 .as("cause of: " + status.problem())
                 .isTrue();
             resyncWithLaggingLeader();

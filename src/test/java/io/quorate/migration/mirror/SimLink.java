@@ -58,7 +58,7 @@ final class SimLink implements Source.Connector {
 
   private boolean isUp = true;
 
-  /** Whether the source offers its keys, which an older release does not. */
+  /** Whether the source offers its keys, which it does only to an operator. */
   boolean hasKeyFeed = true;
 
   /** Whether one of the next changes reports changed permissions. No event is hidden. */

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
@@ -28,7 +27,6 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests a standby whose source is no longer the cluster from which it has its data. */
 class SourceChangeHttpTest {
-  private static final int RELEASED_LEVEL = FormatLevel.MIRROR_SOURCE_ID - 1;
 
   private static WebServer source;
 
@@ -70,7 +68,7 @@ class SourceChangeHttpTest {
 
   @Test
   void otherClusterStopsTheMirrorWhichCanBePromoted() {
-    restartMirror(FormatLevel.NEWEST, SourceChangeHttpTest::atReplacement);
+    restartMirror(SourceChangeHttpTest::atReplacement);
 
     awaitProblem("no longer cluster " + source.member.coordinator().clusterId());
     JsonNode promoted = standby.post("/mirror/promote", "").json();
@@ -82,7 +80,7 @@ class SourceChangeHttpTest {
 
   @Test
   void resyncAcceptsTheOtherCluster() {
-    restartMirror(FormatLevel.NEWEST, SourceChangeHttpTest::atReplacement);
+    restartMirror(SourceChangeHttpTest::atReplacement);
     awaitProblem("POST /mirror/resync");
 
     assertThat(standby.post("/mirror/resync", "").status()).isEqualTo(202);
@@ -98,12 +96,11 @@ class SourceChangeHttpTest {
   @Tag("campaign")
   void rollbackOfTheSourceIsRemembered() {
     long lostZxid = source.member.coordinator().state().zxid() + 1;
-    restartMirror(
-        FormatLevel.NEWEST, json -> json.replaceAll("\"zxid\":\\d+", "\"zxid\":" + lostZxid));
+    restartMirror(json -> json.replaceAll("\"zxid\":\\d+", "\"zxid\":" + lostZxid));
     awaitProblem("has lost writes");
 
     operator(source).put("/znodes/precious", "1"); // assigns the lost zxid again
-    restartMirror(FormatLevel.NEWEST, json -> json);
+    restartMirror(json -> json);
 
     awaitProblem("has lost writes");
     assertThat(standby.post("/mirror/promote", "").json().path("missing").isNull()).isTrue();
@@ -112,13 +109,13 @@ class SourceChangeHttpTest {
   @Test
   @Tag("campaign")
   void mirrorOfEarlierReleaseAdoptsOnlyTheSourceThatHasItsData() {
-    restartMirror(RELEASED_LEVEL, SourceChangeHttpTest::atReplacement);
+    restartMirror(json -> withoutOrigin(atReplacement(json)));
     awaitProblem("cluster ID was not stored");
     assertDataIsKept();
 
     restartMirror(
-        RELEASED_LEVEL,
-        json -> json.replace(":" + replacement.port + "\"", ":" + source.port + "\""));
+        json ->
+            withoutOrigin(json).replace(":" + replacement.port + "\"", ":" + source.port + "\""));
     awaitCaughtUp();
 
     assertThat(Mirror.of(state()).orElseThrow().origin())
@@ -133,13 +130,18 @@ class SourceChangeHttpTest {
     return json.replace(":" + source.port + "\"", ":" + replacement.port + "\"");
   }
 
+  /** Returns the znode as the releases below format level 7 stored it. */
+  private static String withoutOrigin(String json) {
+    return json.replaceFirst("\"sourceId\":\"[^\"]*\",\"rolledBack\":false,", "");
+  }
+
   private State state() {
     return standbyServer.member.coordinator().state();
   }
 
   /** Replaces the stored mirror, which also discards all that the leader keeps in memory. */
-  private void restartMirror(int level, UnaryOperator<String> edit) {
-    Bytes stored = Mirror.of(state()).orElseThrow().serialize(level);
+  private void restartMirror(UnaryOperator<String> edit) {
+    Bytes stored = Mirror.of(state()).orElseThrow().serialize();
     var create =
         new Command.Create(
             MirroredTree.MIRROR.parent(),

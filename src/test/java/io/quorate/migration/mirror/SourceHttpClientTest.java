@@ -86,15 +86,15 @@ class SourceHttpClientTest {
         var client =
             new SourceHttpClient(new Https(Optional.of(tls.credentials), ClientAuthMode.NEED, -1));
         SourceCluster connected = client.source(mirror);
-        assertThat(connected.clusterId()).isEqualTo("source");
+        assertThat(connected.head().clusterId()).isEqualTo("source");
 
         tls.revoke();
 
-        assertThatThrownBy(connected::clusterId).isInstanceOf(IOException.class);
-        assertThatThrownBy(client.source(mirror)::clusterId).isInstanceOf(IOException.class);
+        assertThatThrownBy(connected::head).isInstanceOf(IOException.class);
+        assertThatThrownBy(client.source(mirror)::head).isInstanceOf(IOException.class);
         tls.ca.write(tls.peerFiles, tls.ca.issue("CN=renewed", VALIDITY));
         sourceCredentials.refresh();
-        assertThat(client.source(mirror).clusterId()).isEqualTo("source");
+        assertThat(client.source(mirror).head().clusterId()).isEqualTo("source");
       } finally {
         source.stop(0);
       }
@@ -109,7 +109,8 @@ class SourceHttpClientTest {
         var from = URI.create("https://127.0.0.1:" + source.getAddress().getPort());
         var client = new SourceHttpClient(new Https(Optional.of(credentials), clientAuth, -1));
 
-        assertThat(client.source(Mirror.initial(from, ZPath.ROOT, ZPath.ROOT, "")).clusterId())
+        assertThat(
+                client.source(Mirror.initial(from, ZPath.ROOT, ZPath.ROOT, "")).head().clusterId())
             .isEqualTo("source");
       } finally {
         source.stop(0);
@@ -141,7 +142,9 @@ class SourceHttpClientTest {
     server.createContext(
         "/",
         exchange -> {
-          byte[] body = "{\"clusterId\":\"source\"}".getBytes(StandardCharsets.UTF_8);
+          byte[] body = "{\"formatLevel\":10}".getBytes(StandardCharsets.UTF_8);
+          exchange.getResponseHeaders().add("Quorate-Cluster", "source");
+          exchange.getResponseHeaders().add("Quorate-Zxid", "0x1");
           exchange.sendResponseHeaders(200, body.length);
           exchange.getResponseBody().write(body);
           exchange.close();

@@ -54,9 +54,6 @@ final class StandbyModel implements SimCluster.Listener {
   private final ZPath path;
   private final ZPath into;
 
-  /** Whether the standby starts below the format level that stores the origin and lifetimes. */
-  private final boolean isUpgrading;
-
   /** The clusters that have been at the source's address, oldest first. */
   private final List<SourceHistory> sources = new ArrayList<>();
 
@@ -70,25 +67,16 @@ final class StandbyModel implements SimCluster.Listener {
   private @Nullable State promoted;
   private @Nullable Mirror mirror;
 
-  StandbyModel(
-      Trace trace,
-      Set<MirrorSimulation.Branch> reached,
-      ZPath path,
-      ZPath into,
-      boolean isUpgrading) {
+  StandbyModel(Trace trace, Set<MirrorSimulation.Branch> reached, ZPath path, ZPath into) {
     this.trace = trace;
     this.reached = reached;
     this.path = path;
     this.into = into;
-    this.isUpgrading = isUpgrading;
   }
 
   void onNewSource(SourceHistory source) {
     sources.add(source);
-    // Without a stored ID, a standby that has no znodes cannot tell, and has nothing to lose.
-    if (!hasFollowed
-        || isUpgrading
-            && contents(latest(), into).keySet().stream().noneMatch(name -> name.matches("/.+"))) {
+    if (!hasFollowed) {
       candidates.add(source);
     }
   }
@@ -258,7 +246,7 @@ final class StandbyModel implements SimCluster.Listener {
                         node.data(),
                         node.contentType(),
                         node.acl(),
-                        isUpgrading ? null : node.lifetime(),
+                        node.lifetime(),
                         node.childCreations()));
               }
             });
