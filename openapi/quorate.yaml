@@ -8483,7 +8483,9 @@ paths:
         \ source cluster. The mirrored data is read-only until the standby is promoted.\
         \ There must be no znodes below \"into\". A mirror of / into / includes etcd\
         \ keys, leases, users and roles, and requires that this cluster has none yet.\
-        \ Operators only."
+        \ The mirror's identity must be an operator of the source that can read everything,\
+        \ unless \"partial\" is set. A closed source needs a closed standby. Operators\
+        \ only."
       operationId: mirror
       requestBody:
         content:
@@ -8748,7 +8750,8 @@ paths:
           description: "The standby is promoted. zxid: the source zxid up to which\
             \ everything was replicated. missing: the number of later zxids on the\
             \ source; null if the source does not respond or no longer continues the\
-            \ mirrored data, or if phase is copying."
+            \ mirrored data, if the mirror cannot read everything, or if phase is\
+            \ copying."
           headers:
             Quorate-Zxid:
               $ref: "#/components/headers/Quorate-Zxid"
@@ -11328,7 +11331,11 @@ components:
         policies:
           type: boolean
           description: Whether the source's policies replace this cluster's at and
-            below "into".
+            below "into". Defaults to true.
+        partial:
+          type: boolean
+          description: Whether the mirror may omit what its identity cannot read.
+            Requires "policies":false.
     NewAcl:
       type: object
       properties:

@@ -5609,7 +5609,7 @@ paths:
       description: |-
         **Needs a second cluster.**
 
-        Makes this cluster a standby that continuously replicates the source cluster. The mirrored data is read-only until the standby is promoted. There must be no znodes below "into". A mirror of / into / includes etcd keys, leases, users and roles, and requires that this cluster has none yet. Operators only.
+        Makes this cluster a standby that continuously replicates the source cluster. The mirrored data is read-only until the standby is promoted. There must be no znodes below "into". A mirror of / into / includes etcd keys, leases, users and roles, and requires that this cluster has none yet. The mirror's identity must be an operator of the source that can read everything, unless "partial" is set. A closed source needs a closed standby. Operators only.
 
         Example: `{"from":"https://other:8080","path":"/","into":"/","user":"ops:secret"}`
       operationId: mirror
@@ -5793,7 +5793,8 @@ paths:
           description: "The standby is promoted. zxid: the source zxid up to which\
             \ everything was replicated. missing: the number of later zxids on the\
             \ source; null if the source does not respond or no longer continues the\
-            \ mirrored data, or if phase is copying."
+            \ mirrored data, if the mirror cannot read everything, or if phase is\
+            \ copying."
           content:
             application/json:
               schema:
@@ -8056,7 +8057,11 @@ components:
         policies:
           type: boolean
           description: Whether the source's policies replace this cluster's at and
-            below "into".
+            below "into". Defaults to true.
+        partial:
+          type: boolean
+          description: Whether the mirror may omit what its identity cannot read.
+            Requires "policies":false.
     NewAcl:
       type: object
       properties:

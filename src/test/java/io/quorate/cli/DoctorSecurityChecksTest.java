@@ -29,7 +29,9 @@ class DoctorSecurityChecksTest {
           .http()
           .as("admin:secret")
           .with("Content-Type", "application/json")
-          .post("/mirror", "{\"from\":\"%s\",\"user\":\"admin:secret\"}".formatted(source));
+          .post(
+              "/mirror",
+              "{\"from\":\"%s\",\"user\":\"admin:secret\",\"policies\":false}".formatted(source));
 
       CliTestBase.Result plain = CliTestBase.runAt(standby, user, "doctor");
       assertThat(plain.out()).doesNotContain("differ");

@@ -77,7 +77,7 @@ class KeyFeedController implements KeyFeedApi, SmartLifecycle {
   public Response policies(HttpServletRequest request) {
     String digest = RequestTarget.of(request).parameter("digest");
     State state = stateReader.linearizableState();
-    operators.require(request, "mirrors policies", state);
+    operators.requireForPolicies(request, "mirrors policies", state);
     return Response.of(200).zxid(state.zxid()).json(policyFeed.write(state, digest));
   }
 
@@ -113,7 +113,7 @@ class KeyFeedController implements KeyFeedApi, SmartLifecycle {
   }
 
   private void authorize(HttpServletRequest request, State state) {
-    operators.require(request, "mirrors keys and users", state);
+    operators.requireForKeys(request, "mirrors keys and users", state);
     authenticator.requireUnexpiredToken(authenticator.authenticate(request));
   }
 

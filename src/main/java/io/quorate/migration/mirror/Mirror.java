@@ -26,7 +26,7 @@ import tools.jackson.databind.JsonNode;
  * @param path the root of the mirrored subtree on the source
  * @param into the path of that subtree on this cluster
  * @param user {@code name:password} of an operator of the source, or empty
- * @param hasPolicies whether the policies of the subtree are mirrored too
+ * @param coverage how much of the subtree is mirrored
  * @param origin the cluster that was replicated so far
  * @param position the position of the last replicated event; empty before the first
  * @param lastSnapshotPath the last znode replicated by the initial sync or resync in progress;
@@ -42,7 +42,7 @@ record Mirror(
     ZPath path,
     ZPath into,
     String user,
-    boolean hasPolicies,
+    Coverage coverage,
     Origin origin,
     String position,
     String lastSnapshotPath,
@@ -52,9 +52,20 @@ record Mirror(
     long purgeZxid,
     boolean hasAccessChanged) {
 
+  /** The format level of {@link Coverage#PARTIAL}. An earlier leader would drop the field. */
+  static final int PARTIAL_MIRRORS = 11;
+
   static final String ACCESS_CHANGED =
       "the mirror's permissions on the source have changed, so it may have skipped writes: let it"
           + " read everything, then POST /mirror/resync";
+
+  enum Coverage {
+    WITH_POLICIES,
+    /** All data. The operator maintains the standby's policies. */
+    WITHOUT_POLICIES,
+    /** Only the data that the mirror's identity can read, and no policies. */
+    PARTIAL
+  }
 
   /**
    * The replication phase of keys, leases, users and roles. Their position is not stored, because
@@ -73,7 +84,7 @@ record Mirror(
         path,
         into,
         user,
-        false,
+        Coverage.WITH_POLICIES,
         Origin.UNKNOWN,
         "",
         "",
@@ -124,6 +135,8 @@ record Mirror(
     boolean initialSyncDone = JsonFields.flag(fields, "whole", false);
     KeyPhase keys =
         JsonFields.flag(fields, "keysWhole", false) ? KeyPhase.FOLLOWING : KeyPhase.COPYING;
+    Coverage withoutPolicies =
+        JsonFields.flag(fields, "partial", false) ? Coverage.PARTIAL : Coverage.WITHOUT_POLICIES;
     // Earlier releases stored no zxid, so derive a default from the position.
     long zxid =
         initialSyncDone ? EventPosition.parse(position).map(EventPosition::zxid).orElse(0L) : 0;
@@ -132,7 +145,7 @@ record Mirror(
         ZPath.of(JsonFields.text(fields, "path", "/")),
         ZPath.of(text.substring(0, firstLineEnd)),
         JsonFields.text(fields, "user", ""),
-        hasPolicies,
+        hasPolicies ? Coverage.WITH_POLICIES : withoutPolicies,
         Origin.read(fields),
         position,
         JsonFields.text(fields, "newest", ""),
@@ -149,6 +162,7 @@ record Mirror(
     fields.put("from", from.toString());
     fields.put("path", path.toString());
     fields.put("user", user);
+    fields.put("partial", isPartial());
     origin.writeTo(fields);
     fields.put("position", position);
     fields.put("newest", lastSnapshotPath);
@@ -161,13 +175,21 @@ record Mirror(
         into
             + "\n"
             + (hasKeys() ? MirroredTree.KEYS_LINE : "")
-            + (hasPolicies ? MirroredTree.POLICIES_LINE : "")
+            + (hasPolicies() ? MirroredTree.POLICIES_LINE : "")
             + new String(Json.bytes(fields), StandardCharsets.UTF_8));
   }
 
   /** Returns whether the whole tree is mirrored to the same paths, as mirroring keys requires. */
   boolean coversWholeCluster() {
     return path.isRoot() && into.isRoot();
+  }
+
+  boolean hasPolicies() {
+    return coverage == Coverage.WITH_POLICIES;
+  }
+
+  boolean isPartial() {
+    return coverage == Coverage.PARTIAL;
   }
 
   boolean hasKeys() {
@@ -191,7 +213,7 @@ record Mirror(
         this.path,
         into,
         user,
-        hasPolicies,
+        coverage,
         origin,
         pos,
         path,
@@ -209,7 +231,7 @@ record Mirror(
         path,
         into,
         user,
-        hasPolicies,
+        coverage,
         origin,
         pos,
         "",
@@ -230,7 +252,7 @@ record Mirror(
         path,
         into,
         user,
-        hasPolicies,
+        coverage,
         origin,
         "",
         "",
@@ -241,7 +263,7 @@ record Mirror(
         hasAccessChanged);
   }
 
-  Mirror withPolicies(boolean included) {
+  Mirror withCoverage(Coverage included) {
     return new Mirror(
         from,
         path,
@@ -264,7 +286,7 @@ record Mirror(
         path,
         into,
         user,
-        hasPolicies,
+        coverage,
         known,
         position,
         lastSnapshotPath,
@@ -281,7 +303,7 @@ record Mirror(
         path,
         into,
         user,
-        hasPolicies,
+        coverage,
         origin,
         position,
         lastSnapshotPath,
@@ -298,7 +320,7 @@ record Mirror(
         path,
         into,
         user,
-        hasPolicies,
+        coverage,
         origin,
         position,
         lastSnapshotPath,
@@ -315,7 +337,7 @@ record Mirror(
         path,
         into,
         user,
-        hasPolicies,
+        coverage,
         origin,
         position,
         lastSnapshotPath,
@@ -332,7 +354,7 @@ record Mirror(
         path,
         into,
         user,
-        hasPolicies,
+        coverage,
         origin,
         position,
         lastSnapshotPath,

@@ -24,7 +24,7 @@ interface MirrorApi {
           "Makes this cluster a standby that continuously replicates the source cluster. The"
               + " mirrored data is read-only until the standby is promoted. There must be no znodes"
               + " below \"into\". A mirror of / into / includes etcd keys, leases, users and roles,"
-              + " and requires that this cluster has none yet. Operators only.")
+              + " and requires that this cluster has none yet. The mirror's identity must be an operator of the source that can read everything, unless \"partial\" is set. A closed source needs a closed standby. Operators only.")
   @Api.Accepts(json = MirrorSchemas.MirrorRequest.class)
   @Api.Returns(
       status = 202,
@@ -83,7 +83,7 @@ interface MirrorApi {
       description =
           "The standby is promoted. zxid: the source zxid up to which everything was replicated."
               + " missing: the number of later zxids on the source; null if the source does not"
-              + " respond or no longer continues the mirrored data, or if phase is copying.",
+              + " respond or no longer continues the mirrored data, if the mirror cannot read everything, or if phase is copying.",
       json = MirrorSchemas.PromotedMirror.class)
   Response promote(HttpServletRequest request);
 

@@ -68,6 +68,14 @@ final class MirrorBatch {
         || !mirror.lastSnapshotPath().equals(initialMirror.lastSnapshotPath());
   }
 
+  /**
+   * Returns whether the batch has data of an unknown zxid: a snapshot of keys, or users and roles.
+   */
+  boolean hasUnorderedKeys() {
+    return mirror.keys() == Mirror.KeyPhase.COPYING
+        || steps.stream().anyMatch(KeyStep.SetAccounts.class::isInstance);
+  }
+
   boolean isFull() {
     return edits.count() + steps.size() >= MAX_OPERATIONS || bytes >= MAX_BYTES;
   }

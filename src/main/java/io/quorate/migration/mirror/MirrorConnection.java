@@ -5,6 +5,7 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.server.Clock;
 import io.quorate.server.Coordinator;
 import io.quorate.server.WriteResult;
+import io.quorate.server.access.DeletedValues;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.Outcome;
@@ -54,11 +55,13 @@ final class MirrorConnection implements AutoCloseable {
   private final Waiter waiter;
   private final Source source;
   private final MirrorProgress progress;
+  private final DeletedValues deletedValues;
   private final StreamMerger merger;
   private final ArrivalSignal arrivals;
   private final Source.Events events;
   private final Source.@Nullable Stream<KeyFeed.Frame> keys;
-  private final MirroredPolicies policies;
+  private final SourceRestrictions restrictions;
+
   private MirrorBatch batch;
 
   // The head of each stream, held until the other stream has caught up.
@@ -112,6 +115,7 @@ final class MirrorConnection implements AutoCloseable {
       Waiter waiter,
       Source source,
       MirrorProgress progress,
+      DeletedValues deletedValues,
       State state,
       Mirror mirror,
       KeyFeedStart keyFeedStart)
@@ -121,11 +125,14 @@ final class MirrorConnection implements AutoCloseable {
     this.waiter = waiter;
     this.source = source;
     this.progress = progress;
+    this.deletedValues = deletedValues;
     merger = new StreamMerger(mirror);
     arrivals = new ArrivalSignal(waiter);
     batch = new MirrorBatch(state, mirror);
-    policies = new MirroredPolicies(source);
-    copyPolicies(Math.max(mirror.zxid(), progress.zxid()));
+    restrictions = new SourceRestrictions(source, mirror);
+    narrowRestrictions(Math.max(mirror.zxid(), progress.zxid()));
+
+    submitBatch(); // fences the changes of restrictions that earlier connections have in flight
     int maxDataBytes = state.settings().maxDataBytes();
     // Open the key feed first: it may have to authenticate, and the znode stream reuses the token.
     keys = mirror.hasKeys() ? openKeyFeed(state.keys(), keyFeedStart, maxDataBytes) : null;
@@ -182,6 +189,7 @@ final class MirrorConnection implements AutoCloseable {
     commitIfDue();
     pingIfDue();
     reportProgress();
+    widenRestrictions();
     if (!consumed) {
       boolean isBusy =
           batch.hasChanges()
@@ -394,26 +402,66 @@ final class MirrorConnection implements AutoCloseable {
       batch.setKeyPhase(Mirror.KeyPhase.COPYING);
     }
     batch.markComplete(merger.completedZxid(batch.mirror()));
-    copyPolicies(Math.max(merger.lastConsumedZxid(), batch.mirror().zxid()));
+    Mirror mirror = batch.mirror();
+    long zxid = Math.max(merger.lastConsumedZxid(), Math.max(mirror.zxid(), mirror.positionZxid()));
+    if (batch.hasUnorderedKeys()) {
+      restrictions.fetch(zxid);
+    }
+    narrowRestrictions(zxid);
     submitBatch();
+    widenRestrictions();
   }
 
   /**
-   * Gives the standby the policies of {@code zxid} or later. This precedes every commit and
-   * progress report, so that no data arrives unprotected, and a promotion counts a missing change.
+   * Makes the standby at least as restricted as the source at {@code zxid} or later. This precedes
+   * every commit and progress report. See {@link SourceRestrictions}.
    */
-  private void copyPolicies(long zxid) throws IOException {
+  private void narrowRestrictions(long zxid) throws IOException {
+    if (restrictions.zxid() < zxid) {
+      restrictions.fetch(zxid);
+    }
+    State state = coordinator.state();
+    for (Command change : restrictions.narrowingChanges(state)) {
+      submitGuarded(change);
+    }
+    if (restrictions.isOnlySourceClosed(state)) {
+      throw new IOException(SourceRestrictions.STANDBY_IS_OPEN);
+    }
+  }
+
+  /**
+   * Completes the copy of the source's restrictions, if the committed data is as new as they are.
+   */
+  private void widenRestrictions() throws IOException {
     Mirror mirror = batch.mirror();
-    // The data of a snapshot can be newer than zxid.
-    if (!mirror.hasPolicies() || (mirror.isFollowing() && policies.zxid() >= zxid)) {
+    boolean isDataCurrent =
+        !batch.hasChanges()
+            && mirror.isFollowing()
+            && !mirror.hasAccessChanged()
+            && progress.zxid() >= restrictions.unchangedSinceZxid();
+    if (!isDataCurrent) {
       return;
     }
-    policies.fetch(zxid);
-    for (Command change : policies.changes(mirror, coordinator.state().policies())) {
-      if (submit(batch.guard(change)).outcome() instanceof Outcome.Rejected rejected) {
-        throw new IOException(
-            "failed to mirror the policy of " + change.path() + ": " + rejected.detail());
+    List<Command> changes = restrictions.wideningChanges(coordinator.state());
+    if (!changes.isEmpty()) {
+      repeatPurges(); // a grant also applies to old values
+    }
+    for (Command change : changes) {
+      Optional<Command> purge =
+          MirroredPolicies.purgeBefore(change, coordinator.state(), deletedValues);
+      if (purge.isPresent()) {
+        LOG.info(
+            "Purging old values before a mirrored policy publishes them: path={}", change.path());
+        submitGuarded(purge.get());
       }
+      submitGuarded(change);
+    }
+    progress.markRestrictionsCopied();
+  }
+
+  private void submitGuarded(Command change) throws IOException {
+    if (submit(batch.guard(change)).outcome() instanceof Outcome.Rejected rejected) {
+      throw new IOException("failed to mirror a policy or rule: " + rejected.detail());
     }
   }
 
@@ -476,8 +524,9 @@ final class MirrorConnection implements AutoCloseable {
 
   private void reportProgress() throws IOException {
     long completedZxid = merger.completedZxid(batch.mirror());
-    if (!batch.hasChanges() && completedZxid > progress.zxid()) {
-      copyPolicies(completedZxid);
+    if (!batch.hasChanges()) {
+      narrowRestrictions(
+          completedZxid); // also without progress: the standby may have been reopened
       progress.advanceTo(completedZxid);
     }
     if (sourceZxidRequest == null) {

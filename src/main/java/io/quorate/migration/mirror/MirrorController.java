@@ -1,14 +1,18 @@
 package io.quorate.migration.mirror;
 
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
+import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.QuorateServer;
+import io.quorate.state.State;
+import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.stereotype.Controller;
@@ -40,15 +44,44 @@ class MirrorController implements MirrorApi {
     operators.require(request, "mirrors other clusters");
     JsonNode body = JsonFields.parse(bodyReader.readJson(request, MAX_BODY_BYTES));
     var source = JsonRecords.read(body, "the body", MirrorSchemas.MirrorRequest.class);
-    return respond(
-        202,
-        mirrors.start(
-            Mirror.initial(
-                    SourceCluster.parseUrl(source.from()),
-                    path(body, "path", source.path()),
-                    path(body, "into", source.into()),
-                    source.user())
-                .withPolicies(source.policies())));
+    Mirror mirror =
+        Mirror.initial(
+                SourceCluster.parseUrl(source.from()),
+                path(body, "path", source.path()),
+                path(body, "into", source.into()),
+                source.user())
+            .withCoverage(coverage(source));
+    if (mirror.hasPolicies()) {
+      requirePolicyAccess(request);
+    } else if (mirror.from().getScheme().equals("https")
+        && !operators.readerOf(request).contains(Identity.SUPER)) {
+      // The source may give this member's certificate what it denies to the caller.
+      throw new Problem(
+          403,
+          "NOAUTH",
+          "only an identity in quorate.operators mirrors an HTTPS source without its policies; set that key, or omit \"policies\"");
+    }
+    return respond(202, mirrors.start(mirror));
+  }
+
+  private void requirePolicyAccess(HttpServletRequest request) {
+    operators.requireForPolicies(
+        request, "replaces the policies with another cluster's", linearizableState());
+  }
+
+  private State linearizableState() {
+    return RequestThread.await(coordinator.read(Consistency.LINEARIZABLE));
+  }
+
+  private static Mirror.Coverage coverage(MirrorSchemas.MirrorRequest request) {
+    if (Boolean.FALSE.equals(request.policies())) {
+      return request.partial() ? Mirror.Coverage.PARTIAL : Mirror.Coverage.WITHOUT_POLICIES;
+    }
+    if (request.partial()) {
+      throw Problem.badArguments(
+          "a partial mirror cannot copy policies: set them on this cluster, and add \"policies\":false");
+    }
+    return Mirror.Coverage.WITH_POLICIES;
   }
 
   /**
@@ -69,7 +102,8 @@ class MirrorController implements MirrorApi {
 
   @Override
   public Response policyDifferences(HttpServletRequest request) {
-    operators.require(request, "compares the policies of a standby");
+    operators.requireForPolicies(
+        request, "compares the policies of a standby", linearizableState());
     return respond(200, mirrors.policyDifferences());
   }
 
@@ -77,6 +111,9 @@ class MirrorController implements MirrorApi {
   public Response resync(HttpServletRequest request) {
     boolean addsPolicies = RequestTarget.of(request).flag(ADD_POLICIES);
     operators.require(request, "resyncs a standby");
+    if (addsPolicies) {
+      requirePolicyAccess(request);
+    }
     return respond(202, addsPolicies ? mirrors.resyncWithPolicies() : mirrors.resync());
   }
 

@@ -1,20 +1,20 @@
 package io.quorate.migration.mirror;
 
+import io.quorate.config.MemberConfiguration;
 import io.quorate.migration.FollowerLoop;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.Failures;
-import io.quorate.server.IndeterminateException;
 import io.quorate.server.LeaderRpc;
-import io.quorate.server.NotAppliedException;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.WriteResult;
+import io.quorate.server.access.DeletedValues;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.state.Command;
-import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
+import io.quorate.state.tree.ZPath;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.Optional;
@@ -23,7 +23,6 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.stereotype.Component;
-import tools.jackson.databind.JsonNode;
 
 /**
  * Replicates the source cluster into this cluster while this member is the leader. Runs on a
@@ -39,14 +38,15 @@ public final class MirrorFollower implements SmartLifecycle {
    */
   private static final long KEYS_RETRY_MS = 30_000;
 
-  /** How often the source's rules and purges are copied. They are not part of its event streams. */
-  private static final long RULES_INTERVAL_MS = 5_000;
+  /** How often the source is polled for what its event streams lack: purges, and denied reads. */
+  private static final long POLL_INTERVAL_MS = 5_000;
 
   private final Coordinator coordinator;
   private final ClusterAdmin cluster;
   private final QuorateServer server;
   private final Source.Connector sources;
   private final Waiter waiter;
+  private final DeletedValues deletedValues;
   private final FollowerLoop loop =
       new FollowerLoop(
           Thread.ofVirtual().name("quorate-mirror"), this::step, RETRY_BACKOFF_MS, this::onError);
@@ -59,16 +59,19 @@ public final class MirrorFollower implements SmartLifecycle {
   private MirrorConnection.KeyFeedStart keyFeedStart = MirrorConnection.KeyFeedStart.REVISION;
 
   @Autowired
-  MirrorFollower(QuorateServer server, Source.Connector sources) {
-    this(server, sources, Waiter.SYSTEM);
+  MirrorFollower(
+      QuorateServer server, Source.Connector sources, MemberConfiguration configuration) {
+    this(server, sources, Waiter.SYSTEM, ZPath.of(configuration.services().path()));
   }
 
-  MirrorFollower(QuorateServer server, Source.Connector sources, Waiter waiter) {
+  MirrorFollower(
+      QuorateServer server, Source.Connector sources, Waiter waiter, ZPath servicesPath) {
     this.coordinator = server.coordinator();
     this.cluster = server.cluster();
     this.server = server;
     this.sources = sources;
     this.waiter = waiter;
+    this.deletedValues = new DeletedValues(servicesPath);
     lastIdleMs = now();
     server.registerRpcHandler(LeaderRpc.MIRROR_STATUS, request -> progress.toJson(now()));
   }
@@ -156,6 +159,7 @@ public final class MirrorFollower implements SmartLifecycle {
           "the source has lost writes that this cluster has, as after a rollback of its volumes");
     }
     Source source = sources.source(mirror);
+    checkAccess(mirror, source);
     if (canAddKeys(mirror, state, source)) {
       addKeys(mirror, state);
       return;
@@ -163,16 +167,23 @@ public final class MirrorFollower implements SmartLifecycle {
     long lastKeysCheckMs = now();
     try (var connection =
         new MirrorConnection(
-            coordinator, server.clock(), waiter, source, progress, state, mirror, keyFeedStart)) {
+            coordinator,
+            server.clock(),
+            waiter,
+            source,
+            progress,
+            deletedValues,
+            state,
+            mirror,
+            keyFeedStart)) {
       keyFeedStart = MirrorConnection.KeyFeedStart.REVISION;
       state = null; // do not pin this state for the life of the connection, which can be months
-      copyRules(mirror, source); // before any data, so that secrets are masked from the start
-      long lastRulesCopyMs = now();
+      long lastPollMs = now();
       while (isActive() && connection.poll()) {
-        if (now() - lastRulesCopyMs >= RULES_INTERVAL_MS) {
-          lastRulesCopyMs = now();
-          copyRules(mirror, source);
+        if (now() - lastPollMs >= POLL_INTERVAL_MS) {
+          checkAccess(mirror, source);
           connection.repeatPurges();
+          lastPollMs = now();
         }
         if (now() - lastKeysCheckMs >= KEYS_RETRY_MS) {
           lastKeysCheckMs = now();
@@ -199,21 +210,14 @@ public final class MirrorFollower implements SmartLifecycle {
     return waiter.join(coordinator.submit(Submission.of(Author.CLUSTER, command)));
   }
 
-  /** A rule that cannot be copied is logged, and does not stop the replication of data. */
-  private void copyRules(Mirror mirror, Source source) {
-
+  /** Reports a mirror that cannot read everything. It continues to replicate the rest. */
+  private void checkAccess(Mirror mirror, Source source) {
     try {
-      Optional<JsonNode> rules = source.rules();
-      if (rules.isEmpty() || !isActive()) {
-        return;
-      }
-      for (Command change : MirroredRules.changes(mirror, rules.get(), coordinator.state())) {
-        if (submit(change).outcome() instanceof Outcome.Rejected rejected) {
-          LOG.warn("Mirroring a rule failed and will be retried: reason={}", rejected.detail());
-        }
-      }
-    } catch (IOException | NotAppliedException | IndeterminateException e) {
-      LOG.warn("Mirroring a rule failed and will be retried: reason={}", e.getMessage());
+      progress.setIncompleteReason(
+          mirror.isPartial() ? "" : source.incompleteAccessReason().orElse(""));
+    } catch (IOException e) {
+      progress.setIncompleteReason(
+          "cannot verify that the mirror reads everything: " + e.getMessage());
     }
   }
 

@@ -19,6 +19,12 @@ final class MirrorProgress {
   /** When the standby was last known to be caught up (monotonic clock), or -1 if never. */
   private long caughtUpAtMs = -1;
 
+  /** The zxid up to which every change of a policy or rule is copied too; -1 if there is none. */
+  private long restrictionsZxid = -1;
+
+  /** Why the mirror may lack data although it replicates, or empty. */
+  private String incompleteReason = "";
+
   private String problem = "";
   private String keysReason = "";
 
@@ -46,9 +52,20 @@ final class MirrorProgress {
     }
   }
 
+  synchronized void markRestrictionsCopied() {
+    restrictionsZxid = zxid;
+  }
+
+  /** An incomplete standby is never caught up, so its lag grows and raises an alert. */
   synchronized void markCaughtUp(long monotonicMs) {
-    caughtUpAtMs = monotonicMs;
+    if (incompleteReason.isEmpty()) {
+      caughtUpAtMs = monotonicMs;
+    }
     problem = "";
+  }
+
+  synchronized void setIncompleteReason(String reason) {
+    incompleteReason = reason;
   }
 
   synchronized void setProblem(String reason) {
@@ -69,10 +86,11 @@ final class MirrorProgress {
     status.put("mirrorId", mirrorId);
     origin.writeTo(status);
     status.put("zxid", zxid);
+    status.put("restrictionsZxid", restrictionsZxid);
     if (caughtUpAtMs >= 0) {
       status.put("lagMs", nowMs - caughtUpAtMs);
     }
-    status.put("problem", problem);
+    status.put("problem", problem.isEmpty() ? incompleteReason : problem);
     status.put("keysReason", keysReason);
     return Json.bytes(status);
   }

@@ -31,8 +31,12 @@ final class MirrorSchemas {
           String user,
       @Schema(
               description =
-                  "Whether the source's policies replace this cluster's at and below \"into\".")
-          boolean policies) {}
+                  "Whether the source's policies replace this cluster's at and below \"into\". Defaults to true.")
+          @Nullable Boolean policies,
+      @Schema(
+              description =
+                  "Whether the mirror may omit what its identity cannot read. Requires \"policies\":false.")
+          boolean partial) {}
 
   @Api.Sample(name = "outdated", value = "{\"paths\":[\"/payments\"],\"onlySourceClosed\":false}")
   @Schema(name = "PolicyDifferences")

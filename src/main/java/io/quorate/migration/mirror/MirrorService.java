@@ -22,7 +22,6 @@ import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.mvcc.KeyStep;
-import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
@@ -82,13 +81,20 @@ final class MirrorService {
       throw conflict("this cluster already has a mirror; promote or delete it first");
     }
     requireEmpty(state, requested.into());
-    if (requested.hasPolicies()) {
-      fetchPolicies(requested);
+    if (requested.isPartial() && state.level() < Mirror.PARTIAL_MIRRORS) {
+      throw new NotAppliedException(
+          NotAppliedException.Reason.UPGRADING,
+          "a partial mirror cannot start until all members are upgraded and the upgrade is finalized");
     }
+    requireCompleteAccess(requested);
     Optional<String> keysReason = keysExcludedReason(requested, state);
     Mirror mirror =
         keysReason.isEmpty() ? requested.withKeyPhase(Mirror.KeyPhase.COPYING) : requested;
-    requireNoRuleLoss(mirror, state);
+    SourceRestrictions restrictions = fetchRestrictions(mirror);
+    if (restrictions.isOnlySourceClosed(state)) {
+      throw conflict(SourceRestrictions.STANDBY_IS_OPEN);
+    }
+    requireNoRuleLoss(restrictions, state);
     var ops = new ArrayList<Command.Op>();
     ops.add(creation(mirror));
     if (state.find(mirror.into()) == null) {
@@ -118,23 +124,39 @@ final class MirrorService {
     return statusDocument(mirror, result.state(), status);
   }
 
-  private MirroredPolicies fetchPolicies(Mirror mirror) {
-    var policies = new MirroredPolicies(sources.source(mirror));
+  private void requireCompleteAccess(Mirror mirror) {
     try {
-      policies.fetch(0);
+      Optional<String> reason = incompleteAccessReason(mirror);
+      if (reason.isPresent()) {
+        throw conflict(reason.get());
+      }
     } catch (IOException e) {
-      throw sourceFailure(mirror, "did not send its policies, which needs an operator there", e);
+      throw sourceFailure(mirror, "did not say what the mirror may read", e);
     }
-    return policies;
+  }
+
+  private Optional<String> incompleteAccessReason(Mirror mirror) throws IOException {
+    return mirror.isPartial() ? Optional.empty() : sources.source(mirror).incompleteAccessReason();
+  }
+
+  private SourceRestrictions fetchRestrictions(Mirror mirror) {
+    var restrictions = new SourceRestrictions(sources.source(mirror), mirror);
+    try {
+      restrictions.fetch(0);
+    } catch (IOException e) {
+      throw sourceFailure(mirror, "did not send usable policies and rules", e);
+    }
+    return restrictions;
   }
 
   MirrorSchemas.PolicyDifferences policyDifferences() {
     State state = linearizableState();
     Mirror mirror = requireMirror(state);
-    MirroredPolicies source = fetchPolicies(mirror);
+    SourceRestrictions source =
+        fetchRestrictions(mirror.withCoverage(Mirror.Coverage.WITH_POLICIES));
     return new MirrorSchemas.PolicyDifferences(
-        mirror.hasPolicies() ? List.of() : source.differingPaths(mirror, state.policies()),
-        source.isSourceClosed() && !state.policies().isClosed());
+        mirror.hasPolicies() ? List.of() : source.policies(state).differingPaths(),
+        source.isOnlySourceClosed(state));
   }
 
   private static Command.Op creation(Mirror mirror) {
@@ -164,24 +186,14 @@ final class MirrorService {
   }
 
   /** Rejects a mirror that would remove a rule of this cluster, and so might unmask a secret. */
-  private void requireNoRuleLoss(Mirror mirror, State state) {
-    Rules local = state.rules();
-    try {
-      Optional<JsonNode> source =
-          local.isEmpty() ? Optional.empty() : sources.source(mirror).rules();
-      if (source.isEmpty()) {
-        return;
+  private static void requireNoRuleLoss(SourceRestrictions source, State state) {
+    for (Command change : source.wideningChanges(state)) {
+      if (change instanceof Command.OfRules rules && state.rules().at(rules.scope()) != null) {
+        throw conflict(
+            "the mirror would replace this cluster's rules on "
+                + rules.scope()
+                + ": set them on the source too, or delete them here");
       }
-      for (Command change : MirroredRules.changes(mirror, source.get(), state)) {
-        if (change instanceof Command.OfRules rules && local.at(rules.scope()) != null) {
-          throw conflict(
-              "the mirror would replace this cluster's rules on "
-                  + rules.scope()
-                  + ": set them on the source too, or delete them here");
-        }
-      }
-    } catch (IOException e) {
-      throw sourceFailure(mirror, "did not provide usable rules", e);
     }
   }
 
@@ -249,8 +261,8 @@ final class MirrorService {
 
   /** Like {@link #resync}, and mirrors the policies from now on. */
   MirrorStatus resyncWithPolicies() {
-    Mirror mirror = requireMirror(linearizableState()).withPolicies(true);
-    fetchPolicies(mirror.withOrigin(Origin.UNKNOWN));
+    Mirror mirror = requireMirror(linearizableState()).withCoverage(Mirror.Coverage.WITH_POLICIES);
+    fetchRestrictions(mirror.withOrigin(Origin.UNKNOWN));
     return restart(mirror);
   }
 
@@ -263,7 +275,7 @@ final class MirrorService {
     }
     Mirror mirror =
         Mirror.initial(current.from(), current.path(), current.into(), current.user())
-            .withPolicies(current.hasPolicies() || old.hasPolicies())
+            .withCoverage(old.hasPolicies() ? old.coverage() : current.coverage())
             .withOrigin(origin)
             .withKeyPhase(current.hasKeys() ? Mirror.KeyPhase.COPYING : current.keys());
     // A new znode is a new mirror to the leader, which therefore discards its progress.
@@ -284,7 +296,7 @@ final class MirrorService {
           "this mirror does not include keys: omit " + MirrorApi.BUMP_REVISION);
     }
     OptionalLong sourceZxid = awaitCatchUp(mirror);
-    boolean hasRulesAndPurges = sourceZxid.isPresent() && tryCopyRulesAndPurges();
+    boolean isComplete = sourceZxid.isPresent() && tryRepeatPurges() && hasCompleteAccess(mirror);
     JsonNode status = leaderStatus();
     State state = linearizableState();
     mirror = requireMirror(state);
@@ -297,14 +309,17 @@ final class MirrorService {
     Mirror last = removedMirror(result); // replication has continued until then
     long replicatedZxid = replicatedZxid(last, status);
     MirrorStatus document = statusDocument(last, result.state(), status);
-    boolean isLossKnown = hasRulesAndPurges && last.isFollowing() && !last.hasAccessChanged();
+    long missing = Math.max(0, sourceZxid.orElse(0) - replicatedZxid);
+    boolean hidesMissingGrants = missing == 0 && restrictionsZxid(status) < sourceZxid.orElse(0);
+    boolean isLossKnown =
+        isComplete && last.isFollowing() && !last.hasAccessChanged() && !hidesMissingGrants;
     return new PromotedMirror(
         Json.hex(replicatedZxid),
         document.phase(),
         last.keys() == Mirror.KeyPhase.COPYING ? "incomplete" : document.keys(),
         document.revision(),
         document.keysReason(),
-        isLossKnown ? Math.max(0, sourceZxid.getAsLong() - replicatedZxid) : null);
+        isLossKnown ? missing : null);
   }
 
   /**
@@ -327,7 +342,10 @@ final class MirrorService {
       boolean isOrigin = origin.equals(Origin.of(head.clusterId())) && head.zxid() >= knownZxid;
       boolean isOtherSource = origin.isKnown() && !isOrigin;
       boolean isCaughtUp =
-          mirror.isFollowing() && isOrigin && replicatedZxid(mirror, status) >= head.zxid();
+          mirror.isFollowing()
+              && isOrigin
+              && replicatedZxid(mirror, status) >= head.zxid()
+              && (restrictionsZxid(status) >= head.zxid() || mirror.hasAccessChanged());
       if (isOtherSource || isCaughtUp || clock.monotonicMs() >= deadlineMs) {
         return isOrigin ? OptionalLong.of(head.zxid()) : OptionalLong.empty();
       }
@@ -335,18 +353,20 @@ final class MirrorService {
     }
   }
 
-  /** The mirror only polls for these, so they can be behind the replicated zxid. */
-  private boolean tryCopyRulesAndPurges() {
-    State state = linearizableState();
-    Mirror mirror = requireMirror(state);
+  private boolean hasCompleteAccess(Mirror mirror) {
+    try {
+      return incompleteAccessReason(mirror).isEmpty();
+    } catch (IOException e) {
+      return false;
+    }
+  }
 
+  /** The mirror only polls for purges, so they can be behind the replicated zxid. */
+  private boolean tryRepeatPurges() {
+    Mirror mirror = requireMirror(linearizableState());
     var commands = new ArrayList<Command>();
     try {
       Source source = sources.source(mirror);
-      Optional<JsonNode> rules = source.rules();
-      if (rules.isPresent()) {
-        commands.addAll(MirroredRules.changes(mirror, rules.get(), state));
-      }
       for (JsonNode purge :
           source.purges(mirror.purgeZxid()).orElseGet(Json.MAPPER::createArrayNode)) {
         MirroredPurges.toCommand(mirror, purge).ifPresent(commands::add);
@@ -396,6 +416,11 @@ final class MirrorService {
 
   private static long replicatedZxid(Mirror mirror, JsonNode status) {
     return Math.max(mirror.zxid(), status.path("zxid").asLong(0));
+  }
+
+  /** Is -1 if the leader does not report it, so that the loss counts as unknown. */
+  private static long restrictionsZxid(JsonNode status) {
+    return status.path("restrictionsZxid").asLong(-1);
   }
 
   /** Fetches the leader's {@link MirrorProgress}, which is empty if it is another mirror's. */

@@ -7,6 +7,7 @@ import io.quorate.state.MirroredTree;
 import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeyRange;
+import io.quorate.state.rules.Glob;
 import io.quorate.state.rules.Quota;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
@@ -21,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -29,28 +31,139 @@ final class MirroredRules {
   private MirroredRules() {}
 
   /**
-   * Returns the commands, with the removals last, so that a rule that has moved never lapses.
+   * Returns the rules that the standby must have, by its own scopes.
    *
    * @param source the source's response to {@code GET /rules}
    */
-  static List<Command> changes(Mirror mirror, JsonNode source, State state) throws IOException {
-    Rules local = state.rules();
-    Map<RuleScope, List<Rule>> wanted = read(mirror, source);
+  static Map<RuleScope, List<Rule>> read(Mirror mirror, JsonNode source) throws IOException {
+    var wanted = new LinkedHashMap<RuleScope, List<Rule>>();
+    var enclosing = new ArrayList<RuleSet>();
+    try {
+      for (JsonNode set : source.path("rules")) {
+        RuleScope scope = readScope(set);
+        RuleScope local = localScope(mirror, scope);
+        boolean isEnclosing =
+            scope instanceof RuleScope.Subtree(ZPath path) && mirror.path().isWithin(path);
+        if (local != null || isEnclosing) {
+          List<Rule> rules = RuleDocuments.read(scope, set.path("rules"));
+          if (local != null) {
+            wanted.put(local, rules);
+          }
+          if (isEnclosing) {
+            enclosing.add(new RuleSet(scope, rules, 0));
+          }
+        }
+      }
+    } catch (Problem | IllegalArgumentException e) {
+      throw new IOException("the source's rules are not valid here; upgrade this cluster", e);
+    }
+    if (mirror.replicates(mirror.path())) {
+      addInheritedSecrets(mirror, Rules.of(0, enclosing), wanted);
+    }
+    return wanted;
+  }
+
+  /** Returns the commands that copy the rules, except that they unmask nothing. */
+  static List<Command> narrowingChanges(Map<RuleScope, List<Rule>> wanted, State state) {
     var commands = new ArrayList<Command>();
     wanted.forEach(
         (scope, rules) -> {
-          RuleSet current = local.at(scope);
-          if (current == null || !current.rules().equals(rules)) {
-            commands.addAll(intermediateLimits(scope, rules, state.kept()));
-            commands.add(new Command.SetRules(scope, rules));
+          RuleSet current = state.rules().at(scope);
+          List<Rule> both = withSecretsOf(current == null ? List.of() : current.rules(), rules);
+          if (both.size() > RuleSet.MAX_RULES) {
+            both =
+                Stream.concat(Stream.of(secret(null)), rules.stream())
+                    .limit(RuleSet.MAX_RULES)
+                    .toList();
           }
+          commands.addAll(replacement(scope, both, state));
         });
-    for (RuleSet set : local.all()) {
+    return commands;
+  }
+
+  /** Returns the commands that remove all differences. A rule that has moved never lapses. */
+  static List<Command> changes(Mirror mirror, Map<RuleScope, List<Rule>> wanted, State state) {
+    var commands = new ArrayList<Command>();
+    wanted.forEach((scope, rules) -> commands.addAll(replacement(scope, rules, state)));
+    for (RuleSet set : state.rules().all()) {
       if (isMirrored(mirror, set.scope()) && !wanted.containsKey(set.scope())) {
         commands.add(new Command.RemoveRules(set.scope()));
       }
     }
     return commands;
+  }
+
+  private static List<Command> replacement(RuleScope scope, List<Rule> rules, State state) {
+    RuleSet current = state.rules().at(scope);
+    if (current != null && current.rules().equals(rules)) {
+      return List.of();
+    }
+    var commands = new ArrayList<>(intermediateLimits(scope, rules, state.kept()));
+    commands.add(new Command.SetRules(scope, rules));
+    return commands;
+  }
+
+  /**
+   * Adds to the target what the rules at and above the mirrored path mask. Their patterns are
+   * relative to other paths, and the target can have another name.
+   */
+  private static void addInheritedSecrets(
+      Mirror mirror, Rules enclosing, Map<RuleScope, List<Rule>> wanted) throws IOException {
+    var secrets = new ArrayList<Rule>();
+    for (RuleSet set : enclosing.all()) {
+      if (set.scope() instanceof RuleScope.Subtree(ZPath scope) && !scope.equals(mirror.path())) {
+        String folder =
+            mirror.path().toString().substring(scope.isRoot() ? 1 : scope.toString().length() + 1);
+        for (Rule rule : set.rules().stream().filter(Rule::secret).toList()) {
+          if (rule.match() instanceof Glob match) {
+            match.relativeTo(folder).forEach(relative -> secrets.add(secret(relative)));
+          } else {
+            secrets.add(secret(null));
+          }
+        }
+      }
+    }
+    var target = new RuleScope.Subtree(mirror.into());
+    List<Rule> rules = withSecretsOf(secrets, wanted.getOrDefault(target, List.of()));
+    String name = mirror.into().isRoot() ? "" : mirror.into().name();
+    boolean masksTarget =
+        rules.stream()
+            .anyMatch(
+                rule -> rule.secret() && (rule.match() == null || rule.match().matches(name)));
+    if (enclosing.isSecret(mirror.path()) && !masksTarget) {
+      rules.add(secret(Glob.literal(name)));
+    }
+    if (rules.size() > RuleSet.MAX_RULES) {
+      throw new Source.UnusableException(
+          "with the secrets that it inherits, %s has more than %d rules: combine them on the source"
+              .formatted(mirror.path(), RuleSet.MAX_RULES));
+    }
+    if (!rules.isEmpty()) {
+      wanted.put(target, rules);
+    }
+  }
+
+  /**
+   * Returns a new list of {@code rules}, and a rule for each secret that only {@code others} have.
+   */
+  private static List<Rule> withSecretsOf(List<Rule> others, List<Rule> rules) {
+    var all = new ArrayList<>(rules);
+    for (Rule other : others) {
+      boolean isCovered =
+          all.stream()
+              .anyMatch(
+                  rule ->
+                      rule.secret()
+                          && (rule.match() == null || rule.match().equals(other.match())));
+      if (other.secret() && !isCovered) {
+        all.add(secret(other.match()));
+      }
+    }
+    return all;
+  }
+
+  private static Rule secret(@Nullable Glob match) {
+    return new Rule(match, null, null, true, 0);
   }
 
   /** Approaches a {@code maxKeptBytes} that would drop too many versions for one command. */
@@ -76,26 +189,17 @@ final class MirroredRules {
         .toList();
   }
 
-  private static Map<RuleScope, List<Rule>> read(Mirror mirror, JsonNode source)
-      throws IOException {
-    var wanted = new LinkedHashMap<RuleScope, List<Rule>>();
-    try {
-      for (JsonNode set : source.path("rules")) {
-        RuleScope scope = localScope(mirror, set);
-        if (scope != null && isMirrored(mirror, scope)) {
-          wanted.put(scope, RuleDocuments.read(scope, set.path("rules")));
-        }
-      }
-    } catch (Problem | IllegalArgumentException e) {
-      throw new IOException("the source's rules are not valid here; upgrade this cluster", e);
+  /** Returns null if the data of a scope of the source is not mirrored. */
+  private static @Nullable RuleScope localScope(Mirror mirror, RuleScope scope) {
+    if (scope instanceof RuleScope.Subtree(ZPath path)) {
+      return mirror.replicates(path) ? new RuleScope.Subtree(mirror.toLocalPath(path)) : null;
     }
-    return wanted;
+    return mirror.hasKeys() ? scope : null;
   }
 
-  private static @Nullable RuleScope localScope(Mirror mirror, JsonNode set) {
+  private static RuleScope readScope(JsonNode set) {
     if (set.has("path")) {
-      ZPath path = ZPath.of(set.path("path").asString(""));
-      return path.isWithin(mirror.path()) ? new RuleScope.Subtree(mirror.toLocalPath(path)) : null;
+      return new RuleScope.Subtree(ZPath.of(set.path("path").asString("")));
     }
     return new RuleScope.KeyPrefix(
         set.has("prefixBase64")

@@ -13,6 +13,10 @@ import tools.jackson.databind.JsonNode;
 interface Source {
   String NO_MAJORITY = "the source cluster cannot reach a majority of its members";
 
+  String INCOMPLETE_ACCESS_REMEDY =
+      "add the mirror's user or this member's certificate to the source's quorate.operators, or start"
+          + " a mirror with \"partial\":true and \"policies\":false";
+
   /** Creates the clients of sources. */
   interface Connector {
     /** Returns a client that rejects responses from a cluster other than the mirror's origin. */
@@ -21,6 +25,9 @@ interface Source {
 
   /** The cluster at the source's address, and its latest zxid, confirmed by a majority. */
   record Head(String clusterId, long zxid) {}
+
+  /** A response to {@code GET /rules}. */
+  record RuleList(long zxid, String etag, JsonNode document) {}
 
   /** The source responds, but cannot be mirrored. The message quotes nothing of the response. */
   final class UnusableException extends IOException {
@@ -56,8 +63,17 @@ interface Source {
    */
   void requireAccess() throws IOException;
 
-  /** Fetches the source's rules; empty if it denies them. */
-  Optional<JsonNode> rules() throws IOException;
+  /** Returns why the mirror's identity cannot read all of the subtree, or empty if it can. */
+  Optional<String> incompleteAccessReason() throws IOException;
+
+  boolean isClosed() throws IOException;
+
+  /**
+   * Fetches the source's rules, by a linearizable read.
+   *
+   * @param known an earlier result, whose document is not transferred again; or null
+   */
+  RuleList rules(@Nullable RuleList known) throws IOException;
 
   /** Fetches the source's purges after a zxid; empty if it denies them. */
   Optional<JsonNode> purges(long afterZxid) throws IOException;

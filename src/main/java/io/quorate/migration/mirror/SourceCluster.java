@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -47,6 +48,11 @@ final class SourceCluster implements Source {
   private static final int MAX_RULES_BYTES = 4 * Rules.MAX_BYTES;
 
   private static final int MAX_POLICIES_BYTES = 8 * Policies.MAX_CHARS;
+
+  /** Counts the readable znodes of a subtree, and their children, whether readable or not. */
+  private static final String COUNT_QUERY =
+      "SELECT count(*), sum(children) FROM znodes WHERE starts_with(path || '/', ?)"
+          + " AND NOT starts_with(path || '/', '/zookeeper/')";
 
   private final HttpClient client;
   private final URI from;
@@ -132,17 +138,89 @@ final class SourceCluster implements Source {
 
   /** An open source may deny the root, and still serve the readable znodes below it. */
   private boolean isLockedOut() throws IOException {
-    String path = URLEncoder.encode(root.toString(), StandardCharsets.UTF_8).replace("+", "%20");
+    return isUnreadable(root) && isClosed();
+  }
+
+  private boolean isUnreadable(ZPath znode) throws IOException {
+    String path = URLEncoder.encode(znode.toString(), StandardCharsets.UTF_8).replace("+", "%20");
     HttpResponse<InputStream> stat = send(request("/znodes?view=stat&path=" + path).build());
     stat.body().close();
     requireAvailable(stat);
-    return isDenied(stat) && isClosed();
+    return isDenied(stat);
+  }
+
+  @Override
+  public Optional<String> incompleteAccessReason() throws IOException {
+    boolean isOperator =
+        isOperator() || (!hasSubscribed && authenticateAsEtcdUser() && isOperator());
+    if (!isOperator) {
+      return Optional.of(
+          "the mirror is not an operator of the source: " + INCOMPLETE_ACCESS_REMEDY);
+    }
+    return isSuperuser() || canReadEveryZnode()
+        ? Optional.empty()
+        : Optional.of(
+            "the mirror cannot read all of "
+                + root
+                + " on the source: "
+                + INCOMPLETE_ACCESS_REMEDY);
+  }
+
+  private boolean isOperator() throws IOException {
+    return fetch("/identity", MAX_RESPONSE_BYTES)
+        .filter(identity -> identity.path("operator").asBoolean(false))
+        .isPresent();
+  }
+
+  /**
+   * A default operator, such as a loopback client, is subject to ACLs and policies. The ACL of this
+   * system znode grants only {@code read}, so another permission shows that the caller is not.
+   */
+  private boolean isSuperuser() throws IOException {
+    return fetch("/permissions?path=/zookeeper/config", MAX_RESPONSE_BYTES).stream()
+        .flatMap(explained -> explained.path("perms").valueStream())
+        .anyMatch(permission -> permission.asString("").equals("admin"));
+  }
+
+  /**
+   * A stream omits unreadable znodes without a trace, but their parents count them. The ancestors
+   * must be readable too, or the source hides their rules.
+   */
+  private boolean canReadEveryZnode() throws IOException {
+    for (ZPath path = root; !path.isRoot(); path = path.parent()) {
+      if (isUnreadable(path)) {
+        return false;
+      }
+    }
+    if (isUnreadable(ZPath.ROOT)) {
+      return false;
+    }
+    byte[] query =
+        Json.bytes(
+            Map.of("sql", COUNT_QUERY, "parameters", List.of(root.isRoot() ? "/" : root + "/")));
+    JsonNode counts =
+        read(send(post(request("/query"), query)), MAX_RESPONSE_BYTES)
+            .map(result -> result.path("rows").path(0))
+            .filter(row -> row.path(0).isNumber())
+            .orElseThrow(() -> new IOException("the source did not count its znodes"));
+    long readable = counts.path(0).asLong();
+    // The subtree's root is nobody's child. Below /, the child /zookeeper makes up for that.
+    long existing = counts.path(1).asLong(0) + (root.isRoot() ? 0 : 1);
+    return readable == 0 || readable == existing;
+  }
+
+  private static HttpRequest post(HttpRequest.Builder request, byte[] json) {
+    return request
+        .header("Content-Type", "application/json")
+        .POST(HttpRequest.BodyPublishers.ofByteArray(json))
+        .build();
   }
 
   /**
    * The last release returns the field only with {@code view=all}. An open source denies nobody.
    */
-  private boolean isClosed() throws IOException {
+  @Override
+  public boolean isClosed() throws IOException {
     Optional<JsonNode> settings = fetch("/cluster/settings?view=all", MAX_RESPONSE_BYTES);
     return settings.isEmpty() || readClosed(settings.get());
   }
@@ -203,16 +281,29 @@ final class SourceCluster implements Source {
   }
 
   @Override
-  public Optional<JsonNode> rules() throws IOException {
+  public RuleList rules(@Nullable RuleList known) throws IOException {
     authenticateIfLockedOut();
-    Optional<JsonNode> rules = fetchList("/rules", "rules");
+    HttpRequest.Builder request = request("/rules");
+    if (known != null && !known.etag().isEmpty()) {
+      request.header("If-None-Match", known.etag());
+    }
+    HttpResponse<InputStream> response = fromOrigin(send(request.build()));
+    if (known != null && response.statusCode() == 304) {
+      return new RuleList(readZxid(response), known.etag(), known.document());
+    }
+    Optional<JsonNode> document = read(response, MAX_RULES_BYTES);
     requireAccess();
-    return rules;
+    return new RuleList(
+        readZxid(response),
+        response.headers().firstValue("ETag").orElse(""),
+        document
+            .filter(list -> list.path("rules").isArray())
+            .orElseThrow(() -> new IOException("the source did not list its rules")));
   }
 
   @Override
   public Optional<JsonNode> purges(long afterZxid) throws IOException {
-    return fetchList("/mirror/purges?after=" + afterZxid, "purges")
+    return fetchAsOperator("/mirror/purges?after=" + afterZxid, MAX_RULES_BYTES)
         .map(document -> document.path("purges"));
   }
 
@@ -223,21 +314,21 @@ final class SourceCluster implements Source {
             + (knownDigest.isEmpty()
                 ? ""
                 : "?digest=" + URLEncoder.encode(knownDigest, StandardCharsets.UTF_8));
+    return fetchAsOperator(resource, MAX_POLICIES_BYTES)
+        .orElseThrow(
+            () ->
+                new UnusableException(
+                    "the source sends policies only to its operators: "
+                        + INCOMPLETE_ACCESS_REMEDY));
+  }
+
+  /** Like {@link #fetch}, for a resource that an etcd user gets only with a token. */
+  private Optional<JsonNode> fetchAsOperator(String resource, int maxBytes) throws IOException {
     HttpResponse<InputStream> response = send(request(resource).build());
     if (isDenied(response) && !hasSubscribed) {
       response = retryAsEtcdUser(resource, response);
     }
-    return read(fromOrigin(response), MAX_POLICIES_BYTES)
-        .orElseThrow(
-            () ->
-                new IOException(
-                    "the source sends policies only to its operators: add the mirror's user or this"
-                        + " member's certificate to its quorate.operators"));
-  }
-
-  private Optional<JsonNode> fetchList(String resource, String field) throws IOException {
-    return read(fromOrigin(send(request(resource).build())), MAX_RULES_BYTES)
-        .filter(document -> document.path(field).isArray());
+    return read(fromOrigin(response), maxBytes);
   }
 
   @Override
@@ -344,12 +435,7 @@ final class SourceCluster implements Source {
     }
     byte[] login =
         Json.bytes(Map.of("name", user.substring(0, colon), "password", user.substring(colon + 1)));
-    HttpResponse<InputStream> response =
-        send(
-            anonymousRequest("/keys/login")
-                .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofByteArray(login))
-                .build());
+    HttpResponse<InputStream> response = send(post(anonymousRequest("/keys/login"), login));
     try (InputStream body = response.body()) {
       if (response.statusCode() == 429 || response.statusCode() >= 500) {
         throw new IOException(

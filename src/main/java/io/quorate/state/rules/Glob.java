@@ -1,8 +1,10 @@
 package io.quorate.state.rules;
 
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A pattern for relative paths and keys. Immutable.
@@ -49,6 +51,50 @@ public final class Glob {
           "match must have 1 to " + MAX_CHARS + " characters; omit it to match everything");
     }
     return new Glob(text, expandBraces(text).stream().map(Glob::tokenize).toList());
+  }
+
+  /** Returns the pattern that matches only {@code name}, or null if it would be too long. */
+  public static @Nullable Glob literal(String name) {
+    String text = name.isEmpty() ? "{}" : format(name.codePoints().toArray(), 0);
+    return text.length() > MAX_CHARS ? null : parse(text);
+  }
+
+  /**
+   * Returns the patterns of which one matches a name exactly if this one matches {@code folder +
+   * "/" + name}. The name must not be empty or start with a slash.
+   */
+  public List<Glob> relativeTo(String folder) {
+    var patterns = new LinkedHashSet<Glob>();
+    for (int[] tokens : alternatives) {
+      boolean[] active = initialStates(tokens);
+      (folder + "/").codePoints().forEach(c -> step(tokens, active, c));
+      for (int i = 0; i < tokens.length; i++) {
+        // The pattern of an earlier state covers the states to which it can skip.
+        boolean isImplied =
+            i >= 1 && active[i - 1] && tokens[i - 1] <= STAR
+                || i >= 3 && tokens[i - 3] == OPTIONAL_SEGMENTS && active[i - 2];
+        if (active[i] && !isImplied && tokens[i] != '/') {
+          patterns.add(parse(format(tokens, i)));
+        }
+      }
+    }
+    return List.copyOf(patterns);
+  }
+
+  /** The inverse of {@link #tokenize}, for the tokens from {@code start} on. */
+  private static String format(int[] tokens, int start) {
+    var text = new StringBuilder();
+    for (int i = start; i < tokens.length; i++) {
+      switch (tokens[i]) {
+        case ONE -> text.append('?');
+        case STAR -> text.append('*');
+        case DOUBLE_STAR -> text.append("**");
+        case OPTIONAL_SEGMENTS -> {} // implied by the double star and the slash that follow
+        case '\\', '[', '?', '*', '{', '}' -> text.append('\\').appendCodePoint(tokens[i]);
+        default -> text.appendCodePoint(tokens[i]);
+      }
+    }
+    return text.toString();
   }
 
   private static List<String> expandBraces(String text) {
@@ -156,10 +202,7 @@ public final class Glob {
   }
 
   private static boolean matches(int[] tokens, String name, int digits) {
-    // State i is active if the first i tokens can match the characters read so far.
-    var active = new boolean[tokens.length + 1];
-    active[0] = true;
-    addSkippedStates(tokens, active);
+    boolean[] active = initialStates(tokens);
     int offset = 0;
     while (offset < name.length() + digits) {
       int c = offset < name.length() ? name.codePointAt(offset) : ANY_DIGIT;
@@ -169,6 +212,14 @@ public final class Glob {
       }
     }
     return active[tokens.length];
+  }
+
+  /** State i is active if the first i tokens can match the characters read so far. */
+  private static boolean[] initialStates(int[] tokens) {
+    var active = new boolean[tokens.length + 1];
+    active[0] = true;
+    addSkippedStates(tokens, active);
+    return active;
   }
 
   /** Reads one character. Returns false if no state is active afterwards. */

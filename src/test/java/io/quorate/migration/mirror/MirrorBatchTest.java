@@ -80,7 +80,8 @@ class MirrorBatchTest {
 
   private void copyRule(String rule) throws IOException {
     var rules = Json.MAPPER.readTree("{\"rules\":[{\"path\":\"/app\",\"rules\":[" + rule + "]}]}");
-    MirroredRules.changes(Mirror.of(state).orElseThrow(), rules, state).forEach(this::apply);
+    MirroredRules.narrowingChanges(MirroredRules.read(Mirror.of(state).orElseThrow(), rules), state)
+        .forEach(this::apply);
   }
 
   private long keptBytes() {

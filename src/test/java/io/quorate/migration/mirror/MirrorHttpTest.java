@@ -64,6 +64,15 @@ class MirrorHttpTest {
                 .formatted(source.port, path, into));
   }
 
+  private void startPartialMirror(String path) {
+    String request =
+        """
+        {"from":"http://127.0.0.1:%d","path":"%s","into":"%2$s","partial":true,"policies":false}
+        """;
+    assertThat(operator(standby).post("/mirror", request.formatted(source.port, path)).status())
+        .isEqualTo(202);
+  }
+
   private void awaitText(String path, String text) {
     await(path + " is " + text)
         .pollInterval(Waits.SLOW_POLL)
@@ -204,13 +213,15 @@ class MirrorHttpTest {
     String publicRead = "{\"grants\":[{\"who\":\"world:anyone\",\"perms\":[\"read\"]}]}";
     operator(source).put("/znodes/app", "1");
     operator(source).put("/policies?path=/services", publicRead);
-    json(standby).post("/mirror", "{\"from\":\"http://127.0.0.1:%d\"}".formatted(source.port));
+    startPartialMirror("/");
     awaitFollowing();
 
     closeAccess(source);
     operator(source).put("/znodes/app", "2");
 
     await().pollInterval(Waits.SLOW_POLL).until(() -> problem().contains("the source is closed"));
+    operator(standby).put("/policies?path=/", publicRead);
+    closeAccess(standby);
     operator(source).put("/policies?path=/", publicRead);
     awaitText("/znodes/app", "2");
   }
@@ -220,7 +231,7 @@ class MirrorHttpTest {
   @Tag("campaign")
   void writesSkippedDuringGapInGrantAreReportedUntilResync(boolean resyncs) {
     operator(source).put("/znodes/app", "1");
-    json(standby).post("/mirror", "{\"from\":\"http://127.0.0.1:%d\"}".formatted(source.port));
+    startPartialMirror("/");
     awaitFollowing();
     operator(source)
         .put(
@@ -250,11 +261,7 @@ class MirrorHttpTest {
                 .status())
         .isEqualTo(200);
     operator(source).put("/znodes/app/denied?parents=true", "1");
-    json(standby)
-        .post(
-            "/mirror",
-            "{\"from\":\"http://127.0.0.1:%d\",\"path\":\"/app\",\"into\":\"/app\"}"
-                .formatted(source.port));
+    startPartialMirror("/app");
     awaitFollowing();
     for (int i = 0; i < 150; i++) {
       operator(source).put("/znodes/elsewhere", "" + i);
@@ -281,7 +288,7 @@ class MirrorHttpTest {
         .put(
             "/policies?path=/own",
             "{\"grants\":[{\"who\":\"ip:127.0.0.1\",\"perms\":[\"read\"]}]}");
-    json(standby).post("/mirror", "{\"from\":\"http://127.0.0.1:%d\"}".formatted(source.port));
+    startPartialMirror("/");
     awaitFollowing();
 
     closeAccess(source);

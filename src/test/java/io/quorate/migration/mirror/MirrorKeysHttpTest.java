@@ -332,7 +332,7 @@ class MirrorKeysHttpTest {
     source = WebServer.start(WebServer.SETTINGS, "--quorate.operators=digest:" + WebServer.SUPER);
     submit(source, put("a", "1", 0));
 
-    JsonNode started = startMirror("").json();
+    JsonNode started = startMirror(",\"partial\":true,\"policies\":false").json();
 
     assertThat(source.http().get("/mirror/keys").status()).isEqualTo(401);
     assertThat(started.path("keys").asString()).isEqualTo("not mirrored");

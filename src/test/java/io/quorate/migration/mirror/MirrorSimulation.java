@@ -52,6 +52,8 @@ final class MirrorSimulation {
     STATUS_BEFORE_RESYNC_IS_APPLIED,
     PURGE_REPEATED,
     POLICY_MIRRORED,
+    RESTRICTION_WIDENED,
+    STANDBY_CLOSED,
     ROLLBACK_DETECTED,
     NO_LOSS,
     LOSS_COUNTED,
@@ -102,7 +104,8 @@ final class MirrorSimulation {
                 ZPath.of(paths.getFirst()),
                 ZPath.of(paths.getLast()),
                 "")
-            .withPolicies(!oneIn(3));
+            .withCoverage(
+                oneIn(3) ? Mirror.Coverage.WITHOUT_POLICIES : Mirror.Coverage.WITH_POLICIES);
     model = new StandbyModel(trace, reached, requested.path(), requested.into());
     sourceConfig =
         new SimCluster.Config(
@@ -188,6 +191,7 @@ final class MirrorSimulation {
       case 13 -> resync(true);
       case 14, 15, 16, 17 -> settle();
 
+      case 18 -> closeSourceBriefly();
       case 20, 21, 22 -> link.hasKeyFeed = true;
       case 23 -> {
         if (oneIn(2)) {
@@ -206,6 +210,24 @@ final class MirrorSimulation {
       write(random.nextInt(30));
       runFor(random.nextInt(1_000));
     }
+  }
+
+  /** A closed source denies most of the workload. */
+  private void closeSourceBriefly() {
+    trace.add("the source is closed");
+    setAccess(source, history.latest(), ClusterSettings.Access.CLOSED);
+    write(40);
+    if (oneIn(2)) {
+      settle();
+    }
+    setAccess(source, history.latest(), ClusterSettings.Access.OPEN);
+  }
+
+  private void setAccess(SimCluster cluster, State state, ClusterSettings.Access access) {
+    submit(
+        cluster,
+        Submission.of(
+            Submission.Author.CLUSTER, new Command.Configure(state.settings().withAccess(access))));
   }
 
   /** The znodes sort last, so that a resync finds them stale only at the end of its snapshot. */
@@ -313,7 +335,8 @@ final class MirrorSimulation {
   }
 
   /**
-   * Stops the faults, and waits until the standby has caught up. The operator resyncs if told to.
+   * Stops the faults, and waits until the standby has caught up. The operator resyncs or closes it
+   * if told to.
    */
   private void settle() {
     trace.add("the faults stop");
@@ -325,6 +348,11 @@ final class MirrorSimulation {
         "the standby catches up",
         () -> {
           MirrorStatus status = call("status", MirrorService::status, false);
+          if (status != null && SourceRestrictions.STANDBY_IS_OPEN.equals(status.problem())) {
+            reached.add(Branch.STANDBY_CLOSED);
+            setAccess(standby, model.latest(), ClusterSettings.Access.CLOSED);
+            return false;
+          }
           if (status != null && requiresResync(status)) {
             reached.add(Branch.STOPPED);
             assertThat(isSourceReplaced || mirror().hasAccessChanged())
@@ -461,7 +489,7 @@ final class MirrorSimulation {
     for (Node node : standby.nodes()) {
       if (!nodesWithFollower.contains(node)) {
         nodesWithFollower.add(node);
-        var follower = new MirrorFollower(node.server(), link, threads);
+        var follower = new MirrorFollower(node.server(), link, threads, ZPath.of("/services"));
         threads.start(
             node,
             () -> {

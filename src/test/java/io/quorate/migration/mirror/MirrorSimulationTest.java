@@ -14,6 +14,7 @@ class MirrorSimulationTest {
       List.of(
           MirrorSimulation.Branch.ZNODE_RESYNC,
           MirrorSimulation.Branch.POLICY_MIRRORED,
+          MirrorSimulation.Branch.RESTRICTION_WIDENED,
           MirrorSimulation.Branch.STATUS_BEFORE_RESYNC_IS_APPLIED);
 
   @Test

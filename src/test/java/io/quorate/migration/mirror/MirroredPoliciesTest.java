@@ -34,7 +34,7 @@ class MirroredPoliciesTest {
       grant(standby, "/own", "local");
       operator(source).put("/znodes/app", "1");
       assertThat(http.post("/mirror", MIRROR.formatted(source.port, "withdrawn:pw", true)).text())
-          .contains("did not send its policies");
+          .contains("not an operator of the source");
 
       http.post("/mirror", MIRROR.formatted(source.port, "admin:secret", true));
       await().until(() -> http.get("/znodes/copy").text(), "1"::equals);

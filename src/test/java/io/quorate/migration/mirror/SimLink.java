@@ -171,8 +171,19 @@ final class SimLink implements Source.Connector {
     }
 
     @Override
-    public Optional<JsonNode> rules() throws IOException {
-      return Optional.of(SourceWorkload.rulesDocument(read(origin).state));
+    public Optional<String> incompleteAccessReason() {
+      return Optional.empty();
+    }
+
+    @Override
+    public boolean isClosed() throws IOException {
+      return read(origin).state.policies().isClosed();
+    }
+
+    @Override
+    public RuleList rules(@Nullable RuleList known) throws IOException {
+      State state = read(origin).state;
+      return new RuleList(state.zxid(), "", SourceWorkload.rulesDocument(state));
     }
 
     @Override
@@ -317,7 +328,7 @@ final class SimLink implements Source.Connector {
           server
               .coordinator()
               .read(
-                  minZxid <= server.coordinator().state().zxid()
+                  since != null && minZxid <= server.coordinator().state().zxid()
                       ? new Consistency.Session(minZxid)
                       : Consistency.LINEARIZABLE);
     }

@@ -31,7 +31,7 @@ import tools.jackson.databind.JsonNode;
 /** Random writes to a source cluster: znodes, recipes, keys, leases, users, rules and purges. */
 final class SourceWorkload {
   /** Some sort next to {@code /zookeeper}, which is never mirrored, or are mapped to it. */
-  private static final List<ZPath> PATHS =
+  static final List<ZPath> PATHS =
       List.of(
               "/a",
               "/a/a",
@@ -51,12 +51,16 @@ final class SourceWorkload {
   private static final List<List<?>> RULES =
       List.of(
           List.of(Map.of("secret", true)),
-          List.of(Map.of("match", "a", "secret", true), Map.of("match", "x", "secret", true)));
+          List.of(Map.of("match", "a", "secret", true), Map.of("match", "x", "secret", true)),
+          List.of(
+              Map.of("match", "a/b/*", "secret", true),
+              Map.of("match", "**/zoo", "secret", true),
+              Map.of("match", "b", "keepVersions", 2)));
 
   private static final Acl RESTRICTED =
       new Acl(List.of(new Acl.Entry(Acl.ALL & ~Acl.ADMIN, "world", "anyone")));
   private static final Bytes NOT_UTF8 = Bytes.wrap(new byte[] {-1});
-  private static final Bytes JOINT_KEY = Bytes.utf8("joint");
+  static final Bytes JOINT_KEY = Bytes.utf8("joint");
 
   private final Random random;
   private final RandomCommands znodes;
@@ -135,17 +139,17 @@ final class SourceWorkload {
     ZPath path = PATHS.get(random.nextInt(PATHS.size()));
     RuleScope scope =
         random.nextInt(3) > 0
-            ? new RuleScope.Subtree(path)
+            ? new RuleScope.Subtree(random.nextBoolean() ? path : path.parent())
             : new RuleScope.KeyPrefix(random.nextBoolean() ? JOINT_KEY : NOT_UTF8);
-    return switch (random.nextInt(40)) {
+    return switch (random.nextInt(44)) {
       case 36, 37 -> new Command.SetPolicy(random.nextBoolean() ? path : path.parent(), grants());
       case 38, 39 -> new Command.RemovePolicy(random.nextBoolean() ? path : path.parent());
-      case 0 ->
+      case 0, 40, 41 ->
           new Command.SetRules(
               scope,
               RuleDocuments.read(
                   scope, Json.parse(Json.bytes(RULES.get(random.nextInt(RULES.size()))))));
-      case 1 -> new Command.RemoveRules(scope);
+      case 1, 42, 43 -> new Command.RemoveRules(scope);
       case 2 -> random.nextInt(4) == 0 ? new Command.PurgeZnodes(path) : create(path);
       case 3 -> createChildren(path, random.nextInt(8) == 0 ? 300 : 15);
       case 4, 5, 6, 7, 8 -> new Command.DeleteTree(path, Precondition.NONE);
@@ -173,11 +177,11 @@ final class SourceWorkload {
     };
   }
 
-  /** Returns unique grants that deny no write of this workload. */
+  /** Returns grants for a new reader. Half of them deny other readers, and none a write. */
   private Acl grants() {
     return new Acl(
         List.of(
-            Acl.OPEN.entries().getFirst(),
+            new Acl.Entry(random.nextBoolean() ? Acl.ALL : Acl.ALL & ~Acl.READ, "world", "anyone"),
             new Acl.Entry(Acl.READ, "digest", "user:" + nextValue++)));
   }
 

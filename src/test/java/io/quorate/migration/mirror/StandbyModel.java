@@ -14,6 +14,7 @@ import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.kept.PurgeRecord;
 import io.quorate.state.mvcc.Lease;
+import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
 import io.quorate.state.tree.Bytes;
@@ -38,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A standby that is following, or was promoted while following, equals its source at the zxid
  *       that it reports. That source changes only through a resync by the operator.
  *   <li>{@code missing} is the number of later zxids of that source, and if it is 0, the leases,
- *       users and rules are the source's too, and its purges have been repeated.
- *   <li>Each mirrored policy is one that the source had at that zxid or later.
+ *       users, policies and rules are the source's too, and its purges have been repeated.
+ *   <li>It discloses no more than its source; see {@link RestrictionModel}.
  *   <li>No mirrored change is rejected.
  *   <li>After a change of permissions, {@code missing} is unknown until the operator resyncs.
  * </ul>
@@ -53,6 +54,7 @@ final class StandbyModel implements SimCluster.Listener {
   private final Set<MirrorSimulation.Branch> reached;
   private final ZPath path;
   private final ZPath into;
+  private final RestrictionModel restrictions;
 
   /** The clusters that have been at the source's address, oldest first. */
   private final List<SourceHistory> sources = new ArrayList<>();
@@ -63,6 +65,10 @@ final class StandbyModel implements SimCluster.Listener {
   private long index = -1;
   private long mirrorId;
   private boolean hasFollowed;
+
+  /** The source's purges up to this zxid precede the first copy of its keys. */
+  private long keysAddedAfterZxid;
+
   private State latest = State.initial(ClusterSettings.DEFAULT);
   private @Nullable State promoted;
   private @Nullable Mirror mirror;
@@ -72,6 +78,7 @@ final class StandbyModel implements SimCluster.Listener {
     this.reached = reached;
     this.path = path;
     this.into = into;
+    restrictions = new RestrictionModel(reached);
   }
 
   void onNewSource(SourceHistory source) {
@@ -95,6 +102,7 @@ final class StandbyModel implements SimCluster.Listener {
       return;
     }
     index = at;
+    State before = latest;
     latest = after;
     for (int i = 0; i < applied.size(); i++) {
       requireAccepted(applied.get(i).command(), outcomes.get(i));
@@ -104,6 +112,9 @@ final class StandbyModel implements SimCluster.Listener {
       promoted = promoted == null && mirror != null ? after : promoted;
     } else if (!current.equals(mirror) || Mirror.id(after) != mirrorId) {
       onMirrorChanged(current, after);
+    }
+    if (current != null && after.zxid() != before.zxid()) {
+      restrictions.check(current, before, after, candidates);
     }
   }
 
@@ -139,6 +150,7 @@ final class StandbyModel implements SimCluster.Listener {
     if (Mirror.id(state) != mirrorId) {
       mirrorId = Mirror.id(state);
       hasFollowed = false;
+      keysAddedAfterZxid = 0;
       candidates.clear();
       candidates.addAll(sources);
     } else if (hasFollowed && !current.followsZnodes()) {
@@ -149,8 +161,12 @@ final class StandbyModel implements SimCluster.Listener {
     if (mirror != null && mirror.hasKeys() != current.hasKeys()) {
       assertThat(current.hasKeys()).as("keys stay mirrored").isTrue();
       reached.add(MirrorSimulation.Branch.KEYS_ADDED);
+      keysAddedAfterZxid = current.purgeZxid();
     }
     mirror = current;
+    if (!state.policies().isEmpty()) {
+      reached.add(MirrorSimulation.Branch.POLICY_MIRRORED);
+    }
     if (current.isFollowing()) {
       hasFollowed = true;
       requireEqualAt(current.zxid(), state, Set.of());
@@ -175,29 +191,8 @@ final class StandbyModel implements SimCluster.Listener {
       throw new AssertionError(
           "the standby differs from its source at zxid 0x%x: %s".formatted(zxid, differences));
     }
-    if (mirror != null && mirror.hasPolicies()) {
-      requireNoOlderPolicies(zxid, standby);
-    } else {
+    if (mirror == null || !mirror.hasPolicies()) {
       assertThat(standby.policies().all()).isEmpty();
-    }
-  }
-
-  private void requireNoOlderPolicies(long zxid, State standby) {
-    Map<String, Object> actual = policies(standby.policies(), into);
-    List<Map<String, Object>> versions =
-        candidates.stream()
-            .flatMap(source -> source.since(zxid).stream())
-            .map(State::policies)
-            .distinct()
-            .map(version -> policies(version, path))
-            .toList();
-    var names = new TreeSet<>(actual.keySet());
-    names.addAll(versions.getFirst().keySet());
-    for (String name : names) {
-      reached.add(MirrorSimulation.Branch.POLICY_MIRRORED);
-      assertThat(versions)
-          .as("versions since zxid 0x%x with %s at %s", zxid, actual.get(name), name)
-          .anyMatch(version -> Objects.equals(version.get(name), actual.get(name)));
     }
   }
 
@@ -311,15 +306,18 @@ final class StandbyModel implements SimCluster.Listener {
         .isBetween(before.zxid(), source.latest().zxid());
     if (missing == 0 && before.zxid() == source.latest().zxid()) {
       assertThat(metadata(standby, into))
-          .as("leases, users and rules")
+          .as("leases, users, policies and rules")
           .isIn(metadata(before, path), metadata(source.latest(), path));
+      RestrictionModel.requireSameSecrets(mirror, standby, before);
       before.kept().purges().forEach(purge -> requireRepeated(purge, standby));
     }
   }
 
   private void requireRepeated(PurgeRecord purge, State standby) {
     String target = mirroredTarget(purge, path);
-    if (target != null) {
+    boolean precedesCopy =
+        purge instanceof PurgeRecord.OfKeys && purge.zxid() <= keysAddedAfterZxid;
+    if (target != null && !precedesCopy) {
       reached.add(MirrorSimulation.Branch.PURGE_REPEATED);
       assertThat(standby.kept().purges())
           .as("repetition of %s", purge)
@@ -347,6 +345,10 @@ final class StandbyModel implements SimCluster.Listener {
     return Arrays.toString(key.backingArray());
   }
 
+  private boolean isSameTree() {
+    return path.isRoot() && into.isRoot();
+  }
+
   private boolean hasKeys() {
     return mirror != null && mirror.hasKeys();
   }
@@ -360,11 +362,19 @@ final class StandbyModel implements SimCluster.Listener {
             case RuleScope.Subtree(ZPath at) -> mirroredName(at, root);
             case RuleScope.KeyPrefix(Bytes prefix) -> hasKeys() ? name(prefix) : null;
           };
-      if (scope != null) {
-        rules.put(scope, set.rules());
+      // The target also gets inherited secrets, which RestrictionModel compares.
+      List<Rule> own =
+          set.rules().stream()
+              .filter(rule -> !("/".equals(scope) && rule.secret() && !isSameTree()))
+              .toList();
+      if (scope != null && !own.isEmpty()) {
+        rules.put(scope, own);
       }
     }
     metadata.add(rules);
+    if (mirror != null && mirror.hasPolicies()) {
+      metadata.add(policies(state.policies(), root));
+    }
     if (hasKeys()) {
       metadata.add(state.keys().accounts().encoded());
       for (ZooVector.Cursor<Long, Lease> leases = state.keys().leases().cursor(); leases.next(); ) {

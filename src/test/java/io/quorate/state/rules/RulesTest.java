@@ -7,6 +7,7 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -98,5 +99,28 @@ class RulesTest {
     assertThat(rules.matchingSequential(ZPath.of("/q"), "job-")).hasSize(1);
     assertThat(rules.matchingSequential(ZPath.of("/q"), "item-")).hasSize(1);
     assertThat(rules.matchingSequential(ZPath.of("/q"), "other-")).isEmpty();
+  }
+
+  @Test
+  void relativePatternsMatchTheSameNamesBelowTheirFolder() {
+    long seed = Long.getLong("quorate.seed", 1);
+    var random = new Random(seed);
+    List<String> parts = List.of("a", "b", "/", "/", "*", "**", "**/", "?", "{a,b/}", "\\*");
+    List<String> names = List.of("a", "b", "*", "ab", "a/a", "a/b", "b/*", "b/a/b");
+    for (int i = 0; i < 2_000; i++) {
+      var text = new StringBuilder();
+      random.ints(1 + random.nextInt(6), 0, parts.size()).forEach(at -> text.append(parts.get(at)));
+      Glob glob = Glob.parse(text.toString());
+      String folder = names.get(random.nextInt(names.size()));
+
+      List<Glob> relative = glob.relativeTo(folder);
+
+      assertThat(
+              names.stream()
+                  .filter(name -> relative.stream().anyMatch(one -> one.matches(name)))
+                  .toList())
+          .as("seed %d: %s in %s gives %s", seed, glob, folder, relative)
+          .isEqualTo(names.stream().filter(name -> glob.matches(folder + "/" + name)).toList());
+    }
   }
 }
