@@ -309,6 +309,7 @@ public final class EtcdFollower implements MigrationMonitor.Follower, AutoClosea
     private void maintain(EtcdEndpoint source, KeyReplicator replicator) throws IOException {
       boolean wasCompacted = replicator.followCompaction();
       replicator.pruneLeases();
+      replicator.followAuthentication();
       if (log.etcd().members().stream().anyMatch(member -> member.url().isEmpty())) {
         updateMembers(source);
       }

@@ -6,6 +6,7 @@ import io.quorate.protocol.etcd.client.EtcdEndpoint.CompactedException;
 import io.quorate.protocol.etcd.client.EtcdEndpoint.Event;
 import io.quorate.state.EtcdMigration;
 import io.quorate.state.EtcdMigration.Change;
+import io.quorate.state.Migration;
 import io.quorate.state.Migration.DigestCheck;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.mvcc.KeyStep;
@@ -49,6 +50,9 @@ final class KeyReplicator implements AutoCloseable {
   private RowLayout layout = RowLayout.NONE;
 
   private boolean isLayoutExact;
+
+  /** A revision that etcd had before {@link #followAuthentication} last checked it. */
+  private long authCheckedRevision;
 
   /** The watch does not deliver a revision that etcd has. */
   static final class WatchStalledException extends IOException {
@@ -110,6 +114,9 @@ final class KeyReplicator implements AutoCloseable {
       }
       if (events.getFirst().keyValue().modRevision() != next) {
         throw new CompactedException("etcd's watch did not deliver revision " + next);
+      }
+      if (next > authCheckedRevision) {
+        followAuthentication();
       }
       if (events.size() > RevisionConverter.MAX_SINGLE_DELETES) {
         batcher.flush();
@@ -201,6 +208,28 @@ final class KeyReplicator implements AutoCloseable {
     }
     int actual = EtcdHash.of(keys, expected.revision(), expected.compactRevision(), layout);
     return actual == expected.value() ? DigestCheck.EQUAL : DigestCheck.DIFFERENT;
+  }
+
+  /**
+   * Notices that etcd has enabled authentication, which no event announces. Until the copy has it
+   * too, every HTTP client can read its keys. Afterwards, only operators can before the takeover.
+   */
+  void followAuthentication() throws IOException {
+    boolean isNeeded =
+        log.stage() == Migration.Stage.FOLLOWING
+            && !log.keys().accounts().enabled()
+            && log.etcd().authVersion() != EtcdMigration.UNKNOWN_AUTH_VERSION;
+    if (!isNeeded) {
+      return;
+    }
+    long revision = source.revision();
+    long authVersion = authVersion();
+    if (authVersion != log.etcd().authVersion()) {
+      try (EtcdSnapshot snapshot = downloader.download(source, log)) {
+        setAccounts(snapshot, authVersion);
+      }
+    }
+    authCheckedRevision = revision;
   }
 
   /** Imports the users and roles again if they may have changed. Only a snapshot has passwords. */

@@ -25,6 +25,7 @@ import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
+import io.quorate.testing.EtcdAccounts;
 import io.quorate.testing.TestServer;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -294,6 +295,17 @@ class EtcdFollowerTest {
     freeze();
     stopEtcd();
     assertThat(state().keys().digest()).isEqualTo(etcd.keys().digest());
+  }
+
+  @Test
+  void authenticationThatIsEnabledLaterPrecedesTheNextKey() throws Exception {
+    follow();
+
+    EtcdAccounts.enable().forEach(command -> etcd.write(((Command.OfKeys) command).change()));
+    etcd.write(put("secret"));
+    awaitFollower(() -> state().keys().keys().get(Bytes.utf8("secret")) != null);
+
+    assertThat(state().keys().accounts().enabled()).isTrue();
   }
 
   @Test
