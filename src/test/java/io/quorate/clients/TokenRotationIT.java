@@ -40,7 +40,8 @@ class TokenRotationIT {
         var server =
             WebServer.start(
                 WebServer.SETTINGS,
-                "--spring.security.oauth2.resourceserver.jwt.issuer-uri=" + provider.issuer())) {
+                "--spring.security.oauth2.resourceserver.jwt.issuer-uri=" + provider.issuer(),
+                "--spring.security.oauth2.resourceserver.jwt.audiences=quorate")) {
       put(server, "/znodes" + RESTRICTED + "?parents=true", "1");
       put(server, "/policies?path=/config/payments", POLICY);
       setToken(provider.tokenOf(TokenServer.WEB_WITHOUT_GROUP));

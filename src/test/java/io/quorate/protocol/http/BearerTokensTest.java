@@ -142,7 +142,8 @@ class BearerTokensTest {
     try (WebServer dedicatedServer =
             WebServer.start(
                 WebServer.SETTINGS,
-                "--spring.security.oauth2.resourceserver.jwt.issuer-uri=" + provider.issuer());
+                "--spring.security.oauth2.resourceserver.jwt.issuer-uri=" + provider.issuer(),
+                "--spring.security.oauth2.resourceserver.jwt.audiences=quorate");
         var connection = new Socket("localhost", dedicatedServer.port);
         HttpClient http = HttpClient.newHttpClient()) {
       String webToken = provider.tokenOf(TokenServer.WEB);

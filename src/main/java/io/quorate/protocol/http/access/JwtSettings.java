@@ -73,6 +73,18 @@ final class JwtSettings {
         .anyMatch(key -> !value(key).orElse("").isBlank());
   }
 
+  /** Without an audience, the decoder accepts the provider's tokens for every other service. */
+  void requireAudiences() {
+    List<String> audiences = list("audiences");
+    if (audiences.isEmpty() || audiences.stream().anyMatch(String::isBlank)) {
+      throw new InvalidConfigurationException(
+          PREFIX + "audiences",
+          String.join(",", audiences),
+          "the \"aud\" claim of the tokens for this cluster, such as quorate, so that tokens for"
+              + " other services are rejected");
+    }
+  }
+
   String subjectClaim() {
     return subjectClaim;
   }

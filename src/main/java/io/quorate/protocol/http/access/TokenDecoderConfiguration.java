@@ -22,6 +22,7 @@ class TokenDecoderConfiguration {
     if (!settings.hasKeySource()) {
       return null;
     }
+    settings.requireAudiences();
     // The access token types of RFC 9068; by default Spring accepts only JWT.
     var types = new JwtTypeValidator("JWT", "at+jwt", "application/at+jwt");
     types.setAllowEmpty(true);

@@ -29,6 +29,8 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.http.client.ClientHttpRequestExecution;
 import org.springframework.mock.env.MockEnvironment;
 import org.springframework.mock.http.client.MockClientHttpRequest;
@@ -162,6 +164,19 @@ class TokenValidationTest {
         .singleElement()
         .asString()
         .contains("set issuer-uri");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"issuer-uri", "jwk-set-uri", "public-key-location"})
+  void tokensAreNotEnabledWithoutAudiences(String keySource) {
+    for (String audiences : List.of("audience=misspelled", "audiences=", "audiences= ,")) {
+      JwtSettings settings = settings(keySource + "=https://login.example", audiences);
+
+      assertThatThrownBy(
+              () -> new TokenDecoderConfiguration().tokenDecoder(mock(), settings, mock()))
+          .isInstanceOf(InvalidConfigurationException.class)
+          .hasMessageContaining("jwt.audiences");
+    }
   }
 
   @Test
