@@ -247,13 +247,15 @@ public final class SaslAuthenticator {
     var passwords = new HashMap<String, String>();
     try (TextFile text = TextFile.open(file)) {
       for (String line = text.next(); line != null; line = text.next()) {
+        if (line.isBlank() || line.stripLeading().startsWith("#")) {
+          continue;
+        }
         int colon = line.indexOf(':');
-        if (colon > 0) {
-          passwords.put(line.substring(0, colon), line.substring(colon + 1));
-        } else if (!line.isBlank() && !line.startsWith("#")) {
+        if (colon <= 0) {
           throw new IOException(
               "line " + text.lineNumber() + " is not in the format name:password");
         }
+        passwords.put(line.substring(0, colon), line.substring(colon + 1));
       }
     } catch (IOException e) {
       throw new IOException(file + " cannot be read: " + e.getMessage(), e);

@@ -27,6 +27,10 @@ public final class Pem {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
 
+  /** A line that starts with {@code #}, possibly after a byte order mark. */
+  private static final Pattern COMMENT =
+      Pattern.compile("^[ \\t\\xef\\xbb\\xbf\\xfe\\xff]*#.*", Pattern.MULTILINE);
+
   private static final Pattern CRL_BOUNDARY = Pattern.compile("(BEGIN|END).{1,2}X509.{1,2}CRL");
 
   /**
@@ -129,14 +133,15 @@ public final class Pem {
   /**
    * Matches the PEM blocks of a file. PEM is ASCII, so removing zero bytes makes UTF-16 readable
    * too. Text that passed through an environment variable or JSON may have {@code \\n} for each
-   * line break.
+   * line break. A block that is commented out is skipped, as in OpenSSL.
    */
   private static Matcher blocks(byte[] pem) {
-    return BLOCK.matcher(
+    String text =
         new String(pem, StandardCharsets.ISO_8859_1)
             .replace("\0", "")
             .replace("\\r", "")
-            .replace("\\n", "\n"));
+            .replace("\\n", "\n");
+    return BLOCK.matcher(COMMENT.matcher(text).replaceAll(""));
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.quorate.cli.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpsConfigurator;
@@ -12,10 +13,12 @@ import io.quorate.client.ConnectionState;
 import io.quorate.client.Quorate;
 import io.quorate.config.TlsFiles;
 import io.quorate.security.tls.CertificateChainAndKey;
+import io.quorate.security.tls.Pem;
 import io.quorate.security.tls.TlsManagers;
 import io.quorate.testing.TestCertificateAuthority;
 import io.quorate.testing.TlsSessions;
 import io.quorate.testing.Waits;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -100,6 +103,22 @@ class ClientTlsFilesTest {
     assertThat(subject(client, server(ca))).isEqualTo("CN=first");
     assertThat(subject(client, server(ca))).isEqualTo("CN=first");
     assertThat(warnings).singleElement().asString().endsWith(files.trusted() + " is truncated");
+  }
+
+  @Test
+  void caThatIsCommentedOutIsNotTrusted() throws Exception {
+    TlsFiles files = ca.files(directory, ca.issue("CN=first", MONTH));
+    assertThat(subject(client(files), server(ca))).isEqualTo("CN=first");
+    X509Certificate other = new TestCertificateAuthority("other").certificate();
+    String bundle =
+        "\ufeff"
+            + Files.readString(files.trusted()).replaceAll("(?m)^", "# ")
+            + TestCertificateAuthority.pem("CERTIFICATE", other.getEncoded());
+
+    Files.writeString(files.trusted(), bundle);
+
+    assertThat(Pem.certificates(Files.readAllBytes(files.trusted()))).containsExactly(other);
+    assertThatThrownBy(() -> subject(client(files), server(ca))).isInstanceOf(IOException.class);
   }
 
   /** A PKCS#8 key ends with its PKCS#1 or SEC 1 form, which starts at {@code offset}. */

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import javax.security.auth.callback.Callback;
@@ -20,6 +21,7 @@ import javax.security.auth.callback.PasswordCallback;
 import javax.security.sasl.RealmCallback;
 import javax.security.sasl.Sasl;
 import javax.security.sasl.SaslClient;
+import javax.security.sasl.SaslException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,11 +66,17 @@ class SaslAuthenticatorTest {
 
   /** A user name may also start with {@code #}, so a line that contains a colon defines a user. */
   @Test
-  void usersFileAcceptsComments() throws Exception {
-    Path users = writeUsersFile("# of the shop\n\nalice:secret\n#1:one\n", StandardCharsets.UTF_8);
+  void commentIsNoLogin() throws Exception {
+    String text = "# name:password\n\nalice:se#cret\n#bob:secret\n  #eve:secret\n  # a remark\n";
+    Path users = writeUsersFile(text, StandardCharsets.UTF_8);
 
-    assertThat(authenticate(users, "alice", "secret")).isPresent();
-    assertThat(authenticate(users, "#1", "one")).isPresent();
+    assertThat(authenticate(users, "alice", "se#cret")).isPresent();
+    assertThatThrownBy(() -> authenticate(users, "# name", "password"))
+        .isInstanceOf(SaslException.class);
+    for (String name : List.of("bob", "#bob", "eve", "#eve", "  #eve")) {
+      assertThatThrownBy(() -> authenticate(users, name, "secret"))
+          .isInstanceOf(SaslException.class);
+    }
   }
 
   @Test

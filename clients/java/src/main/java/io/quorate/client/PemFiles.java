@@ -35,6 +35,11 @@ final class PemFiles {
   private static final char[] NO_PASSWORD = new char[0];
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END", Pattern.DOTALL);
+
+  /** A line that starts with {@code #}, possibly after a byte order mark. */
+  private static final Pattern COMMENT =
+      Pattern.compile("^[ \\t\\xef\\xbb\\xbf\\xfe\\xff]*#.*", Pattern.MULTILINE);
+
   private static final byte[] VERSION_0 = {2, 1, 0};
   private static final byte OCTET_STRING = 0x04;
   private static final byte SEQUENCE = 0x30;
@@ -211,9 +216,11 @@ final class PemFiles {
 
   /** Also reads UTF-16, and the escaped line breaks of text that has passed through JSON. */
   private String text(Path file) {
-    return new String(contents.get(file), StandardCharsets.ISO_8859_1)
-        .replace("\0", "")
-        .replace("\\r", "")
-        .replace("\\n", "\n");
+    String text =
+        new String(contents.get(file), StandardCharsets.ISO_8859_1)
+            .replace("\0", "")
+            .replace("\\r", "")
+            .replace("\\n", "\n");
+    return COMMENT.matcher(text).replaceAll("");
   }
 }
