@@ -95,7 +95,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 
 {{/* The enabled ZooKeeper, etcd and DNS ports from settings, as a JSON list of name and port. */}}
 {{- define "quorate.ports" -}}
-{{- $known := list (list "zookeeper" "quorate.zookeeper.port" 2181) }}
+{{- $plainHttp := get (include "quorate.settings" . | fromJson) "quorate.tls.http-port" | toString }}
+{{- $isTlsOnly := and (ne (include "quorate.certificate" .) "") (has $plainHttp (list "" "-1")) }}
+{{- $known := list (list "zookeeper" "quorate.zookeeper.port" (ternary -1 2181 $isTlsOnly)) }}
 {{- if include "quorate.certificate" . }}
 {{- $known = append $known (list "zookeeper-tls" "quorate.zookeeper.secure-port" 2281) }}
 {{- end }}

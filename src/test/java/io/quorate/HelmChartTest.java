@@ -119,8 +119,8 @@ class HelmChartTest {
     JsonElement plain =
         memberContainer(Files.readString(Path.of("deploy/kubernetes/quorate.yaml")));
 
-    JsonElement chart =
-        memberContainer(render("tls.existing=mine").replace(", scheme: HTTPS}", "}"));
+    String allPorts = "tls.existing=mine,settings.quorate\\.zookeeper\\.port=2181";
+    JsonElement chart = memberContainer(render(allPorts).replace(", scheme: HTTPS}", "}"));
 
     for (String field : List.of("securityContext", "resources", "ports", "livenessProbe")) {
       assertThat(chart.getAsJsonObject().get(field)).isEqualTo(plain.getAsJsonObject().get(field));
@@ -190,6 +190,14 @@ class HelmChartTest {
         .contains("{name: etcd, port: 12379,", "{name: etcd, containerPort: 12379}")
         .contains("{name: zookeeper-tls, port: 12281,", "zookeeper-tls, containerPort: 12281}")
         .doesNotContain("name: zookeeper,", "name: dns");
+  }
+
+  @Test
+  void tlsRemovesThePlaintextZooKeeperPortExceptDuringARollout() throws Exception {
+    assertThat(render("members=3")).contains("{name: zookeeper, port: 2181,");
+    assertThat(render("tls.existing=mine")).doesNotContain("2181");
+    assertThat(render("tls.existing=mine,settings.quorate\\.tls\\.http-port=8081"))
+        .contains("{name: zookeeper, port: 2181,");
   }
 
   @Test

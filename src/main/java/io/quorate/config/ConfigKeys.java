@@ -429,12 +429,13 @@ public final class ConfigKeys {
           "Origins of the provider's token and revocation endpoints, if they differ from the"
               + " issuer's. The console's content security policy blocks any other");
 
-  static final ConfigKey<Integer> ZOOKEEPER_PORT =
+  static final ConfigKey<Optional<Integer>> ZOOKEEPER_PORT =
       define(
           "quorate.zookeeper.port",
-          "2181",
-          number(-1, 65_535),
-          "ZooKeeper client port. `0`: any free port. `-1`: disabled");
+          "",
+          number(-1, 65_535).orEmpty(),
+          "Plaintext ZooKeeper client port. `0`: any free port. `-1`: disabled. Empty: 2181, but"
+              + " disabled with TLS unless `quorate.tls.http-port` is set");
 
   static final ConfigKey<Optional<Integer>> ZOOKEEPER_SECURE_PORT =
       define(
@@ -586,8 +587,8 @@ public final class ConfigKeys {
           "quorate.tls.http-port",
           "",
           number(-1, 65_535).orEmpty(),
-          "Additional plaintext HTTP port, for use while clients migrate to HTTPS. Empty:"
-              + " disabled");
+          "Additional plaintext HTTP port, for use while clients migrate to TLS. It also keeps"
+              + " `quorate.zookeeper.port` open. Empty: disabled");
 
   static final ConfigKey<Optional<Path>> SASL_USERS =
       define(

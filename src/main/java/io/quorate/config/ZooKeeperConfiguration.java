@@ -21,6 +21,7 @@ public record ZooKeeperConfiguration(
     int maxConnections,
     Duration handshakeTimeout) {
 
+  private static final int DEFAULT_PORT = 2181;
   private static final int DEFAULT_SECURE_PORT = 2281;
   private static final List<String> FOUR_LETTER_WORDS =
       List.of(
@@ -34,12 +35,20 @@ public record ZooKeeperConfiguration(
 
   static ZooKeeperConfiguration from(ConfigValues values) {
     return new ZooKeeperConfiguration(
-        values.get(ConfigKeys.ZOOKEEPER_PORT),
+        plaintextPort(values),
         securePort(values),
         values.get(ConfigKeys.ZOOKEEPER_FOUR_LETTER_WORDS),
         values.get(ConfigKeys.ZOOKEEPER_MAX_CONNECTIONS_PER_ADDRESS),
         values.get(ConfigKeys.ZOOKEEPER_MAX_CONNECTIONS),
         values.get(ConfigKeys.ZOOKEEPER_HANDSHAKE_TIMEOUT));
+  }
+
+  /** With TLS, the plaintext port is enabled by default only while HTTP has one too. */
+  private static int plaintextPort(ConfigValues values) {
+    boolean servesPlaintextHttp =
+        values.isEmpty(ConfigKeys.TLS_CERTIFICATES)
+            || values.get(ConfigKeys.TLS_HTTP_PORT).orElse(-1) >= 0;
+    return values.get(ConfigKeys.ZOOKEEPER_PORT).orElse(servesPlaintextHttp ? DEFAULT_PORT : -1);
   }
 
   /** The TLS port is enabled by default if TLS is configured. */

@@ -37,6 +37,24 @@ class MemberConfigurationTest {
     assertThat(configuration.shared().tickTime()).isEqualTo(Duration.ofSeconds(2));
   }
 
+  @ParameterizedTest
+  @CsvSource({"'', '', -1", "'', -1, -1", "'', 8081, 2181", "2182, '', 2182", "-1, 8081, -1"})
+  void tlsClosesThePlaintextZooKeeperPortUnlessOneIsRequested(
+      String zooKeeperPort, String httpPort, int expected) {
+    Map<String, String> keys =
+        Map.of(
+            "quorate.tls.certificates", "pom.xml",
+            "quorate.tls.key", "pom.xml",
+            "quorate.tls.trusted", "pom.xml",
+            "quorate.tls.http-port", httpPort,
+            "quorate.zookeeper.port", zooKeeperPort);
+
+    MemberConfiguration configuration = MemberConfiguration.from(new ConfigValues(keys));
+
+    assertThat(configuration.zookeeper().port()).isEqualTo(expected);
+    assertThat(configuration.zookeeper().securePort()).isEqualTo(2281);
+  }
+
   @Test
   void fourLetterWordsAcceptWildcardOrList() {
     String commands = "ruok,srst,crst,dirs,wchc,wchp,wchs";
