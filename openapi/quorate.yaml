@@ -4955,7 +4955,8 @@ paths:
       - queues
       summary: Configure a queue
       description: "Sets the queue's capacity, its limit on attempts and its dead-letter\
-        \ queue. With ?item=, extends a lease instead, like PUT /queue-items/lease."
+        \ queue, whose ACL is narrowed to the clients that this queue admits. With\
+        \ ?item=, extends a lease instead, like PUT /queue-items/lease."
       operationId: lendOrSet
       parameters:
       - name: path

@@ -10,6 +10,7 @@ import io.quorate.state.FormatLevel;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
+import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.tree.Bytes;
@@ -27,7 +28,8 @@ import java.util.stream.Stream;
 
 /**
  * Produces and consumes the items of one queue. Some consumers outlast their lease, and some cancel
- * their take. No item is lost, and only a delivery counts as an attempt.
+ * their take. No item is lost, and only a delivery counts as an attempt. A second queue has a
+ * {@link DeadLetterWorkload}.
  */
 final class QueueWorkload implements Workload {
   /** Outside the shared paths, because unique names after an import need the queue's own data. */
@@ -38,6 +40,7 @@ final class QueueWorkload implements Workload {
   private final Requests requests;
   private final RecipeTree tree;
   private final ZPath queue;
+  private final DeadLetterWorkload deadLetters;
   private final List<RecipeService.Item> received = new ArrayList<>();
   private final TreeSet<String> ready = new TreeSet<>();
   private final Set<String> leased = new TreeSet<>();
@@ -51,11 +54,15 @@ final class QueueWorkload implements Workload {
   QueueWorkload(Requests requests, RecipeTree tree) {
     this.requests = requests;
     this.tree = tree;
+    deadLetters = new DeadLetterWorkload(requests);
     queue = requests.oneIn(2) ? IMPORTED_QUEUE : RecipeTree.pickPath(requests);
   }
 
   @Override
   public void act(Node node) {
+    if (requests.oneIn(2)) {
+      deadLetters.act(node);
+    }
     int level = node.server().coordinator().state().level();
     boolean isImported = queue.equals(IMPORTED_QUEUE);
     if (isImported && payloads.isEmpty() && level >= FormatLevel.UNIQUE_ITEM_NAMES) {
@@ -134,6 +141,10 @@ final class QueueWorkload implements Workload {
 
   @Override
   public void onCommand(Submission submission, Outcome outcome) {
+    deadLetters.onCommand(submission, outcome);
+    if (DeadLetterWorkload.owns(submission.command())) {
+      return;
+    }
     switch (submission.command()) {
       case Command.AddItem add -> {
         String name = ((Outcome.Created) outcome).path().name();
@@ -175,6 +186,11 @@ final class QueueWorkload implements Workload {
       }
       default -> {}
     }
+  }
+
+  @Override
+  public void onEntry(State after) {
+    deadLetters.onEntry(after);
   }
 
   private void onTaken(List<Outcome> items) {

@@ -79,7 +79,7 @@ final class QueueApplier {
               "cannot add an item to " + folder + ": another znode is in the way");
     }
     if (rejection == null) {
-      rejection = znodes.createRecipePath(queue);
+      rejection = queues.create(queue);
     }
     if (rejection != null) {
       return rejection;

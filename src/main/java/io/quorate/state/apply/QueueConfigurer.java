@@ -8,6 +8,7 @@ import io.quorate.state.MirroredTree;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.Policies;
+import io.quorate.state.Precondition;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
@@ -25,10 +26,12 @@ import org.jspecify.annotations.Nullable;
 final class QueueConfigurer {
   private final CommandContext context;
   private final ZnodeApplier znodes;
+  private final DeadLetterAcls deadLetterAcls;
 
   QueueConfigurer(CommandContext context, ZnodeApplier znodes) {
     this.context = context;
     this.znodes = znodes;
+    this.deadLetterAcls = new DeadLetterAcls(context);
   }
 
   @Nullable Rejected authorize(ZPath queue, int permission, String action) {
@@ -39,6 +42,42 @@ final class QueueConfigurer {
     return node == null || context.isAllowed(permission, queue, node)
         ? null
         : Rejections.noAuth(queue, action);
+  }
+
+  /**
+   * Creates the znode of a queue if it is missing. With a restricting default ACL it is persistent,
+   * since the next producer would otherwise choose the ACL.
+   */
+  @Nullable Rejected create(ZPath queue) {
+    Acl acl = context.level() >= ItemQueue.PRIVATE_QUEUES ? znodes.defaultAcl() : Acl.OPEN;
+    Znode node = context.find(queue);
+    if (acl.equals(Acl.OPEN) || (node != null && !isContainerOfOtherRecipe(queue, node))) {
+      return znodes.createRecipePath(queue);
+    }
+    context.setSavepoint();
+    Rejected rejection = znodes.createRecipePath(queue.parent());
+    if (rejection != null) {
+      return rejection;
+    }
+    // Like any other write, this restricts the container of a lock or counter.
+    var put =
+        new Command.Put(
+            queue,
+            Bytes.EMPTY,
+            null,
+            Precondition.NONE,
+            acl,
+            Lifetime.PERSISTENT,
+            Command.Parents.REQUIRED);
+    return znodes.put(put) instanceof Rejected rejected ? rejected : null;
+  }
+
+  /** A producer that may not write the container still adds its item, under the policy. */
+  private boolean isContainerOfOtherRecipe(ZPath path, Znode node) {
+    return RecipeZnodes.isRecipeContainer(node)
+        && node.dataLength() == 0
+        && !RecipeZnodes.isQueue(context.tree(), path, node)
+        && context.isAllowed(Acl.WRITE, path, node);
   }
 
   int countItems(ZPath queue) {
@@ -57,7 +96,8 @@ final class QueueConfigurer {
 
   /**
    * Returns whether a dead-letter queue accepts an item, after creating it again if necessary. It
-   * must have capacity and name {@code queue} as its source, which requires WRITE on it.
+   * must have capacity and name {@code queue} as its source, which requires WRITE on it. It must
+   * also be no more open than {@code queue}, or be narrowed.
    */
   boolean prepareDeadLetterQueue(ZPath queue, ZPath deadLetterQueue) {
     if (context.level() >= FormatLevel.EXHAUSTED_ITEMS
@@ -75,7 +115,8 @@ final class QueueConfigurer {
     }
     ItemQueue.Config config = configOf(deadLetterQueue);
     return Objects.equals(queue, config.sourceQueue())
-        && countItems(deadLetterQueue) < config.maxItems();
+        && countItems(deadLetterQueue) < config.maxItems()
+        && deadLetterAcls.tryNarrow(queue, deadLetterQueue);
   }
 
   /**
@@ -189,6 +230,9 @@ final class QueueConfigurer {
     }
     context.setSavepoint();
     rejection = deadLetterQueue == null ? null : linkDeadLetterQueue(queue, deadLetterQueue);
+    if (rejection == null) {
+      rejection = create(queue);
+    }
     if (rejection != null) {
       return rejection;
     }
@@ -197,6 +241,18 @@ final class QueueConfigurer {
             queue,
             new ItemQueue.Config(
                 set.maxAttempts(), deadLetterQueue, set.maxItems(), configOf(queue).sourceQueue()));
+    if (rejection == null
+        && deadLetterQueue != null
+        && !deadLetterAcls.tryNarrow(queue, deadLetterQueue)) {
+      return Rejected.of(
+          ErrorCode.CONFLICT,
+          deadLetterQueue,
+          "the dead-letter queue "
+              + deadLetterQueue
+              + " admits clients that "
+              + queue
+              + " denies: give both the same ACL and policy, or use another path");
+    }
     return rejection == null
         ? new Outcome.Updated(queue, context.existing(queue).stat())
         : rejection;

@@ -109,17 +109,22 @@ final class RecipeProtection {
     }
     context.replace(path, before, after);
     if (applies(context) && before.numChildren() > 0 && !acl.equals(before.acl())) {
-      for (String name : ItemQueue.ITEM_FOLDERS) {
-        ZPath folderPath = path.child(name);
-        Znode folder = context.find(folderPath);
-        if (folder != null
-            && folder.acl().equals(before.acl())
-            && RecipeZnodes.isItemFolder(context.tree(), folderPath, folder)) {
-          context.replace(folderPath, folder, folder.withAcl(acl));
-        }
-      }
+      setItemFolderAcls(context, path, before.acl(), acl);
     }
     return after;
+  }
+
+  /** Gives a queue's new ACL to the item folders that have its previous one. */
+  static void setItemFolderAcls(CommandContext context, ZPath queue, Acl previous, Acl acl) {
+    for (String name : ItemQueue.ITEM_FOLDERS) {
+      ZPath folderPath = queue.child(name);
+      Znode folder = context.find(folderPath);
+      if (folder != null
+          && folder.acl().equals(previous)
+          && RecipeZnodes.isItemFolder(context.tree(), folderPath, folder)) {
+        context.replace(folderPath, folder, folder.withAcl(acl));
+      }
+    }
   }
 
   /**

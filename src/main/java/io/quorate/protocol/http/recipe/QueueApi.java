@@ -105,7 +105,8 @@ interface QueueApi {
       operationId = "lendOrSet",
       summary = "Configure a queue",
       description =
-          "Sets the queue's capacity, its limit on attempts and its dead-letter queue. With ?item=,"
+          "Sets the queue's capacity, its limit on attempts and its dead-letter queue, whose ACL is narrowed to the"
+              + " clients that this queue admits. With ?item=,"
               + " extends a lease instead, like PUT /queue-items/lease.")
   @Api.Variant(name = "item", of = "extendLease")
   @RecipeOptions.QueuePath

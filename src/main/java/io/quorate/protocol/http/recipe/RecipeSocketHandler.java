@@ -264,6 +264,7 @@ final class RecipeSocketHandler implements SocketResource.MessageHandler {
   // Queues
 
   private void put(Request request, JsonNode message) {
+    HttpCaller caller = withDefaultAcl(request, message); // first, since parsing resets warnings
     var add =
         requests.parse(
             request,
@@ -277,13 +278,20 @@ final class RecipeSocketHandler implements SocketResource.MessageHandler {
                     durationMs(JsonFields.delay(message, "delay"), 0)));
     requests.submit(
         request,
-        socket.caller(),
+        caller,
         add,
         result ->
             requests.respond(
                 request,
                 "added",
                 fields -> fields.put("item", ((Outcome.Created) result.outcome()).path().name())));
+  }
+
+  /** Returns the caller of a request that may create a queue or a counter. */
+  private HttpCaller withDefaultAcl(Request request, JsonNode message) {
+    // Blocks only during an upgrade, and so keeps the order of pipelined requests.
+    return requests.parse(
+        request, message, () -> RequestThread.await(defaultAcls.forWrite(socket.caller())));
   }
 
   private static Bytes data(JsonNode message) {
@@ -384,13 +392,9 @@ final class RecipeSocketHandler implements SocketResource.MessageHandler {
             () ->
                 new Command.Count(
                     path(message), JsonFields.requireLong(message, "add"), Command.CountMode.ADD));
-    // Blocks only during an upgrade, and so keeps the order of pipelined requests.
-    HttpCaller creator =
-        requests.parse(
-            request, message, () -> RequestThread.await(defaultAcls.forWrite(socket.caller())));
     requests.submit(
         request,
-        creator,
+        withDefaultAcl(request, message),
         count,
         result -> {
           Outcome.Counted counted = (Outcome.Counted) result.outcome();

@@ -128,6 +128,12 @@ final class ItemConservation implements Invariant {
             .filter(max -> max > 0 && old.attempts() >= max)
             .isPresent();
     expect(staysInQueue || isExhausted, "an item gets all its attempts", old, item);
+    for (String user : List.of("alice", "bob")) {
+      expect(
+          step.after().denies(user, item.object()) || !step.after().denies(user, old.object()),
+          "a dead letter gains no reader",
+          item);
+    }
     if (old.isIn("ready")) {
       return;
     }

@@ -120,7 +120,8 @@ final class ObjectIsolation implements Invariant {
     expect(
         old.znode().acl().equals(node.znode().acl())
             || step.appliedAt(SetAcl.class, path)
-            || isClaimed,
+            || isClaimed
+            || isNarrowedDeadLetterQueue(step, old),
         "an ACL changes only on request",
         node);
     Lifetime lifetime = node.znode().lifetime();
@@ -134,6 +135,17 @@ final class ObjectIsolation implements Invariant {
         !(step.ranTimers() && isUnusedContainer(old) && isUnusedContainer(node)),
         "an unused container disappears",
         node);
+  }
+
+  /** Whether a dead-letter queue was used, and has gained no reader. */
+  private static boolean isNarrowedDeadLetterQueue(Transition step, Node old) {
+    ZPath path = old.path();
+    boolean isUsed =
+        receivesDeadItem(step, path)
+            || step.applied(Configure.class, configure -> configure.dead().equals(path));
+    return isUsed
+        && Stream.of("alice", "bob")
+            .allMatch(user -> step.after().denies(user, path) || !step.before().denies(user, path));
   }
 
   private static void checkNewData(Transition step, Node old, Node node) {

@@ -1,0 +1,128 @@
+package io.quorate.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.state.Command;
+import io.quorate.state.ItemQueue;
+import io.quorate.state.Outcome;
+import io.quorate.state.Precondition;
+import io.quorate.state.State;
+import io.quorate.state.Submission;
+import io.quorate.state.Submission.Author;
+import io.quorate.state.Submission.DefaultAcl;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Identity;
+import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
+import java.util.List;
+
+/**
+ * Lets every item of a queue fail, while its owner changes the ACLs, across the finalization. A
+ * dead letter of a private queue must make the dead-letter queue private.
+ */
+final class DeadLetterWorkload implements Workload {
+  private static final ZPath QUEUE = ZPath.of("/failing");
+  private static final ZPath DEAD = ZPath.of("/failed");
+  private static final List<Identity> OWNER = List.of(new Identity("x509", "owner"));
+
+  private enum Access {
+    ABSENT,
+    OPEN,
+    PRIVATE
+  }
+
+  private final Requests requests;
+  private Access queue = Access.ABSENT;
+  private Access dead = Access.ABSENT;
+  private int level;
+
+  DeadLetterWorkload(Requests requests) {
+    this.requests = requests;
+  }
+
+  static boolean owns(Command command) {
+    return command.path() instanceof ZPath path && (path.isWithin(QUEUE) || path.isWithin(DEAD));
+  }
+
+  @Override
+  public void act(Node node) {
+    Command command =
+        switch (requests.random.nextInt(9)) {
+          case 0 -> new Command.SetQueue(QUEUE, 1, DEAD, 5_000);
+          case 1 ->
+              new Command.SetAcl(
+                  QUEUE, requests.oneIn(3) ? Acl.OPEN : Acl.CREATOR, Precondition.NONE);
+          case 2 -> new Command.SetAcl(DEAD, Acl.OPEN, Precondition.NONE);
+          case 3, 4, 5 -> new Command.AddItem(QUEUE, Bytes.utf8("job"), null, 0, 0);
+          default -> new Command.TakeItems(QUEUE, 1, 100);
+        };
+    DefaultAcl acl = requests.oneIn(2) ? DefaultAcl.CREATOR : DefaultAcl.OPEN;
+    requests.write(node, new Author(0, Author.ANY_GENERATION, OWNER, acl), command);
+  }
+
+  @Override
+  public void onCommand(Submission submission, Outcome outcome) {
+    Command command = submission.command();
+    if (command instanceof Command.RaiseLevel raise) {
+      level = Math.max(level, raise.level());
+    }
+    if (!owns(command)) {
+      return;
+    }
+    switch (command) {
+      case Command.AddItem add -> onUsed(submission.author());
+      case Command.SetQueue set -> {
+        Requests.checkError(set, outcome, null);
+        onUsed(submission.author());
+        onDeadLetterQueueUsed();
+      }
+      case Command.SetAcl set when !outcome.isRejection() -> {
+        if (set.path().equals(DEAD)) {
+          dead = Access.OPEN;
+        } else {
+          queue = set.acl().equals(Acl.OPEN) ? Access.OPEN : Access.PRIVATE;
+        }
+      }
+      case Command.EndLease end when outcome instanceof Outcome.Created moved -> {
+        assertThat(moved.path().parent())
+            .as("folder of a failed item")
+            .isEqualTo(ItemQueue.readyFolder(dead == Access.ABSENT ? QUEUE : DEAD));
+        if (dead != Access.ABSENT) {
+          onDeadLetterQueueUsed();
+        }
+      }
+      default -> {}
+    }
+  }
+
+  private void onUsed(Author author) {
+    if (queue == Access.ABSENT) {
+      boolean isCreator = author.defaultAcl() == DefaultAcl.CREATOR;
+      queue = isCreator && level >= ItemQueue.PRIVATE_QUEUES ? Access.PRIVATE : Access.OPEN;
+    }
+  }
+
+  private void onDeadLetterQueueUsed() {
+    if (queue == Access.PRIVATE && level >= ItemQueue.PRIVATE_QUEUES) {
+      dead = Access.PRIVATE;
+    } else if (dead == Access.ABSENT) {
+      dead = Access.OPEN;
+    }
+  }
+
+  @Override
+  public void onEntry(State after) {
+    level = after.level();
+    assertThat(accessTo(QUEUE, after)).as("access to the queue").isEqualTo(queue);
+    assertThat(accessTo(DEAD, after)).as("access to the dead-letter queue").isEqualTo(dead);
+  }
+
+  private static Access accessTo(ZPath path, State state) {
+    Znode node = state.find(path);
+    if (node == null) {
+      return Access.ABSENT;
+    }
+    return node.acl().allows(Acl.READ, List.of()) ? Access.OPEN : Access.PRIVATE;
+  }
+}
