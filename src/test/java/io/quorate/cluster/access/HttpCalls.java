@@ -96,6 +96,7 @@ final class HttpCalls {
             case "key" -> query.toString().contains("path=") ? "" : subject;
             case "duration" -> "1ms";
             case "who" -> "";
+            case "allow-wider-access" -> "true";
             case "item" -> isRequired ? ItemQueue.itemName(5, 1) : "";
             default -> parameter.path("example").asString(isRequired ? "1" : "");
           };

@@ -297,7 +297,7 @@ final class AccessProbes implements AutoCloseable {
         as(credentials)
                 .with("Content-Type", "application/json")
                 .post(
-                    "/restore",
+                    "/restore?allow-wider-access=true",
                     "{\"path\":\"%s\",\"at\":\"%s\",\"dryRun\":true}"
                         .formatted(target.node, createdAt))
                 .status()
