@@ -9,14 +9,11 @@ import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.state.Command;
 import io.quorate.state.ProtectiveAcl;
-import io.quorate.state.RecipeZnodes;
-import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Lifetime;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
@@ -85,25 +82,10 @@ public final class DefaultAcls {
   }
 
   /**
-   * Returns {@code caller} with the default ACL that apply gives to a counter and to a lock's
-   * containers. Completes immediately, except for a creator during an upgrade.
+   * Returns {@code caller} with the default ACL that apply gives to counters and lock containers.
    */
-  public CompletableFuture<HttpCaller> forWrite(HttpCaller caller) {
-    if (!usesCreatorAcl(caller)) {
-      return CompletableFuture.completedFuture(caller);
-    }
-    HttpCaller creator = caller.withDefaultAcl(Submission.DefaultAcl.CREATOR);
-    if (isFinalized(coordinator.state())) {
-      return CompletableFuture.completedFuture(creator);
-    }
-    // A lagging member may not have applied the finalization.
-    return coordinator
-        .read(Consistency.LINEARIZABLE)
-        .thenApply(latest -> isFinalized(latest) ? creator : caller);
-  }
-
-  private static boolean isFinalized(State state) {
-    return state.level() >= RecipeZnodes.CLAIMED_CONTAINERS;
+  public HttpCaller forWrite(HttpCaller caller) {
+    return usesCreatorAcl(caller) ? caller.withDefaultAcl(Submission.DefaultAcl.CREATOR) : caller;
   }
 
   private boolean usesCreatorAcl(HttpCaller caller) {

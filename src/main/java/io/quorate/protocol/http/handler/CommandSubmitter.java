@@ -79,7 +79,7 @@ public final class CommandSubmitter {
     IdempotencyKey idempotencyKey = IdempotencyKeys.of(request, target, body, caller);
     List<Command.Condition> fencingConditions = ConditionalHeaders.fencingConditions(request);
     return new WriteOptions(
-        await(defaultAcls.forWrite(caller)),
+        defaultAcls.forWrite(caller),
         sessionTokens.sessionOfWrite(request, idempotencyKey),
         idempotencyKey,
         fencingConditions);

@@ -2,7 +2,6 @@ package io.quorate.protocol.http.recipe;
 
 import io.quorate.protocol.http.access.DefaultAcls;
 import io.quorate.protocol.http.access.HttpAuthenticator;
-import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.connection.VirtualThreadExecutor;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
@@ -264,7 +263,7 @@ final class RecipeSocketHandler implements SocketResource.MessageHandler {
   // Queues
 
   private void put(Request request, JsonNode message) {
-    HttpCaller caller = withDefaultAcl(request, message); // first, since parsing resets warnings
+    HttpCaller caller = defaultAcls.forWrite(socket.caller());
     var add =
         requests.parse(
             request,
@@ -285,13 +284,6 @@ final class RecipeSocketHandler implements SocketResource.MessageHandler {
                 request,
                 "added",
                 fields -> fields.put("item", ((Outcome.Created) result.outcome()).path().name())));
-  }
-
-  /** Returns the caller of a request that may create a queue or a counter. */
-  private HttpCaller withDefaultAcl(Request request, JsonNode message) {
-    // Blocks only during an upgrade, and so keeps the order of pipelined requests.
-    return requests.parse(
-        request, message, () -> RequestThread.await(defaultAcls.forWrite(socket.caller())));
   }
 
   private static Bytes data(JsonNode message) {
@@ -394,7 +386,7 @@ final class RecipeSocketHandler implements SocketResource.MessageHandler {
                     path(message), JsonFields.requireLong(message, "add"), Command.CountMode.ADD));
     requests.submit(
         request,
-        withDefaultAcl(request, message),
+        defaultAcls.forWrite(socket.caller()),
         count,
         result -> {
           Outcome.Counted counted = (Outcome.Counted) result.outcome();
