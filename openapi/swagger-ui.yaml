@@ -2503,6 +2503,13 @@ paths:
           \ any."
         schema:
           type: string
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -5491,6 +5498,14 @@ paths:
       summary: Update the cluster-wide settings
       description: Omitted settings are unchanged. Operators only.
       operationId: changeSettings
+      parameters:
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       requestBody:
         content:
           application/json:

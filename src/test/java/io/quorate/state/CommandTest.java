@@ -3,7 +3,11 @@ package io.quorate.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.ClusterSettings.Access;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class CommandTest {
@@ -14,6 +18,26 @@ class CommandTest {
   void commandsOfTheBootstrapNeedNoLevel() {
     assertThat(new Command.Configure(INITIAL).requiredLevel()).isZero();
     assertThat(new Command.RaiseLevel(FormatLevel.NEWEST).requiredLevel()).isZero();
+  }
+
+  @Test
+  void protectiveParentAndCheckedAclNeedLevel11() {
+    ZPath path = ZPath.of("/a/b");
+    var put =
+        new Command.Put(
+            path,
+            Bytes.EMPTY,
+            null,
+            Precondition.NONE,
+            Acl.CREATOR,
+            Lifetime.PERSISTENT,
+            Command.Parents.PROTECTIVE);
+    var condition = new Command.Condition(path, new Precondition.CheckedAcl("", Acl.OPEN));
+
+    assertThat(put.requiredLevel()).isEqualTo(11);
+    assertThat(put.creation().requiredLevel()).isEqualTo(11);
+    assertThat(new Command.Guarded(List.of(condition), new Command.Read(path)).requiredLevel())
+        .isEqualTo(11);
   }
 
   /** The first release could decode the deletion, but would apply it by its own rules. */

@@ -471,7 +471,8 @@ class ClosedClusterTest {
   }
 
   private static RawResponse patchSettings(String json) {
-    return operator().send("PATCH", "/cluster/settings", json.getBytes(UTF_8));
+    return operator()
+        .send("PATCH", "/cluster/settings?allow-wider-access=true", json.getBytes(UTF_8));
   }
 
   private static RawHttpClient operator() {

@@ -25,6 +25,7 @@ interface SettingsApi {
       operationId = "changeSettings",
       summary = "Update the cluster-wide settings",
       description = "Omitted settings are unchanged. Operators only.")
+  @Api.AllowWiderAccess
   @Api.Accepts(
       json = ClusterSchemas.ClusterSettings.class,
       name = "raise the data size limit",

@@ -11,11 +11,14 @@ import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.protocol.http.handler.WiderAccessGuard;
 import io.quorate.server.WriteResult;
+import io.quorate.server.access.AccessChange;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.ClusterSettings.Access;
 import io.quorate.state.Command;
 import io.quorate.state.State;
+import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -39,16 +42,19 @@ class SettingsController implements SettingsApi {
   private final BodyReader bodyReader;
   private final StateReader stateReader;
   private final CommandSubmitter submitter;
+  private final WiderAccessGuard accessGuard;
   private final OperatorAuthorizer operatorAuthorizer;
 
   SettingsController(
       BodyReader bodyReader,
       StateReader stateReader,
       CommandSubmitter submitter,
+      WiderAccessGuard accessGuard,
       OperatorAuthorizer operatorAuthorizer) {
     this.bodyReader = bodyReader;
     this.stateReader = stateReader;
     this.submitter = submitter;
+    this.accessGuard = accessGuard;
     this.operatorAuthorizer = operatorAuthorizer;
   }
 
@@ -74,7 +80,9 @@ class SettingsController implements SettingsApi {
           "only an identity in quorate.operators can grant access on a closed cluster, or open it;"
               + " set that key on every member, and send this request with such an identity");
     }
-    WriteResult result = submitter.submit(options, new Command.Configure(updated));
+    var configure = new Command.Configure(updated);
+    accessGuard.checkGrant(target, options, configure, new AccessChange.OfPolicy(ZPath.ROOT));
+    WriteResult result = submitter.submit(options, configure);
     return Response.of(200, result).json(document(result.state()));
   }
 

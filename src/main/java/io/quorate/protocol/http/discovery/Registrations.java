@@ -20,6 +20,7 @@ import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.protocol.http.handler.CommandSubmitter.WriteOptions;
 import io.quorate.protocol.http.handler.HttpSessions;
 import io.quorate.protocol.http.handler.ViewReader;
+import io.quorate.protocol.http.handler.WiderAccessGuard;
 import io.quorate.server.Clock;
 import io.quorate.server.WriteResult;
 import io.quorate.server.discovery.DiscoveryTree;
@@ -73,6 +74,7 @@ final class Registrations {
 
   private final BodyReader bodyReader;
   private final CommandSubmitter submitter;
+  private final WiderAccessGuard accessGuard;
   private final InstanceCommands commands;
   private final HttpSessions httpSessions;
   private final DefaultAcls defaultAcls;
@@ -82,6 +84,7 @@ final class Registrations {
   Registrations(
       BodyReader bodyReader,
       CommandSubmitter submitter,
+      WiderAccessGuard accessGuard,
       InstanceCommands commands,
       HttpSessions httpSessions,
       DefaultAcls defaultAcls,
@@ -89,6 +92,7 @@ final class Registrations {
       MemberConfiguration configuration) {
     this.bodyReader = bodyReader;
     this.submitter = submitter;
+    this.accessGuard = accessGuard;
     this.commands = commands;
     this.httpSessions = httpSessions;
     this.defaultAcls = defaultAcls;
@@ -304,8 +308,10 @@ final class Registrations {
     boolean enabled =
         new DrainStateMachine(state, path).registersAsEnabled(registration.registrant());
     ServiceInstance instance = registration.instance.withEnabled(enabled);
-    return InstanceCommands.unlessConflicted(
-            options.caller(), submitter.submit(options, put(registration, instance, options)))
+    Command.Put put = put(registration, instance, options);
+    WriteOptions checked =
+        accessGuard.checkPut(RequestTarget.of(registration.request), options, put);
+    return InstanceCommands.unlessConflicted(options.caller(), submitter.submit(checked, put))
         .map(result -> new Registered(result, updateRecords(registration, instance, result)));
   }
 

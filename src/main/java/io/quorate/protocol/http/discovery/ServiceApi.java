@@ -100,6 +100,7 @@ interface ServiceApi {
           "Random ID of the registering process, which then does not end its own drain. Together"
               + " with If-None-Match: *, the registration ends no drain.")
   @Api.Param(name = "acl", description = "ACL of a new instance, as for PUT /znodes.")
+  @Api.AllowWiderAccess
   @Api.Accepts(json = ServiceSchemas.InstanceRequest.class, required = true)
   @Api.Returns(
       status = 201,

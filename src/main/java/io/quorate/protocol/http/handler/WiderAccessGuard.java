@@ -124,13 +124,16 @@ public final class WiderAccessGuard {
   }
 
   /**
-   * Checks a put whose request names an ACL, which an existing znode does not get.
+   * Checks a put if its request has {@code acl=}, which an existing znode does not get.
    *
    * @return the options to submit it with
    */
   public WriteOptions checkPut(RequestTarget target, WriteOptions options, Command.Put put) {
     var decision = WiderAccessDecision.of(target);
-    var identities = options.caller().identities();
+    if (target.parameter("acl") == null) {
+      return options;
+    }
+    List<Identity> identities = options.caller().identities();
     var requested = new Acl(put.acl().resolveFor(identities, Acl.ExternalSchemes.SUPPORTED));
     boolean onlyCreates = put.precondition() instanceof Precondition.Absent;
     if (decision.permitsAll() || onlyCreates || requested.allows(Acl.READ, List.of())) {

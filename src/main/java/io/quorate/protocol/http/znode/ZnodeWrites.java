@@ -98,12 +98,7 @@ final class ZnodeWrites {
                     || expected instanceof Precondition.Absent
                 ? Command.LifetimeScope.NEW_ZNODE
                 : Command.LifetimeScope.ANY_ZNODE);
-    return writeResponse(
-        submitter.submit(
-            target.parameter("acl") == null
-                ? writeContext
-                : accessGuard.checkPut(target, writeContext, put),
-            put));
+    return writeResponse(submitter.submit(accessGuard.checkPut(target, writeContext, put), put));
   }
 
   /**

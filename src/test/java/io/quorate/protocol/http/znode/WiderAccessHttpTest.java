@@ -8,6 +8,7 @@ import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.protocol.http.exchange.LargeResponseLimiter;
 import io.quorate.protocol.http.exchange.RequestTarget;
+import io.quorate.state.ClusterSettings;
 import io.quorate.testing.InMemoryReplicator.ProposalOutcome;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -189,6 +190,14 @@ class WiderAccessHttpTest extends ZnodeTestBase {
   }
 
   @Test
+  void registrationWithNarrowerAclIsRejected() {
+    ok(send(alice(), "PUT /services/db/a", "{'port':80}"));
+
+    rejection(send(alice(), "PUT /services/db/a?acl=creator", "{'port':81}"));
+    ok(send(alice(), "PUT /services/db/a?acl=creator&" + ALLOW + "true", "{'port':81}"));
+  }
+
+  @Test
   void putRestrictsContainerOfLock() {
     ok(send(alice(), "POST /locks/report", "{'ttl':'30s'}"));
 
@@ -329,6 +338,21 @@ class WiderAccessHttpTest extends ZnodeTestBase {
     assertThat(ok(operator().delete("/policies?path=/app")).header("Quorate-Warning"))
         .startsWith("world:anyone gains read access to 2 znodes and");
     ok(operator().delete("/policies?path=/services"));
+  }
+
+  @Test
+  void reopeningThatPublishesDeletedValuesIsRejected() {
+    try (WebServer closed =
+        WebServer.start(WebServer.SETTINGS.withAccess(ClusterSettings.Access.CLOSED))) {
+      Supplier<RawHttpClient> operator = () -> closed.http().as("admin:secret");
+      ok(operator.get().put("/znodes/password", "secret"));
+      ok(operator.get().delete("/znodes/password"));
+
+      rejection(send(operator.get(), "PATCH /cluster/settings", "{'closed':false}"));
+      ok(send(operator.get(), "PATCH /cluster/settings", "{'maxDataSize':'2MB'}"));
+      ok(operator.get().delete("/history?path=/"));
+      ok(send(operator.get(), "PATCH /cluster/settings", "{'closed':false}"));
+    }
   }
 
   @Test
