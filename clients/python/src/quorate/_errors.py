@@ -58,6 +58,7 @@ class ErrorCode(str, enum.Enum):
     UNIMPLEMENTED = "UNIMPLEMENTED"
     UNKNOWN = "UNKNOWN"
     UPGRADING = "UPGRADING"
+    WIDERACCESS = "WIDERACCESS"
     WRONGHOST = "WRONGHOST"
 
     def __str__(self) -> str:

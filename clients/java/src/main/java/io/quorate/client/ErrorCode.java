@@ -24,6 +24,8 @@ public enum ErrorCode {
   AUTHFAILED,
   /** The new ACL would leave this client without the ADMIN permission on the znode. */
   LOCKOUT,
+  /** The request would give other clients read access to a restricted value. */
+  WIDERACCESS,
   /** Another client holds the lock. */
   LOCKED,
   /** The lock was already acquired in the current period. */
