@@ -9397,6 +9397,13 @@ paths:
           - zookeeper
           - etcd
         example: zookeeper
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       responses:
         "200":
           description: "The tar archive, or with format=etcd the snapshot (application/octet-stream)."
@@ -9460,6 +9467,13 @@ paths:
           - zookeeper
           - etcd
         example: zookeeper
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       responses:
         "200":
           description: "The tar archive, or with format=etcd the snapshot (application/octet-stream)."

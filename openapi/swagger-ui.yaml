@@ -6179,6 +6179,13 @@ paths:
           - zookeeper
           - etcd
         example: zookeeper
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       responses:
         "200":
           description: "The tar archive, or with format=etcd the snapshot (application/octet-stream)."
@@ -6210,6 +6217,13 @@ paths:
           - zookeeper
           - etcd
         example: zookeeper
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       responses:
         "200":
           description: "The tar archive, or with format=etcd the snapshot (application/octet-stream)."

@@ -18,6 +18,7 @@ import io.quorate.protocol.etcd.rpc.EtcdException;
 import io.quorate.protocol.etcd.rpc.MemberRaftStatus;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.server.QuorateServer;
+import io.quorate.server.access.ExportGains;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.limit.HeapBudget.KeyUsage;
 import io.quorate.server.monitoring.AuditLog;
@@ -270,6 +271,12 @@ final class EtcdLifecycle implements SmartLifecycle, WarmUp.EtcdPort {
     }
     if (!permissions.mayCopyKeys()) {
       throw snapshotDenial();
+    }
+    if (!ExportGains.ofKeys(state).gains().isEmpty()) {
+      throw EtcdException.permissionDenied(
+          "everyone could read the keys in an etcd that starts from this snapshot, because etcd has"
+              + " no policies; enable etcd authentication, unset quorate.etcd.snapshot-format, or"
+              + " run quorate export --etcd FILE --allow-wider-access");
     }
     return EtcdExport.create(state, backups);
   }

@@ -28,6 +28,7 @@ interface ExportApi {
       required = true,
       example = "zookeeper",
       oneOf = {"zookeeper", "etcd"})
+  @Api.AllowWiderAccess
   @Api.Returns(
       description = "The tar archive, or with format=etcd the snapshot (application/octet-stream).",
       file = "application/x-tar",
@@ -47,6 +48,7 @@ interface ExportApi {
       required = true,
       example = "zookeeper",
       oneOf = {"zookeeper", "etcd"})
+  @Api.AllowWiderAccess
   @Api.Returns(
       description = "The tar archive, or with format=etcd the snapshot (application/octet-stream).",
       file = "application/x-tar",

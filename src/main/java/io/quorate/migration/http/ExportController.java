@@ -15,11 +15,14 @@ import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.protocol.http.handler.WiderAccessDecision;
 import io.quorate.server.WriteResult;
+import io.quorate.server.access.ExportGains;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.auth.Accounts;
+import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -61,13 +64,13 @@ class ExportController implements ExportApi {
   @Override
   public Response export(HttpServletRequest request) {
     Format format = validateRequest(request);
-    return respond(format, authorize(request, stateReader.linearizableState()));
+    return respond(format, authorize(request, format, stateReader.linearizableState()));
   }
 
   @Override
   public Response leave(HttpServletRequest request) {
     Format format = validateRequest(request);
-    State state = authorize(request, stateReader.linearizableState());
+    State state = authorize(request, format, stateReader.linearizableState());
     if (format == Format.ETCD) {
       requireExportable(state);
       requireRootPassword(state.keys().accounts());
@@ -76,11 +79,26 @@ class ExportController implements ExportApi {
     if (result.outcome() instanceof Outcome.Rejected rejected) {
       throw Problems.of(rejected, authenticator.authenticate(request), result.state().settings());
     }
-    return respond(format, authorize(request, result.state()));
+    return respond(format, authorize(request, format, result.state()));
   }
 
-  private State authorize(HttpServletRequest request, State state) {
-    return operators.requireForBackup(request, "exports the cluster", state);
+  /** Returns the state that the caller may export. */
+  private State authorize(HttpServletRequest request, Format format, State state) {
+    State exported = operators.requireForBackup(request, "exports the cluster", state);
+    var decision = WiderAccessDecision.of(RequestTarget.of(request));
+    switch (format) {
+      case ZOOKEEPER ->
+          decision.require(
+              ExportGains.ofZnodes(exported),
+              ZPath.ROOT,
+              "ZooKeeper has no policies, so first restrict these znodes with ACLs");
+      case ETCD ->
+          decision.require(
+              ExportGains.ofKeys(exported),
+              ZPath.ROOT,
+              "etcd has no policies, so first enable etcd authentication");
+    }
+    return exported;
   }
 
   private Format validateRequest(HttpServletRequest request) {

@@ -64,7 +64,9 @@ final class ZooKeeperSnapshotFile {
     }
     try {
       forEachExported(
-          state, (path, node) -> write(path, node, acls.getOrDefault(node.acl(), OPEN_ACL_ID)));
+          state,
+          (path, node) ->
+              write(path, node, acls.getOrDefault(state.effectiveAcl(path, node), OPEN_ACL_ID)));
     } catch (UncheckedIOException e) {
       throw new IOException(e.getMessage(), e);
     }
@@ -94,13 +96,15 @@ final class ZooKeeperSnapshotFile {
             });
   }
 
+  /** Has effective ACLs, because on ZooKeeper the ACL of a queue does not govern its items. */
   private static Map<Acl, Long> buildAclTable(State state) {
     var acls = new LinkedHashMap<Acl, Long>();
     forEachExported(
         state,
         (path, node) -> {
-          if (node.acl() != Acl.OPEN && !node.acl().equals(Acl.OPEN)) {
-            acls.putIfAbsent(node.acl(), acls.size() + 1L);
+          Acl acl = state.effectiveAcl(path, node);
+          if (!acl.equals(Acl.OPEN)) {
+            acls.putIfAbsent(acl, acls.size() + 1L);
           }
         });
     return acls;
