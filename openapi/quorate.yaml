@@ -9846,9 +9846,14 @@ components:
           $ref: "#/components/schemas/Stat"
         acl:
           type: array
-          description: "Present only with include=acl, as are mode, ttl and sequence."
+          description: "Present only with include=acl, as are restricted, mode, ttl\
+            \ and sequence."
           items:
             $ref: "#/components/schemas/AclEntry"
+        restricted:
+          type: boolean
+          description: "Whether an ACL, a policy or a closed cluster denies reading\
+            \ to an anonymous client."
         sequence:
           type: integer
           format: int32
@@ -11591,6 +11596,13 @@ components:
           description: "create, setAcl: the ACL."
           items:
             $ref: "#/components/schemas/AclEntry"
+        inheritAcl:
+          type: boolean
+          description: "create: instead of the open ACL, gives the znode and its missing\
+            \ parents the ACL of the nearest existing ancestor, if that restricts\
+            \ reading. No effect if the default ACL is creator."
+        origin:
+          $ref: "#/components/schemas/ValueOrigin"
         recursive:
           type: boolean
           description: "delete: deletes the subtree."
@@ -12698,9 +12710,14 @@ components:
           $ref: "#/components/schemas/Stat"
         acl:
           type: array
-          description: "Present only with include=acl, as are mode and ttl."
+          description: "Present only with include=acl, as are restricted, mode and\
+            \ ttl."
           items:
             $ref: "#/components/schemas/AclEntry"
+        restricted:
+          type: boolean
+          description: "Whether an ACL, a policy or a closed cluster denies reading\
+            \ to an anonymous client."
         mode:
           type: string
           enum:
@@ -12740,6 +12757,23 @@ components:
       - rules
       - valid
       - violations
+    ValueOrigin:
+      type: object
+      description: "create, set: the restrictions that an imported value had. The\
+        \ transaction fails with WIDERACCESS if it would lose one, unless allow-wider-access\
+        \ permits that."
+      properties:
+        acl:
+          type: array
+          description: Only the readers in this ACL may read the value.
+          items:
+            $ref: "#/components/schemas/AclEntry"
+        restricted:
+          type: boolean
+          description: Not everyone may read the value.
+        secret:
+          type: boolean
+          description: A rule must mask the value.
     ValueToValidate:
       type: object
       properties:

@@ -39,6 +39,13 @@ public sealed interface AccessChange {
    *
    * @param isSecret whether a rule masked the value
    * @param isFromAuthor whether the request contains the value, so that its author knows it
+   * @param isRestricted whether everyone gains by reading the value even if {@code readers} admits
+   *     everyone, because the grantees of another cluster's policy are unknown
    */
-  record Origin(Readers readers, boolean isSecret, boolean isFromAuthor) {}
+  record Origin(Readers readers, boolean isSecret, boolean isFromAuthor, boolean isRestricted) {
+    /** Describes a value whose readers are all known. */
+    public Origin(Readers readers, boolean isSecret, boolean isFromAuthor) {
+      this(readers, isSecret, isFromAuthor, false);
+    }
+  }
 }

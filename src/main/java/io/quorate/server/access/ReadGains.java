@@ -215,7 +215,10 @@ public final class ReadGains {
   private void compareCurrent(ZPath path, Znode node, Origin origin) {
     Readers previous = origin.readers();
     Readers readers = Readers.ofCurrent(after, path, node);
-    List<List<Identity>> gained = comparison.gained(previous, readers);
+    List<List<Identity>> gained =
+        origin.isRestricted() && readers.isEveryone()
+            ? List.of(List.of())
+            : comparison.gained(previous, readers);
     if (origin.isFromAuthor()) {
       gained = gained.stream().filter(identities -> !isOnlyAuthor(identities)).toList();
     }

@@ -29,6 +29,7 @@ import io.quorate.protocol.http.znode.ZnodeSchemas.TransactionAnswer;
 import io.quorate.protocol.http.znode.ZnodeSchemas.TransactionResult;
 import io.quorate.server.WriteResult;
 import io.quorate.server.access.AccessChange;
+import io.quorate.server.access.AccessChange.Origin;
 import io.quorate.server.access.GainReport;
 import io.quorate.server.rules.InvalidValue;
 import io.quorate.state.Command;
@@ -48,6 +49,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
+import org.springframework.util.function.SingletonSupplier;
 import tools.jackson.databind.JsonNode;
 
 /** Serves {@code POST /txn}: applies multiple operations atomically at one zxid. */
@@ -109,25 +111,24 @@ class TransactionController implements TransactionApi {
     HttpCaller caller = httpAuthenticator.authenticate(request);
     WriteOptions writeContext = submitter.writeOptions(request, target, body);
     var transaction = JsonRecords.read(document, "a transaction", ZnodeSchemas.Transaction.class);
-    Command command =
-        new TransactionReader(writeContext.session(), defaultAcls, caller).read(transaction);
+    SingletonSupplier<State> latest = SingletonSupplier.of(stateReader::linearizableState);
+    var reader = new TransactionReader(writeContext.session(), defaultAcls, caller, latest::obtain);
+    Command command = reader.read(transaction);
+    Map<ZPath, Origin> origins = reader.origins();
     if (command instanceof Command.Joint joint) {
       KeyOperations.checkSize(joint.keys(), bodyReader.maxDataBytes());
       requireUserInEffect(caller, joint);
     }
     requireNoLockout(request, target, command);
     if (transaction.dryRun()) {
-      State state = stateReader.linearizableState();
-      return respond(check(target, writeContext, state, command, document), document, true);
+      return respond(
+          check(target, writeContext, latest.obtain(), command, origins, document), document, true);
     }
     GainReport gains = null;
-    if (target.parameter(WiderAccessDecision.PARAMETER) == null) {
+    if (!isTransfer(target, origins)) {
       checkAcls(target, writeContext, command);
-    } else {
-      State state = stateReader.linearizableState();
-      if (!IdempotencyKeys.isRetry(writeContext.idempotencyKey(), state)) {
-        gains = check(target, writeContext, state, command, document).gains;
-      }
+    } else if (!IdempotencyKeys.isRetry(writeContext.idempotencyKey(), latest.obtain())) {
+      gains = check(target, writeContext, latest.obtain(), command, origins, document).gains;
     }
     WriteResult result = ReplayedReads.withData(submitter.submit(writeContext, command), caller);
     return respond(new Evaluation(result, result.duplicate() ? null : gains), document, false);
@@ -142,13 +143,18 @@ class TransactionController implements TransactionApi {
 
   /**
    * Predicts the transaction and the gains of its branch. Only a request that has {@code
-   * allow-wider-access} is held against those, since ZooKeeper's rules let a transaction choose any
-   * ACL.
+   * allow-wider-access} or an origin is held against those, since ZooKeeper's rules let a
+   * transaction choose any ACL.
    *
    * @throws Problem if the transaction would be rejected
    */
   private Evaluation check(
-      RequestTarget target, WriteOptions options, State state, Command command, JsonNode document) {
+      RequestTarget target,
+      WriteOptions options,
+      State state,
+      Command command,
+      Map<ZPath, Origin> origins,
+      JsonNode document) {
     try {
       WriteResult predicted = submitter.predict(options, state, command);
       if (predicted.outcome() instanceof Outcome.MultiRejected failed) {
@@ -156,15 +162,15 @@ class TransactionController implements TransactionApi {
       }
       boolean holds = ((Outcome.MultiResult) predicted.outcome()).succeeded();
       Command.Transaction znodes = znodesOf(command);
-      Transfer taken = transferOf(state, holds ? znodes.then() : znodes.otherwise());
-      if (target.parameter(WiderAccessDecision.PARAMETER) == null) {
+      Transfer taken = transferOf(state, holds ? znodes.then() : znodes.otherwise(), origins);
+      if (!isTransfer(target, origins)) {
         checkAcls(target, options, command);
         return new Evaluation(
             predicted, accessGuard.gainsOf(options, taken).orElse(GainReport.UNKNOWN));
       }
       // A concurrent write can select the other branch.
       accessGuard.check(
-          target, options, transferOf(state, holds ? znodes.otherwise() : znodes.then()));
+          target, options, transferOf(state, holds ? znodes.otherwise() : znodes.then(), origins));
       return new Evaluation(
           predicted, accessGuard.check(target, options, taken).orElse(GainReport.UNKNOWN));
     } catch (Problem rejection) {
@@ -172,9 +178,16 @@ class TransactionController implements TransactionApi {
     }
   }
 
-  private static Transfer transferOf(State state, List<Command.Op> branch) {
+  private static boolean isTransfer(RequestTarget target, Map<ZPath, Origin> origins) {
+    return target.parameter(WiderAccessDecision.PARAMETER) != null || !origins.isEmpty();
+  }
+
+  private static Transfer transferOf(
+      State state, List<Command.Op> branch, Map<ZPath, Origin> origins) {
     return new Transfer(
-        state, AccessChange.OfZnodes.of(branch, Map.of()), "set a policy on the folder first");
+        state,
+        AccessChange.OfZnodes.of(branch, origins),
+        "first restrict the destination with a policy or an ACL");
   }
 
   private void checkAcls(RequestTarget target, WriteOptions options, Command command) {
@@ -264,7 +277,8 @@ class TransactionController implements TransactionApi {
    */
   private static List<Outcome> inRequestOrder(List<RequestedOp> operations, List<Outcome> results) {
     if (results.isEmpty() || !(results.getLast() instanceof Outcome.OfKeys keys)) {
-      return results;
+      // Further results are those of InheritedAcls.parentUpdates.
+      return results.subList(0, Math.min(results.size(), operations.size()));
     }
     List<TxnResult.OpResult> keyResults =
         keys.outcome() instanceof KeyOutcome.Transacted transacted

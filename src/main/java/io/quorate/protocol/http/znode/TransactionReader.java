@@ -14,17 +14,24 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Condition;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Operation;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Transaction;
+import io.quorate.server.access.AccessChange.Origin;
 import io.quorate.state.Command;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Precondition;
+import io.quorate.state.Readers;
+import io.quorate.state.State;
 import io.quorate.state.mvcc.Txn;
+import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -42,13 +49,18 @@ final class TransactionReader {
   private final long session;
   private final DefaultAcls defaultAcls;
   private final HttpCaller caller;
+  private final Supplier<State> state;
+  private final Map<ZPath, Origin> origins = new HashMap<>();
 
   /**
    * Creates a reader for one request.
    *
    * @param session the session that owns any ephemeral znodes that the transaction creates, or 0
+   * @param state see {@link InheritedAcls}
    */
-  TransactionReader(long session, DefaultAcls defaultAcls, HttpCaller caller) {
+  TransactionReader(
+      long session, DefaultAcls defaultAcls, HttpCaller caller, Supplier<State> state) {
+    this.state = state;
     this.session = session;
     this.defaultAcls = defaultAcls;
     this.caller = caller;
@@ -81,6 +93,11 @@ final class TransactionReader {
             keyElements(body.otherwise(), KeyOperations::isOperation),
             MAX_OPERATIONS);
     return keys.equals(Txn.of()) ? znodes : new Command.Joint(znodes, keys);
+  }
+
+  /** Returns the origins that {@link #read} has found, by the path that gets the value. */
+  Map<ZPath, Origin> origins() {
+    return origins;
   }
 
   private static List<JsonNode> keyElements(JsonNode list, Predicate<JsonNode> refersToKey) {
@@ -119,6 +136,7 @@ final class TransactionReader {
 
   private List<Command.Op> parseOperations(JsonNode json, String branch) {
     var operations = new ArrayList<Command.Op>();
+    var inheritedAcls = new InheritedAcls(state);
     List<JsonNode> requested = list(json, branch);
     for (int i = 0; i < requested.size(); i++) {
       JsonNode operation = requested.get(i);
@@ -127,12 +145,14 @@ final class TransactionReader {
       }
       if (!KeyOperations.isOperation(operation)) {
         try {
-          operations.add(parseOperation(operation));
+          operations.add(parseOperation(operation, inheritedAcls));
+          inheritedAcls.add(operations.getLast());
         } catch (Problem invalid) {
           throw invalid.with("branch", branch).with("failed", i);
         }
       }
     }
+    operations.addAll(inheritedAcls.parentUpdates());
     if (operations.size() > MAX_OPERATIONS) {
       throw Problem.tooLarge(
           "a transaction may have at most " + MAX_OPERATIONS + " operations per branch",
@@ -146,15 +166,18 @@ final class TransactionReader {
     return operations;
   }
 
-  private Command.Op parseOperation(JsonNode json) {
+  private Command.Op parseOperation(JsonNode json, InheritedAcls inheritedAcls) {
     String kind =
         TransactionController.OPERATIONS.stream()
             .filter(json::has)
             .findFirst()
             .orElseThrow(TransactionReader::unknownOperation);
     Operation op = JsonRecords.read(json, "an operation", Operation.class, kind);
+    if (!op.origin().isMissingNode()) {
+      origins.put(path(kind.equals("set") ? op.set() : op.create()), parseOrigin(op));
+    }
     return switch (kind) {
-      case "create" -> parseCreate(op);
+      case "create" -> parseCreate(op, inheritedAcls);
       case "set" -> parseSet(op);
       case "setAcl" ->
           new Command.SetAcl(path(op.setAcl()), Json.readAcl(op.acl()), Precondition.NONE);
@@ -184,6 +207,20 @@ final class TransactionReader {
     };
   }
 
+  private Origin parseOrigin(Operation op) {
+    if (op.sequential()) {
+      throw Problem.badArguments("\"origin\" and \"sequential\" are mutually exclusive");
+    }
+    var origin = JsonRecords.read(op.origin(), "\"origin\"", ZnodeSchemas.ValueOrigin.class);
+    Acl acl = origin.acl().isMissingNode() ? Acl.OPEN : Json.readAcl(origin.acl());
+    var resolved = new Acl(acl.resolveFor(caller.identities(), Acl.ExternalSchemes.SUPPORTED));
+    return new Origin(
+        new Readers(Acl.OPEN, List.of(resolved)),
+        origin.secret(),
+        /* isFromAuthor= */ true,
+        origin.restricted());
+  }
+
   private static Problem unknownOperation() {
     return Problem.badArguments(
         "an operation must be one of " + String.join(", ", TransactionController.OPERATIONS));
@@ -197,7 +234,7 @@ final class TransactionReader {
     return item;
   }
 
-  private Command.Create parseCreate(Operation op) {
+  private Command.Create parseCreate(Operation op, InheritedAcls inheritedAcls) {
     boolean sequential = op.sequential();
     String text = op.create();
     ZPath parent;
@@ -214,15 +251,31 @@ final class TransactionReader {
       }
     }
     Lifetime lifetime = parseLifetime(op);
+    Command.Naming naming = sequential ? Command.Naming.SEQUENTIAL : Command.Naming.EXACT;
+    Acl acl = parseAcl(op, parent, inheritedAcls);
+    Command.Parents parents = defaultAcls.parents(op.parents(), caller);
     return new Command.Create(
         parent,
         name,
-        sequential ? Command.Naming.SEQUENTIAL : Command.Naming.EXACT,
+        naming,
         data(op),
         contentType(op),
-        op.acl().isMissingNode() ? defaultAcls.defaultFor(caller) : Json.readAcl(op.acl()),
+        acl,
         lifetime,
-        defaultAcls.parents(op.parents(), caller));
+        op.inheritAcl() ? parents : defaultAcls.parentsOf(parents, acl, lifetime, naming));
+  }
+
+  private Acl parseAcl(Operation op, ZPath parent, InheritedAcls inheritedAcls) {
+    if (op.acl().isMissingNode()) {
+      Acl defaultAcl = defaultAcls.defaultFor(caller);
+      return op.inheritAcl() && defaultAcl.equals(Acl.OPEN)
+          ? inheritedAcls.ofChild(parent)
+          : defaultAcl;
+    }
+    if (op.inheritAcl()) {
+      throw Problem.badArguments("\"acl\" and \"inheritAcl\" are mutually exclusive");
+    }
+    return Json.readAcl(op.acl());
   }
 
   private Command.Op parseSet(Operation op) {

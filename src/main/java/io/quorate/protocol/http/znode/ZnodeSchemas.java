@@ -34,6 +34,9 @@ final class ZnodeSchemas {
       "{\"path\":\"/app\",\"zxid\":\"0x2a\",\"total\":3,\"children\":[\"config\",\"lock\"],"
           + "\"next\":\"5f0c8a9b1d2e3f4a5b6c7d8e.bG9jaw\"}";
 
+  private static final String RESTRICTED =
+      "Whether an ACL, a policy or a closed cluster denies reading to an anonymous client.";
+
   static final String TREE_EXAMPLE =
       "{\"path\":\"/app\",\"zxid\":\"0x2a\",\"name\":\"app\",\"data\":\"\",\"stat\":"
           + STAT_EXAMPLE
@@ -197,15 +200,19 @@ final class ZnodeSchemas {
       @Schema(description = MASKED) @Nullable Boolean secret,
       @Nullable String contentType,
       @Nullable StatDocument stat,
-      @Schema(description = "Present only with include=acl, as are mode, ttl and sequence.")
+      @Schema(
+              description =
+                  "Present only with include=acl, as are restricted, mode, ttl and sequence.")
           @Nullable List<AclEntry> acl,
+      @Schema(description = RESTRICTED) @Nullable Boolean restricted,
       @Schema(description = "Sequence number of the next sequential child.")
           @Nullable Integer sequence,
       @Schema(allowableValues = {"container"}) @Nullable String mode,
       @Nullable String ttl,
       @Schema(description = "Present only in a tree response.") @Nullable List<Child> children) {
     static Child denied(String name) {
-      return new Child(name, "NOAUTH", null, null, null, null, null, null, null, null, null, null);
+      return new Child(
+          name, "NOAUTH", null, null, null, null, null, null, null, null, null, null, null);
     }
   }
 
@@ -223,8 +230,9 @@ final class ZnodeSchemas {
       @Schema(description = MASKED) boolean secret,
       String contentType,
       StatDocument stat,
-      @Schema(description = "Present only with include=acl, as are mode and ttl.")
+      @Schema(description = "Present only with include=acl, as are restricted, mode and ttl.")
           List<AclEntry> acl,
+      @Schema(description = RESTRICTED) boolean restricted,
       @Schema(allowableValues = {"container"}) String mode,
       String ttl,
       @Schema(
@@ -351,6 +359,14 @@ final class ZnodeSchemas {
       @Schema(description = "create, setAcl: the ACL.", implementation = AclEntry[].class)
           @For({"create", "setAcl"})
           JsonNode acl,
+      @Schema(
+              description =
+                  "create: instead of the open ACL, gives the znode and its missing parents the ACL"
+                      + " of the nearest existing ancestor, if that restricts reading. No effect if"
+                      + " the default ACL is creator.")
+          @For("create")
+          boolean inheritAcl,
+      @Schema(implementation = ValueOrigin.class) @For({"create", "set"}) JsonNode origin,
       @Schema(description = "delete: deletes the subtree.") @For("delete") boolean recursive,
       @Schema(description = "done: the name of the item.") @For("done") String item,
       @Schema(description = "done: the fencing token of the item.") @For("done") String fence,
@@ -368,6 +384,19 @@ final class ZnodeSchemas {
           @Nullable String valueBase64,
       @Schema(description = "put: ID of the lease to attach the key to.") @For("put")
           @Nullable String lease) {}
+
+  @Schema(
+      name = "ValueOrigin",
+      description =
+          "create, set: the restrictions that an imported value had. The transaction fails with"
+              + " WIDERACCESS if it would lose one, unless allow-wider-access permits that.")
+  record ValueOrigin(
+      @Schema(
+              description = "Only the readers in this ACL may read the value.",
+              implementation = AclEntry[].class)
+          JsonNode acl,
+      @Schema(description = "Not everyone may read the value.") boolean restricted,
+      @Schema(description = "A rule must mask the value.") boolean secret) {}
 
   @Schema(name = "TransactionResult")
   record TransactionResult(

@@ -231,6 +231,7 @@ final class ZnodeViews {
         hasData ? contentType.orElse(null) : null,
         include.contains("stat") ? StatDocument.of(node.stat()) : null,
         hasAcl ? Json.acl(visibleAcl(view, path, node, caller)) : null,
+        hasAcl ? !view.canRead(List.of(), path, node) : null,
         hasAcl && node.childCreations() >= minSequence ? node.childCreations() : null,
         hasAcl && node.lifetime() instanceof Lifetime.Container ? "container" : null,
         hasAcl && node.lifetime() instanceof Lifetime.Ttl ttl ? ttl.ttlMs() + "ms" : null,

@@ -138,7 +138,10 @@ class DefaultAclsTest {
     String acl = "[{\"scheme\":\"x509\",\"id\":\"CN=late\",\"perms\":[\"read\"]}]";
     assertThat(admin.put("/znodes/mail?view=acl", acl).status()).isEqualTo(200);
 
-    assertThat(admin.get(tree).text()).contains("ready", "anyone").isEqualTo(before);
+    assertThat(admin.get(tree).text())
+        .contains("ready", "anyone")
+        .as("the current ACL restricts the past too")
+        .isEqualTo(before.replace("\"restricted\":false", "\"restricted\":true"));
     assertThat(server.http().get(tree).status()).isEqualTo(401);
   }
 
