@@ -43,6 +43,19 @@
   apply: {.keep: ''}
   delete: true
   error: has no files
+- name: apply gives a new znode the ACL of a folder that restricts reading
+  before:
+    private: {acl: &local [{scheme: ip, id: 127.0.0.1, perms: [read, write, create, delete, admin]}]}
+    private/open: old
+    public: {acl: [{scheme: world, perms: [read, create]}]}
+  apply: {private/db/password: '1', private/open: new, public/a: '2'}
+  after:
+    private: {acl: *local}
+    private/db: {acl: *local}
+    private/db/password: {data: '1', acl: *local}
+    private/open: {data: new, acl: &open [{scheme: world, id: anyone, perms: [read, write, create, delete, admin]}]}
+    public: ''
+    public/a: {acl: *open}
 - name: apply has a dry run
   before: {worker: {data: up, mode: ephemeral}}
   apply: {a: '1', worker/child: x}
@@ -95,10 +108,36 @@
   import: '{"path":"/a","data":"new","mode":"container"}'
   warning: stays persistent, but is a container
   after: {a: new}
-- name: import warns of a secret without a rule
+- name: import rejects a secret without a rule
   import: '{"path":"/a","data":"1","secret":true}'
-  warning: secret values that no rule masks
-  after: {a: '1'}
+  error: secret value
+- name: import rejects a restricted value that everyone could read
+  import: '{"path":"/a","data":"1","restricted":true}'
+  error: world:anyone would gain read access to 1 znode
+- name: import rejects a restricted value before its first transaction
+  filler: [a, b, c]
+  import: '{"path":"/z","data":"1","restricted":true}'
+  error: world:anyone would gain
+- name: import does not write a restricted value to an open znode
+  before: {a: old}
+  import: '{"path":"/a","data":"1","acl":[{"scheme":"ip","id":"127.0.0.1","perms":["all"]}]}'
+  error: world:anyone would gain
+- name: import does not write a restricted value to a znode with more readers
+  before: {a: {data: old, acl: [{scheme: ip, id: 127.0.0.1, perms: [all]}, {scheme: group, id: staff, perms: [read]}]}}
+  import: '{"path":"/a","data":"1","restricted":true,"acl":[{"scheme":"ip","id":"127.0.0.1","perms":["all"]}]}'
+  error: group:staff would gain
+- name: import keeps the ACL of a restricted value, and an open value below it
+  import: |
+    {"path":"/a","data":"1","restricted":true,"acl":[{"scheme":"ip","id":"127.0.0.1","perms":["all"]}]}
+    {"path":"/a/b","data":"2"}
+  after: {a: {data: '1', acl: *local}, a/b: {data: '2', acl: *open}}
+- name: import gives a znode without an ACL, and its parents, that of a folder that restricts reading
+  before: {private: {acl: *local}}
+  import: |
+    {"path":"/private/a/b","data":"1"}
+    {"path":"/private/c","data":"2","restricted":true}
+  after: {private: '', private/a: {acl: *local}, private/a/b: {data: '1', acl: *local}, private/c: {data: '2', acl: *local}}
+- {name: import rejects a mark that is no boolean, import: '{"path":"/a","restricted":"yes"}', error: not true or false}
 - {name: import rejects an unknown field, before: {a: old}, import: '{"path":"/a","value":"1"}', error: unknown field "value"}
 - {name: import rejects a masked secret, before: {a: old}, import: '{"path":"/a","secret":true}', error: masked secret}
 - {name: import rejects null, before: {a: old}, import: '{"path":"/a","data":null}', error: not a string}
@@ -123,6 +162,12 @@
     {"path":"/a","data":"1","contentType":"text/csv","ttl":"3600000ms"}
     {"path":"/b","dataBase64":"/wA=","mode":"container"}
     {"path":"/c","data":"","acl":[{"scheme":"world","id":"anyone","perms":["read"]}]}
+- name: export marks restricted values
+  before: {a: {data: '1', acl: [{scheme: ip, id: 127.0.0.1, perms: [read]}]}, b: '2'}
+  export: |
+    {"path":"","data":"","sequence":2}
+    {"path":"/a","data":"1","restricted":true,"acl":[{"scheme":"ip","id":"127.0.0.1","perms":["read"]}]}
+    {"path":"/b","data":"2"}
 - name: export warns of an ACL with a masked digest
   before:
     a: {acl: [{scheme: world, perms: [read]}, {scheme: digest, id: 'ann:AAAAAAAAAAAAAAAAAAAAAAAAAAA=', perms: [admin]}]}

@@ -4,6 +4,7 @@ import { curl } from './client.js';
 import { asCommands, quorate } from './commands.js';
 import { button, dialog, el, notice, put } from './dom.js';
 import { target } from './paths.js';
+import { WiderAccessChoice } from './wider-access.js';
 
 const PERMS = ['read', 'write', 'create', 'delete', 'admin'];
 /** Each scheme in words, and what its id is like; those without the latter have none. */
@@ -53,14 +54,15 @@ export function editAccess(client, path, known, done) {
     const line = el('p', { class: 'problem', role: 'alert', hidden: true });
     const press = el('button', { type: 'submit', class: 'primary', id: 'access-set' }, 'Save');
     const lockout = lockoutChoice();
-    const resource = () => target(path, { view: 'acl', version: known.aversion, ...lockout.options() });
+    const wider = new WiderAccessChoice(form, () => commands.refresh());
+    const resource = () => wider.forGrant(target(path, { view: 'acl', version: known.aversion, ...lockout.options() }), [...entries.children].map(readEntry));
     const request = () => ({
       headers: { 'Content-Type': 'application/json' },
       body: JSON.stringify([...entries.children].map(readEntry)),
     });
     const commands = asCommands(() => {
       const { headers, body } = request();
-      return [quorate('acl', path, lockout.word(), ...[...entries.children].map(readEntry).map(asWord)),
+      return [quorate('acl', path, lockout.word(), wider.word(), ...[...entries.children].map(readEntry).map(asWord)),
         curl(client, 'PUT', resource(), { headers, body: new TextEncoder().encode(body) })];
     });
     keepCurrent(form, entries, commands);
@@ -70,7 +72,7 @@ export function editAccess(client, path, known, done) {
       entries,
       button('Add entry', () => entries.append(entryFields(client, { scheme: 'auth', id: '', perms: PERMS })), { id: 'access-add' }),
       el('p', { class: 'quiet' }, 'Create and delete apply to child znodes. If you remove your own admin permission, you cannot edit this ACL again.'),
-      line, lockout.element, commands,
+      line, lockout.element, wider.element, commands,
       el('div', { class: 'dialog-foot' }, button('Cancel', close), press)]);
     commands.refresh();
     form.addEventListener('submit', async (event) => {
@@ -87,7 +89,7 @@ export function editAccess(client, path, known, done) {
         line.hidden = false;
         line.textContent = failure.code === 'BADVERSION'
           ? 'Another client changed the ACL after it was loaded. Nothing was changed. Close this dialog and review the current ACL.'
-          : failure.message;
+          : wider.offer(failure);
       } finally {
         press.disabled = false;
       }

@@ -336,12 +336,7 @@ export class Client extends EventTarget {
 
   /** Sends a POST that changes nothing, and returns its JSON response. */
   async post(target, request) {
-    return (await this.preview(target, request)).document;
-  }
-
-  /** Like {@link post}, but returns `{document, headers}`. */
-  preview(target, request) {
-    return this.#ask('POST', target, { ...request, repeatable: true });
+    return (await this.#ask('POST', target, { ...request, repeatable: true })).document;
   }
 
   /** Writes, once however often it has to be sent. */

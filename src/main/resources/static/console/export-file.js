@@ -5,8 +5,8 @@ import { fromBase64 } from './value.js';
 
 /**
  * @typedef {{scheme: string, id?: string, perms: string[]}} AclEntry
- * @typedef {{path: string, line: number, bytes: Uint8Array | null, secret?: boolean, contentType?: string, acl?: AclEntry[],
- *   mode?: string, ttl?: string | number | null, sequence?: number}} ExportRecord `bytes` is null for a line without data
+ * @typedef {{path: string, line: number, bytes: Uint8Array | null, secret?: boolean, restricted?: boolean, contentType?: string,
+ *   acl?: AclEntry[], mode?: string, ttl?: string | number | null, sequence?: number}} ExportRecord `bytes` is null for a line without data
  */
 
 /** @type {Record<string, [string, (value: any) => boolean]>} */
@@ -16,6 +16,7 @@ const FIELDS = {
   dataBase64: ['Base64', (value) => typeof value === 'string' && /^[\w+/-]*={0,2}$/.test(value)
     && (value.endsWith('=') ? value.length % 4 === 0 : value.length % 4 !== 1)],
   secret: ['true or false', (value) => typeof value === 'boolean'],
+  restricted: ['true or false', (value) => typeof value === 'boolean'],
   contentType: ['a string', (value) => typeof value === 'string'],
   acl: ['an array', Array.isArray],
   mode: ['one of [persistent, container]', (value) => value === 'persistent' || value === 'container'],

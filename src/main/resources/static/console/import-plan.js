@@ -1,9 +1,8 @@
 /** Plans and writes an import, like `quorate import`. */
 
-import { parentOf } from './paths.js';
+import { ROOT, lineage, parentOf } from './paths.js';
 import { currentSubtree, reconcile } from './reconcile.js';
 import { errorMessage } from './restore.js';
-import { secretPaths } from './secrets.js';
 import { commit, dryRun, guarded } from './transaction.js';
 
 /** 1/2 of what a cluster accepts in one transaction by default. */
@@ -27,17 +26,20 @@ const AUTHENTICATED = /^(digest|x509|sasl|jwt):/;
  * @param {Client} client
  * @param {string} root
  * @param {Map<string, import('./export-file.js').ExportRecord>} records
- * @param {boolean} overwrites
+ * @param {{overwrites: boolean, route: string}} options
  * @return {Promise<{transactions: Transaction[], warnings: string[], rejection: Error | null}>}
  */
-export async function planImport(client, root, records, overwrites) {
+export async function planImport(client, root, records, { overwrites, route }) {
   const existing = await currentSubtree(client, root);
-  const warnings = await secretWarnings(client, root, [...records.values()].filter(({ secret }) => secret).map(({ path }) => path));
+  const warnings = [];
   const folders = foldersOf([...records.keys()].filter((path) => path !== root));
   const operations = [];
   for (const path of depthFirst([...records.keys()])) {
     const [record, current, folder] = [records.get(path), existing.get(path), folders.get(path)];
-    const operation = current && !overwrites ? null : await reconcile(client, record, current, warnings);
+    const origin = { acl: record.acl, restricted: record.restricted, secret: record.secret };
+    // An export omits open ACLs, so below a line with an ACL, a line without one is open.
+    const inheritsAcl = ![ROOT, ...lineage(path)].some((ancestor) => records.get(ancestor)?.acl);
+    const operation = current && !overwrites ? null : await reconcile(client, { ...record, origin, inheritsAcl }, current, warnings);
     const entry = operation?.acl && folder && provisionalEntry(record.acl, client.access.identities);
     if (entry) {
       operations.push({ ...operation, acl: [...record.acl, entry] }, { setAcl: path, acl: record.acl });
@@ -53,22 +55,23 @@ export async function planImport(client, root, records, overwrites) {
   const chunks = inChunks(operations);
   let rejection = null;
   for (const chunk of chunks) {
-    rejection ??= await dryRun(client, finalAclsLast(chunk), { origin: (path) => `Line ${records.get(path).line} (${path})`, isSplit: chunks.length > 1, warnings });
+    rejection ??= await dryRun(client, route, finalAclsLast(chunk), { origin: (path) => `Line ${records.get(path).line} (${path})`, isSplit: chunks.length > 1 });
   }
   return { transactions: inChunks(finalAclsLast(operations)).map((chunk) => guarded(chunk, existing)), warnings, rejection };
 }
 
 /**
  * @param {Client} client
+ * @param {string} route
  * @param {Transaction[]} transactions
  * @param {(fraction: number) => void} onProgress
  * @return {Promise<number>} the number of znodes that were created or set
  */
-export async function writeImport(client, transactions, onProgress) {
+export async function writeImport(client, route, transactions, onProgress) {
   let written = 0;
   for (const [index, transaction] of transactions.entries()) {
     try {
-      await commit(client, transaction);
+      await commit(client, route, transaction);
     } catch (failure) {
       const partial = `${written} znodes were written before transaction ${index + 1} failed.${transactions.at(-1).then.at(-1).setAcl
         ? ' New read-only folders may still grant you create and admin; delete them before you import again.' : ''} `;
@@ -78,17 +81,6 @@ export async function writeImport(client, transactions, onProgress) {
     onProgress((index + 1) / transactions.length);
   }
   return written;
-}
-
-/**
- * @param {Client} client
- * @param {string} root
- * @param {string[]} secrets the paths that the file marks as secret
- * @return {Promise<string[]>}
- */
-async function secretWarnings(client, root, secrets) {
-  const unmasked = secrets.length - (await secretPaths(client, secrets)).size;
-  return unmasked > 0 ? [`Secret values that no rule masks at ${root}: ${unmasked}. Add a rule there first.`] : [];
 }
 
 /**

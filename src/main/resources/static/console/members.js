@@ -8,6 +8,7 @@ import { asCommands, quorate } from './commands.js';
 import { button, dialog, el, notice, put } from './dom.js';
 import { every } from './every.js';
 import { card, refusal, table } from './table.js';
+import { WiderAccessChoice } from './wider-access.js';
 
 const LOOK_EVERY_MS = 2_000;
 const SLOW_SECONDS = 0.02;
@@ -181,7 +182,9 @@ function changeSetting(client, shared, changed) {
       return typeof old === 'string' || !/^(\d+|true|false)$/.test(text) ? text : JSON.parse(text);
     };
     const request = () => ({ headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ [name.value]: typed() }) });
-    const commands = asCommands(() => [curl(client, 'PATCH', 'cluster/settings', { ...request(), body: new TextEncoder().encode(request().body) })]);
+    const wider = new WiderAccessChoice(form, () => commands.refresh());
+    const resource = () => (name.value === 'closed' ? wider.checked('cluster/settings') : 'cluster/settings');
+    const commands = asCommands(() => [curl(client, 'PATCH', resource(), { ...request(), body: new TextEncoder().encode(request().body) })]);
     name.addEventListener('change', () => {
       value.value = String(shared[name.value]);
     });
@@ -190,18 +193,18 @@ function changeSetting(client, shared, changed) {
       el('p', { class: 'quiet' }, 'Settings apply to all members. Changes take effect immediately, without a restart.'),
       el('label', { class: 'field' }, el('span', {}, 'Setting'), name),
       el('label', { class: 'field' }, el('span', {}, 'Value'), value),
-      line, commands,
+      line, wider.element, commands,
       el('div', { class: 'dialog-foot' }, button('Cancel', close), el('button', { type: 'submit', class: 'primary', id: 'setting-set' }, 'Save'))]);
     form.addEventListener('submit', async (event) => {
       event.preventDefault();
       try {
-        await client.write('PATCH', 'cluster/settings', request());
+        await client.write('PATCH', resource(), request());
         close();
         notice(`Set ${name.value} to ${value.value.trim()}`, 'good');
         changed();
       } catch (failure) {
         line.hidden = false;
-        line.textContent = failure.message;
+        line.textContent = wider.offer(failure);
       }
     });
   });

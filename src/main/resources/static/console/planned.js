@@ -42,7 +42,7 @@ export function warningLines(warnings) {
 }
 
 /**
- * Returns the warning of a dry run, which names the clients that would gain read access.
+ * Returns the warning of a dry run of a policy change, which names the clients that would gain read access.
  *
  * @param {Headers} headers
  * @return {string[]}

@@ -7,6 +7,7 @@ import { button, dialog, el, notice, put } from './dom.js';
 import { isWithin, toHash } from './paths.js';
 import { showNewWarnings, warningsOf } from './planned.js';
 import { lookUp } from './rights.js';
+import { WiderAccessChoice } from './wider-access.js';
 
 const PERMS = ['read', 'write', 'create', 'delete', 'admin'];
 
@@ -66,7 +67,8 @@ export class PolicyCard {
       const line = el('p', { class: 'problem', role: 'alert', hidden: true });
       const gains = el('div', { id: 'policy-warnings', 'aria-live': 'polite' });
       const lockout = lockoutChoice();
-      const toSet = () => (lockout.options()['allow-lockout'] ? `${resource}&allow-lockout=true` : resource);
+      const wider = new WiderAccessChoice(form, () => commands.refresh());
+      const toSet = () => wider.forGrant(lockout.options()['allow-lockout'] ? `${resource}&allow-lockout=true` : resource, [...entries.children].map(readEntry));
       const request = () => ({
         headers: { 'Content-Type': 'application/json' },
         body: JSON.stringify({ grants: [...entries.children].map(readEntry).map(({ scheme, id, perms }) => ({ who: `${scheme}:${id}`, perms })) }),
@@ -81,9 +83,7 @@ export class PolicyCard {
           if (JSON.stringify(now) !== JSON.stringify(here ?? undefined)) {
             throw new Error('Another client changed the policy after it was loaded. Nothing was changed. Close this dialog and review the current policy.');
           }
-          // A member of an earlier release rejects the dry run. The write reports any other error.
-          const warnings = await this.#client.write(method, `${wanted}&dryRun=true`, given())
-            .then(({ headers }) => warningsOf(headers), (failure) => (failure.status === 400 ? [] : Promise.reject(failure)));
+          const warnings = warningsOf((await this.#client.write(method, `${wanted}&dryRun=true`, given())).headers);
           if (showNewWarnings(gains, warnings)) {
             line.hidden = true;
             return;
@@ -95,12 +95,12 @@ export class PolicyCard {
         } catch (failure) {
           lockout.offer(failure);
           line.hidden = false;
-          line.textContent = failure.message;
+          line.textContent = wider.offer(failure);
         }
       };
       const commands = asCommands(() => {
         const { headers, body } = request();
-        return [quorate('policy', path, lockout.word(), ...[...entries.children].map(readEntry).map(asWord)),
+        return [quorate('policy', path, lockout.word(), wider.word(), ...[...entries.children].map(readEntry).map(asWord)),
           curl(this.#client, 'PUT', toSet(), { headers, body: new TextEncoder().encode(body) })];
       });
       keepCurrent(form, entries, commands);
@@ -114,9 +114,9 @@ export class PolicyCard {
         above && !here && el('p', { class: 'quiet' }, 'Currently inherited from ', el('a', { href: toHash(above.path), on: { click: close } }, above.path), '.'),
         entries,
         button('Add entry', () => entries.append(entryFields(this.#client, { scheme: 'group', id: '', perms: PERMS })), { id: 'policy-add' }),
-        gains, line, lockout.element, commands,
+        gains, line, lockout.element, wider.element, commands,
         el('div', { class: 'dialog-foot' },
-          here && button('Remove', () => attempt('DELETE', resource, () => ({}), `Removed the policy of ${path}`), { id: 'policy-remove', class: 'danger' }),
+          here && button('Remove', () => attempt('DELETE', wider.checked(resource), () => ({}), `Removed the policy of ${path}`), { id: 'policy-remove', class: 'danger' }),
           button('Cancel', close),
           el('button', { type: 'submit', class: 'primary', id: 'policy-set' }, 'Save'))]);
       form.addEventListener('submit', (event) => {

@@ -8,7 +8,8 @@ import { hasValue, readSubtree } from './walk.js';
 /**
  * @typedef {{path: string, code?: string, data?: string, contentType?: string, mode?: string, ttl?: string, sequence?: number,
  *   stat?: {mzxid: number, ephemeralOwner: number | string, dataLength: number}}} Znode `code` is set if it is unreadable
- * @typedef {Omit<import('./export-file.js').ExportRecord, 'line'>} DesiredState
+ * @typedef {Omit<import('./export-file.js').ExportRecord, 'line'> & {origin?: object, inheritsAcl: boolean}} DesiredState `origin` has
+ *   the restrictions of an imported value, as `POST /txn` takes them
  */
 
 /**
@@ -37,9 +38,12 @@ export async function currentSubtree(client, root) {
  * @return {Promise<import('./transaction.js').Operation | null>}
  */
 export async function reconcile(client, desired, current, warnings) {
-  const { path, bytes, acl, mode, ttl } = desired;
+  const { path, bytes, acl, mode, ttl, origin } = desired;
   if (!current) {
-    return { create: path, parents: true, contentType: desired.contentType, acl, mode, ttl, ...asData(bytes ?? new Uint8Array()) };
+    return {
+      create: path, parents: true, contentType: desired.contentType, acl, mode, ttl, origin,
+      ...(desired.inheritsAcl && { inheritAcl: true }), ...asData(bytes ?? new Uint8Array()),
+    };
   }
   if (bytes === null) {
     return null;
@@ -52,7 +56,7 @@ export async function reconcile(client, desired, current, warnings) {
   const currentType = hasMarker ? undefined : current.contentType;
   const contentType = desired.contentType ?? currentType;
   const isUnchanged = (contentType === currentType || isRecipeMarker(contentType)) && await hasValue(client, current, bytes);
-  return isUnchanged ? null : { set: path, contentType, ...asData(bytes) };
+  return isUnchanged ? null : { set: path, contentType, origin, ...asData(bytes) };
 }
 
 /**

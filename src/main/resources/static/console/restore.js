@@ -4,10 +4,11 @@ import { curl } from './client.js';
 import { asCommands, quorate } from './commands.js';
 import { button, dialog, el, notice, put } from './dom.js';
 import { target } from './paths.js';
-import { planOf, warningLines, warningsOf } from './planned.js';
+import { planOf } from './planned.js';
 import { MASKED } from './secrets.js';
 import { bytesOf } from './value.js';
 import { readSubtree } from './walk.js';
+import { WiderAccessChoice } from './wider-access.js';
 
 const TITLES = ['Current', 'Restored'];
 
@@ -16,15 +17,23 @@ const TITLES = ['Current', 'Restored'];
  *
  * @param at a zxid, or a timestamp such as `2026-12-01T10:00:00Z`
  * @param {string} [changedIn] a later zxid, to restore only what it changed
+ * @param {boolean} [restoresAcls] whether existing znodes get their earlier ACLs
  */
-export async function goBack(client, path, at, changedIn) {
+export async function goBack(client, path, at, changedIn, restoresAcls = false) {
   const request = (pointInTime, isDryRun) => ({
-    headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ path, at: pointInTime, changedIn, dryRun: isDryRun }),
+    headers: { 'Content-Type': 'application/json' },
+    body: JSON.stringify({ path, at: pointInTime, changedIn, keepAcls: !restoresAcls, ...(isDryRun && { dryRun: true, gains: true }) }),
   });
   let plan;
-  let headers;
+  let rejection = null;
   try {
-    ({ document: plan, headers } = await client.write('POST', 'restore', request(at, true)));
+    ({ document: plan } = await client.write('POST', 'restore', request(at, true)).catch((failure) => {
+      if (failure.code !== 'WIDERACCESS') {
+        throw failure;
+      }
+      rejection = failure;
+      return client.write('POST', 'restore?allow-wider-access=true', request(at, true));
+    }));
   } catch (failure) {
     notice(failure.status === 410 ? `${failure.message}. ${BEYOND}` : failure.message, 'bad');
     return;
@@ -35,6 +44,21 @@ export async function goBack(client, path, at, changedIn) {
   dialog('Restore subtree', (form, close) => {
     const errorLine = el('p', { class: 'problem', role: 'alert', hidden: true });
     const submitButton = el('button', { type: 'submit', class: 'primary', id: 'restore-now', autofocus: true }, 'Restore');
+    const acls = el('input', { type: 'checkbox', id: 'restore-acls', checked: restoresAcls, on: { change: () => {
+      close();
+      goBack(client, path, zxid, changedIn, !restoresAcls);
+    } } });
+    const wider = new WiderAccessChoice(form, () => commands.refresh());
+    const commands = asCommands(() => [
+      quorate('restore', path, '--at', zxid, ...(changedIn ? ['--changed-in', changedIn] : []), restoresAcls && '--restore-acls', wider.word()),
+      curl(client, 'POST', wider.afterDryRun('restore', plan), { headers: request(zxid, false).headers, body: new TextEncoder().encode(request(zxid, false).body) })]);
+    const showError = (failure) => {
+      errorLine.hidden = false;
+      errorLine.textContent = errorMessage({ message: wider.offer(failure), outcome: failure.outcome });
+    };
+    if (rejection) {
+      showError(rejection);
+    }
     put(form, [
       el('p', {}, changedIn && `The znodes that zxid ${changedIn} changed in `, el('bdi', { class: 'mono strong' }, path), changedIn ? ' ' : ' and its descendants ',
         isSame ? 'already match their state at zxid ' : 'will be restored to their state at zxid ', el('code', {}, zxid), '.',
@@ -42,22 +66,20 @@ export async function goBack(client, path, at, changedIn) {
       skipsKeys && el('p', { id: 'restore-keys' }, 'etcd keys are not restored with znodes. To restore them: ', el('code', {},
         path === '/' ? quorate('restore', '--all-keys', '--at', zxid) : quorate('restore', '--prefix', `${path}/`, '--at', zxid))),
       !isSame && planOf(changes.map((change) => ({ ...change, values: (reveal) => valuesOf(client, change, zxid, reveal) })), TITLES),
-      ...warningLines(warningsOf(headers)),
+      el('label', { class: 'check' }, acls, el('span', {}, 'Also restore the ACLs of existing znodes')),
       subtreeAt(client, path, zxid, changes),
-      errorLine,
-      !isSame && asCommands(() => [quorate('restore', path, '--at', zxid, ...(changedIn ? ['--changed-in', changedIn] : [])),
-        curl(client, 'POST', 'restore', { headers: request(zxid, false).headers, body: new TextEncoder().encode(request(zxid, false).body) })]),
+      errorLine, wider.element,
+      !isSame && commands,
       el('div', { class: 'dialog-foot' }, button(isSame ? 'Close' : 'Cancel', close), !isSame && submitButton)]);
     form.addEventListener('submit', async (event) => {
       event.preventDefault();
       submitButton.disabled = true;
       try {
-        await client.write('POST', 'restore', request(zxid, false));
+        await client.write('POST', wider.afterDryRun('restore', plan), request(zxid, false));
         close();
         notice(skipsKeys ? `Restored the znodes of ${path}; etcd keys are unchanged` : `Restored ${path}`, 'good');
       } catch (failure) {
-        errorLine.hidden = false;
-        errorLine.textContent = errorMessage(failure);
+        showError(failure);
         submitButton.disabled = false;
       }
     });

@@ -11,6 +11,7 @@ import { before, errorMessage, goBack, valueAt } from './restore.js';
 import { MASKED, secretPaths } from './secrets.js';
 import { commit, dryRun, guarded } from './transaction.js';
 import { bytesOf } from './value.js';
+import { WiderAccessChoice } from './wider-access.js';
 
 /** Limit on the total size of changed values. No cluster accepts a larger transaction. */
 const MAX_CHANGED_BYTES = 64 << 20;
@@ -25,13 +26,18 @@ export function rollOut(client, root) {
     const plan = el('div', { id: 'roll-plan', 'aria-live': 'polite' });
     const errorLine = el('p', { class: 'problem', role: 'alert', hidden: true });
     const submitButton = el('button', { type: 'submit', class: 'primary', id: 'roll-now', disabled: true }, 'Apply');
+    const wider = new WiderAccessChoice(form, () => {
+      errorLine.hidden = true;
+      commands.refresh();
+      updatePlan();
+    });
     let found = null;
     let changes = [];
     let transaction = null;
     let requests = 0;
     const showError = (failure) => {
       errorLine.hidden = false;
-      errorLine.textContent = errorMessage(failure);
+      errorLine.textContent = errorMessage({ message: wider.offer(failure), outcome: failure.outcome });
     };
     /** Compares the folder with the current subtree. */
     const updatePlan = async () => {
@@ -42,7 +48,7 @@ export function rollOut(client, root) {
       }
       plan.replaceChildren(el('p', { class: 'quiet' }, 'Comparing…'));
       try {
-        const compared = await compare(client, found, tidy(to.value), isDeleting.checked);
+        const compared = await compare(client, wider.checked('txn'), found, tidy(to.value), isDeleting.checked);
         if (request === requests) {
           ({ changes, transaction } = compared);
           plan.replaceChildren(...planSummary(compared));
@@ -60,6 +66,7 @@ export function rollOut(client, root) {
     };
     const useFiles = async (files) => {
       errorLine.hidden = true;
+      wider.withdraw();
       try {
         found = await files;
         await updatePlan();
@@ -67,7 +74,7 @@ export function rollOut(client, root) {
         showError(failure);
       }
     };
-    const commands = asCommands(() => ['plan', 'apply'].map((command) => quorate(command, 'FOLDER', tidy(to.value), isDeleting.checked && '--delete')));
+    const commands = asCommands(() => ['plan', 'apply'].map((command) => quorate(command, 'FOLDER', tidy(to.value), isDeleting.checked && '--delete', wider.word())));
     folder.addEventListener('change', () => folder.files.length > 0 && useFiles(selectedFiles(folder)));
     const dropZone = el('div', { class: 'drop', on: {
       dragover: (event) => {
@@ -101,7 +108,7 @@ export function rollOut(client, root) {
       dropZone,
       el('label', { class: 'field' }, el('span', {}, 'Target path'), to),
       el('label', { class: 'check' }, isDeleting, el('span', {}, 'Delete znodes that have no matching file, and the values of folders')),
-      plan, errorLine, commands,
+      plan, errorLine, wider.element, commands,
       el('div', { class: 'dialog-foot' }, button('Cancel', close), submitButton)]);
     form.addEventListener('submit', async (event) => {
       event.preventDefault();
@@ -111,7 +118,7 @@ export function rollOut(client, root) {
       submitButton.disabled = true;
       errorLine.hidden = true;
       try {
-        const zxid = await commit(client, transaction);
+        const zxid = await commit(client, wider.checked('txn'), transaction);
         close();
         showApplied(client, tidy(to.value), zxid, changes);
       } catch (failure) {
@@ -126,7 +133,7 @@ export function rollOut(client, root) {
  * Computes the plan, `{changes, transaction, ignored, warnings, rejection}`. Each change has the `change`, `path` and `values` that
  * {@link planOf} takes, its `operation`, the `bytes` to write, and `current`, the znode that it expects to find.
  */
-async function compare(client, found, root, isDeleting) {
+async function compare(client, route, found, root, isDeleting) {
   const existing = await currentSubtree(client, root);
   const { files, skipped, ignored } = asZnodes(found, root, existing.keys());
   const changes = [];
@@ -137,7 +144,7 @@ async function compare(client, found, root, isDeleting) {
     const bytes = await bytesIn(file, path);
     // An empty file, which pull writes for a barrier's znode, does not clear a recipe's state.
     const keepsValue = !file || (bytes.length === 0 && current && hasRecipeState(current));
-    const operation = await reconcile(client, { path, bytes: keepsValue ? null : bytes }, current, warnings);
+    const operation = await reconcile(client, { path, bytes: keepsValue ? null : bytes, inheritsAcl: true }, current, warnings);
     if (!operation) {
       continue;
     }
@@ -152,7 +159,7 @@ async function compare(client, found, root, isDeleting) {
   }
   await maskSecrets(client, changes.slice(0, MAX_SHOWN));
   const operations = changes.map(({ operation }) => operation);
-  return { changes, transaction: guarded(operations, existing), ignored, warnings, rejection: await dryRun(client, operations, { warnings }) };
+  return { changes, transaction: guarded(operations, existing), ignored, warnings, rejection: await dryRun(client, route, operations) };
 }
 
 /** Puts the values of the changes to secret znodes, existing or new, behind a Reveal button. */

@@ -7,9 +7,10 @@ import { readExportFile } from './export-file.js';
 import { download } from './files.js';
 import { planImport, writeImport } from './import-plan.js';
 import { ROOT, nameOf, toHash } from './paths.js';
-import { showNewWarnings, warningLines, warningsOf } from './planned.js';
+import { warningLines } from './planned.js';
 import { secretPaths } from './secrets.js';
 import { readSubtree } from './walk.js';
+import { WiderAccessChoice } from './wider-access.js';
 
 const MOST_SHOWN = 100;
 const MORE = ['contentType', 'acl', 'mode', 'ttl', 'sequence'];
@@ -43,37 +44,33 @@ export function copySubtree(client, { path }, isMove) {
     const to = el('input', { id: 'copy-to', type: 'text', value: isMove ? path : `${path}-copy`, autocomplete: 'off', spellcheck: 'false', 'aria-label': 'Destination path' });
     const line = el('p', { class: 'problem', role: 'alert', hidden: true });
     const plan = el('p', { class: 'quiet', 'aria-live': 'polite' }, 'Runs as one transaction.');
-    const gains = el('div', { id: 'copy-warnings', 'aria-live': 'polite' });
+    const wider = new WiderAccessChoice(form, () => commands.refresh());
     const press = el('button', { type: 'submit', class: 'primary', id: 'copy-now' }, verb);
     const request = (isDryRun) => ({
       headers: { 'Content-Type': 'application/json' },
-      body: JSON.stringify({ from: path, to: to.value.trim(), ...(isMove && { move: true }), ...(isDryRun && { dryRun: true }) }),
+      body: JSON.stringify({ from: path, to: to.value.trim(), ...(isMove && { move: true }), ...(isDryRun && { dryRun: true, gains: true }) }),
     });
-    const commands = asCommands(() => [quorate(isMove ? 'move' : 'copy', path, to.value.trim()),
-      curl(client, 'POST', 'copy', { ...request(false), body: new TextEncoder().encode(request(false).body) })]);
+    const commands = asCommands(() => [quorate(isMove ? 'move' : 'copy', path, to.value.trim(), wider.word()),
+      curl(client, 'POST', wider.ifPermitted('copy'), { ...request(false), body: new TextEncoder().encode(request(false).body) })]);
     let asked = 0;
     /** Says how much it is, and what stays behind. */
     const look = async () => {
       const number = ++asked;
       line.hidden = true;
-      gains.replaceChildren();
       if (to.value.trim() === path) {
         return;
       }
       try {
-        const { document, headers } = await client.write('POST', 'copy', request(true));
-        const warnings = warningsOf(headers);
+        const { document } = await client.write('POST', 'copy', request(true));
         if (number === asked) {
           plan.replaceChildren(`${counted(document.znodes)} with ${document.bytes.toLocaleString('en')} bytes, in one transaction.`,
             document.ephemerals > 0 ? ` ${counted(document.ephemerals, 'ephemeral znode')} ${document.ephemerals === 1 ? 'stays' : 'stay'} at the source path.` : '',
-            document.unmasked && warnings.length === 0 ? ` No rule masks ${counted(document.unmasked, 'secret value')} at the destination. Add a rule there first.` : '',
             document.policies.length > 0 ? ` The policy of ${document.policies.join(', ')} does not apply at the destination. Set a policy there.` : '');
-          gains.replaceChildren(...warningLines(warnings));
         }
       } catch (failure) {
         if (number === asked) {
           line.hidden = false;
-          line.textContent = failure.message;
+          line.textContent = wider.offer(failure);
         }
       }
     };
@@ -86,7 +83,7 @@ export function copySubtree(client, { path }, isMove) {
     put(form, [
       el('p', {}, el('bdi', { class: 'mono strong' }, path)),
       el('label', { class: 'field' }, el('span', {}, 'Destination path (must not exist)'), to),
-      plan, gains, line, commands,
+      plan, line, wider.element, commands,
       el('div', { class: 'dialog-foot' }, button('Cancel', close), press)]);
     form.addEventListener('submit', async (event) => {
       event.preventDefault();
@@ -96,18 +93,15 @@ export function copySubtree(client, { path }, isMove) {
       line.hidden = true;
       try {
         // The destination may have been typed after the last preview.
-        const warnings = warningsOf((await client.write('POST', 'copy', request(true))).headers);
-        if (showNewWarnings(gains, warnings)) {
-          return;
-        }
-        const { document } = await client.write('POST', 'copy', request(false));
+        const { document: dryRun } = await client.write('POST', wider.ifPermitted('copy'), request(true));
+        const { document } = await client.write('POST', wider.afterDryRun('copy', dryRun), request(false));
         close();
         notice(`${counted(document.znodes)} ${isMove ? 'moved' : 'copied'}`, 'good');
         location.hash = toHash(document.to);
         warnOfKeys(client, path, isMove ? 'moved' : 'copied');
       } catch (failure) {
         line.hidden = false;
-        line.textContent = failure.message;
+        line.textContent = wider.offer(failure);
       } finally {
         press.disabled = false;
       }
@@ -143,7 +137,9 @@ export async function exportSubtree(client, { path }) {
     const start = path === ROOT ? 0 : path.length;
     const secrets = await secretPaths(client, all.filter(({ stat }) => stat.dataLength > 0).map((node) => node.path));
     const lines = all.map((node) => JSON.stringify({
-      path: node.path.slice(start), ...data(node), ...(secrets.has(node.path) && { secret: true }), ...more(node),
+      path: node.path.slice(start), ...data(node), ...(secrets.has(node.path) && { secret: true }),
+      // A member of the previous release does not report who may read.
+      ...(node.restricted !== false && node.stat.dataLength > 0 && { restricted: true }), ...more(node),
     }));
     download(`${lines.join('\n')}\n`, `${path === ROOT ? 'root' : nameOf(path)}.jsonl`, 'application/jsonl');
     notice(closed === 0 ? `${counted(all.length)} exported to a file` : `Incomplete export: skipped ${counted(closed)} that you cannot read, including descendants`,
@@ -166,6 +162,10 @@ export function importBelow(client, { path }) {
     const plan = el('div', { id: 'import-plan', 'aria-live': 'polite' });
     const progress = el('progress', { hidden: true, max: '1' });
     const press = el('button', { type: 'submit', class: 'primary', id: 'import-now', disabled: true }, 'Import');
+    const wider = new WiderAccessChoice(form, () => {
+      commands.refresh();
+      look();
+    });
     let transactions = [];
     let requests = 0;
     /** Reads the file and what is there, and shows what would change. */
@@ -179,7 +179,7 @@ export function importBelow(client, { path }) {
       }
       try {
         const records = await readExportFile(file.files[0], path);
-        const result = await planImport(client, path, records, over.checked);
+        const result = await planImport(client, path, records, { overwrites: over.checked, route: wider.checked('txn') });
         if (request === requests) {
           ({ transactions } = result);
           plan.replaceChildren(...planned(transactions, records.size), ...warningLines(result.warnings));
@@ -191,11 +191,11 @@ export function importBelow(client, { path }) {
       } catch (failure) {
         if (request === requests) {
           line.hidden = false;
-          line.textContent = failure.message;
+          line.textContent = wider.offer(failure);
         }
       }
     };
-    const commands = asCommands(() => [quorate('import', 'FILE', path, !over.checked && '--keep')]);
+    const commands = asCommands(() => [quorate('import', 'FILE', path, !over.checked && '--keep', wider.word())]);
     file.addEventListener('change', look);
     over.addEventListener('change', () => {
       commands.refresh();
@@ -206,7 +206,7 @@ export function importBelow(client, { path }) {
       el('p', { class: 'quiet' }, 'Choose a file written by Export or “quorate export”: JSON Lines, one znode per line.'),
       file,
       el('label', { class: 'check' }, over, el('span', {}, 'Overwrite existing values')),
-      plan, progress, line,
+      plan, progress, line, wider.element,
       commands,
       el('div', { class: 'dialog-foot' }, button('Cancel', close), press)]);
     form.addEventListener('submit', async (event) => {
@@ -214,7 +214,7 @@ export function importBelow(client, { path }) {
       press.disabled = true;
       line.hidden = true;
       try {
-        const written = await writeImport(client, transactions, (part) => {
+        const written = await writeImport(client, wider.checked('txn'), transactions, (part) => {
           progress.hidden = false;
           progress.value = part;
         });

@@ -1,7 +1,6 @@
 /** Sends the transactions of Import and Apply folder. The CLI has the same rules in `TransactionBuilder`. */
 
 import { toHex } from './client.js';
-import { warningsOf } from './planned.js';
 
 /**
  * @typedef {Record<string, any>} Operation as `POST /txn` takes it
@@ -22,11 +21,12 @@ export function guarded(operations, existing) {
 
 /**
  * @param {import('./client.js').Client} client
+ * @param {string} route `txn` with at least one query parameter
  * @param {Transaction} transaction
  * @return {Promise<string>} its zxid
  */
-export async function commit(client, transaction) {
-  const { document } = await client.write('POST', routeOf(transaction), {
+export async function commit(client, route, transaction) {
+  const { document } = await client.write('POST', targetOf(route, transaction), {
     headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(transaction),
   });
   if (!document.succeeded) {
@@ -39,24 +39,24 @@ export async function commit(client, transaction) {
  * Lets a member predict the result. Only {@link commit} checks the conditions.
  *
  * @param {import('./client.js').Client} client
+ * @param {string} route
  * @param {Operation[]} operations
- * @param {{origin?: (path: string) => string, isSplit?: boolean, warnings?: string[]}} [options] `origin` names the input for a path;
- *     `isSplit` is set if other transactions may create the parents; `warnings` receives the member's warning, in first place
+ * @param {{origin?: (path: string) => string, isSplit?: boolean}} [options] `origin` names the input for a path; `isSplit` is set if
+ *     other transactions may create the parents
  * @return {Promise<Error | null>} the rejection
  */
-export async function dryRun(client, operations, { origin = (path) => path, isSplit = false, warnings = [] } = {}) {
+export async function dryRun(client, route, operations, { origin = (path) => path, isSplit = false } = {}) {
   const json = { then: operations, dryRun: true };
   try {
     if (operations.length > 0) {
-      warnings.unshift(...warningsOf((await client.preview(routeOf(json), { json })).headers));
+      await client.post(targetOf(route, json), { json });
     }
     return null;
   } catch (failure) {
     const failed = operations[failure.problem?.failed];
     const path = failed && (failed.create ?? failed.set ?? failed.setAcl ?? failed.delete ?? failed.sequence);
-    const lacksDryRuns = !failed && failure.message.includes('"dryRun"'); // a member of an earlier release
     const lacksTooManyParents = isSplit && path?.startsWith(`${failure.path}/`);
-    if (failure.status === 400 && (lacksDryRuns || lacksTooManyParents)) {
+    if (failure.status === 400 && lacksTooManyParents) {
       return null;
     }
     const reason = failure.message.replace(/^operation \d+ of the transaction: |\.$/g, '');
@@ -67,9 +67,10 @@ export async function dryRun(client, operations, { origin = (path) => path, isSp
 /**
  * With a final ACL, the caller gives up only the permission that it has granted itself.
  *
+ * @param {string} route
  * @param {{then: Operation[]}} transaction
  * @return {string}
  */
-function routeOf({ then }) {
-  return then.some(({ setAcl }) => setAcl) ? 'txn?allow-lockout=true' : 'txn';
+function targetOf(route, { then }) {
+  return then.some(({ setAcl }) => setAcl) ? `${route}&allow-lockout=true` : route;
 }

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
@@ -32,6 +33,8 @@ final class EtcdExportOptions {
               + " Undo with quorate migrate --abandon.")
   boolean shouldFreeze;
 
+  @Mixin WiderAccessOption widerAccess = new WiderAccessOption();
+
   /**
    * Runs the export if {@code --etcd} was given, and otherwise checks that the command has its
    * arguments.
@@ -44,6 +47,8 @@ final class EtcdExportOptions {
     Path target = file;
     if (target == null && shouldFreeze) {
       throw usageError(command, "--freeze requires --etcd FILE");
+    } else if (target == null && widerAccess.isSet()) {
+      throw usageError(command, "--allow-wider-access requires --etcd FILE; pass it to import");
     } else if (target == null && output.isEmpty()) {
       throw usageError(command, "export requires PATH and FILE, or --etcd FILE");
     } else if (target != null && !path.isEmpty()) {
@@ -70,7 +75,7 @@ final class EtcdExportOptions {
     }
     CliClient.Response response =
         command.client().stream(
-            Request.of(shouldFreeze ? "POST" : "GET", "/export?format=etcd")
+            Request.of(shouldFreeze ? "POST" : "GET", widerAccess.checked("/export?format=etcd"))
                 .readTimeout(FileDownload.TIMEOUT));
     try {
       List<String> users = download.save(response, command.printer(), EtcdSnapshot::verifyExport);

@@ -34,6 +34,7 @@ import tools.jackson.core.exc.UnexpectedEndOfInputException;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The input of {@code import}: a JSON Lines file written by {@code export}, by hand or by another
@@ -49,7 +50,9 @@ final class ExportFile implements Closeable {
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .build();
 
-  private static final List<String> DATA_FIELDS = List.of("path", "data", "dataBase64", "secret");
+  private static final List<String> DATA_FIELDS =
+      List.of("path", "data", "dataBase64", "secret", "restricted");
+  private static final List<String> ORIGIN_FIELDS = List.of("acl", "restricted", "secret");
   private static final List<String> MODES = List.of("persistent", "container");
 
   /**
@@ -79,6 +82,7 @@ final class ExportFile implements Closeable {
 
     int childCount;
     boolean hasDescendants;
+    boolean hasAcl;
     int sequence;
     int maxSequenceSuffix = -1;
   }
@@ -174,7 +178,7 @@ final class ExportFile implements Closeable {
     read(
         (lineNumber, line) -> {
           String znode = znodePath(lineNumber, line);
-          parseDesiredState(lineNumber, line);
+          validateFields(lineNumber, line);
           // An entry without a line means that a descendant came before this znode.
           isOutOfOrder[0] |= entries.containsKey(znode) && !contains(znode);
           Entry entry = entryFor(znode);
@@ -182,6 +186,7 @@ final class ExportFile implements Closeable {
             throw invalidLine(lineNumber, "repeats the path of line " + entry.line);
           }
           entry.line = lineNumber;
+          entry.hasAcl = line.has("acl");
           if (line.path("secret").asBoolean(false)) {
             secrets.add(znode);
           }
@@ -232,7 +237,7 @@ final class ExportFile implements Closeable {
           (lineNumber, line) -> {
             String znode = znodePath(lineNumber, line);
             if (depth < 0 || depth(znode) == depth) {
-              visitor.visit(znode, parseDesiredState(lineNumber, line));
+              visitor.visit(znode, desiredState(lineNumber, line, znode));
             }
           });
     }
@@ -278,8 +283,7 @@ final class ExportFile implements Closeable {
     }
   }
 
-  /** Validates a line and returns the znode state that it describes. */
-  private DesiredState parseDesiredState(int lineNumber, JsonNode line) {
+  private void validateFields(int lineNumber, JsonNode line) {
     if (line.has("children")) {
       throw invalidLine(
           lineNumber,
@@ -292,6 +296,7 @@ final class ExportFile implements Closeable {
     }
     require(lineNumber, line, "contentType", line.path("contentType").isString(), "a string");
     require(lineNumber, line, "secret", line.path("secret").isBoolean(), "true or false");
+    require(lineNumber, line, "restricted", line.path("restricted").isBoolean(), "true or false");
     if (line.path("secret").asBoolean(false) && !line.has("data") && !line.has("dataBase64")) {
       throw invalidLine(lineNumber, "has a masked secret instead of its value");
     }
@@ -304,7 +309,23 @@ final class ExportFile implements Closeable {
         "one of " + MODES);
     require(lineNumber, line, "ttl", line.path("ttl").isValueNode(), "a duration such as 30s");
     require(lineNumber, line, "sequence", line.path("sequence").canConvertToInt(), "a number");
-    return new DesiredState(data(lineNumber, line), RemoteZnode.attributes(line));
+    data(lineNumber, line);
+  }
+
+  private DesiredState desiredState(int lineNumber, JsonNode line, String znode) {
+    ObjectNode origin = CliJson.MAPPER.createObjectNode();
+    ORIGIN_FIELDS.stream().filter(line::has).forEach(name -> origin.set(name, line.get(name)));
+    return new DesiredState(
+        data(lineNumber, line), RemoteZnode.attributes(line), origin, !hasAclAtOrAbove(znode));
+  }
+
+  /** An export omits open ACLs, so below a line with an ACL, a line without one is open. */
+  private boolean hasAclAtOrAbove(String znode) {
+    String ancestor = znode;
+    while (!entryFor(ancestor).hasAcl && !ancestor.equals(rootPath)) {
+      ancestor = RemoteZnode.parentPath(ancestor);
+    }
+    return entryFor(ancestor).hasAcl;
   }
 
   /**

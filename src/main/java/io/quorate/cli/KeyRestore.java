@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.Secrets;
 import io.quorate.cli.subtree.ValueDiff;
@@ -78,7 +79,7 @@ final class KeyRestore {
       body.put("changedIn", changedIn);
     }
     body.put("dryRun", isDryRun);
-    return RestoreRequests.send(command.client(), body).requireSuccess().json();
+    return command.client().send(Request.of("POST", "/restore").json(body)).json();
   }
 
   private void preview(JsonNode plan, long target) {

@@ -75,8 +75,8 @@ final class ManualPages extends CliCommand {
     page.append(section("OPTIONS"));
     for (OptionSpec option : spec.options()) {
       if (!option.hidden()) {
-        String value = option.arity().max() == 0 ? "" : " " + option.paramLabel();
-        page.append(entry(String.join(", ", option.names()) + value, description(option)));
+        page.append(
+            entry(String.join(", ", option.names()) + valueLabel(option), description(option)));
       }
     }
     String[] footer = spec.usageMessage().footer();
@@ -84,6 +84,14 @@ final class ManualPages extends CliCommand {
       page.append(section("NOTES")).append(".nf\n").append(lines(footer)).append(".fi\n");
     }
     return page.toString();
+  }
+
+  /** Returns what follows the option's name. An optional value must be attached. */
+  static String valueLabel(OptionSpec option) {
+    if (option.arity().max() == 0) {
+      return "";
+    }
+    return option.arity().min() == 0 ? "[=" + option.paramLabel() + "]" : " " + option.paramLabel();
   }
 
   private static String version(CommandLine command) {

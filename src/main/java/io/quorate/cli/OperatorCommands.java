@@ -212,8 +212,15 @@ final class OperatorCommands {
             "Restore only the znodes that this zxid changed, or the etcd keys that this revision changed.")
     @Nullable String changedIn;
 
-    @Option(names = "--keep-acls", description = "Leave the ACLs of existing znodes as they are.")
+    @Option(names = "--restore-acls", description = "Also restore the ACLs of existing znodes.")
+    boolean restoresAcls;
+
+    @Option(
+        names = "--keep-acls",
+        description = "Leave the ACLs of existing znodes as they are (default).")
     boolean keepsAcls;
+
+    @Mixin WiderAccessOption widerAccess = new WiderAccessOption();
 
     @Option(
         names = "--to",
@@ -254,8 +261,13 @@ final class OperatorCommands {
         throw CliException.failed(
             "--changed-in and --holding apply only to a running cluster; remove them or --quorate.data-dir");
       }
-      if (keepsAcls && (directory != null || prefix != null || isAllKeys)) {
-        throw CliException.failed("--keep-acls applies only to the znodes of a running cluster");
+      boolean hasZnodeOption = keepsAcls || restoresAcls || widerAccess.isSet();
+      if (hasZnodeOption && (directory != null || prefix != null || isAllKeys)) {
+        throw CliException.failed(
+            "--keep-acls, --restore-acls and --allow-wider-access apply only to the znodes of a running cluster");
+      }
+      if (keepsAcls && restoresAcls) {
+        throw CliException.failed("--keep-acls and --restore-acls are mutually exclusive");
       }
       if (prefix != null || isAllKeys) {
         if (!source.isEmpty() || directory != null || prefix != null && isAllKeys) {
@@ -286,7 +298,7 @@ final class OperatorCommands {
           throw CliException.of(e);
         }
       }
-      new SubtreeRestore(this, source, String.valueOf(at), changedIn, keepsAcls)
+      new SubtreeRestore(this, source, String.valueOf(at), changedIn, restoresAcls, widerAccess)
           .run(reveal.secrets(), yes);
       return Cli.EXIT_OK;
     }

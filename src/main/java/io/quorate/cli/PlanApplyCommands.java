@@ -10,7 +10,6 @@ import io.quorate.client.RecipeData;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +45,7 @@ final class PlanApplyCommands {
 
     /** Prints the differences and returns the transaction that reconciles them. */
     TransactionBuilder compare() {
-      var changes = new TransactionBuilder(null, znode -> znode);
+      var changes = new TransactionBuilder(route(), null, znode -> znode);
       CurrentSubtree current =
           CurrentSubtree.read(client(), path, reveal.secrets(), anyPath -> true);
       FileTree files =
@@ -79,7 +78,7 @@ final class PlanApplyCommands {
       byte[] stored = current == null ? null : current.data();
       boolean keepsState =
           data != null && data.length == 0 && stored != null && RecipeData.isState(stored);
-      reconcile(changes, znode, new DesiredState(keepsState ? null : data, Map.of()), current);
+      reconcile(changes, znode, DesiredState.ofFile(keepsState ? null : data), current);
     }
 
     private void deleteUnmatched(
@@ -108,7 +107,7 @@ final class PlanApplyCommands {
             "%s has no files, so everything under %s would be deleted; use quorate delete --recursive if that is intended"
                 .formatted(directory, path));
       }
-      formerFiles.forEach(znode -> set(changes, znode, new byte[0], null));
+      formerFiles.forEach(znode -> set(changes, znode, new byte[0], null, null));
       unmatched.reversed().forEach(znode -> delete(changes, znode));
       warnAboutKept(
           inUse.stream()
@@ -162,7 +161,7 @@ final class PlanApplyCommands {
       }
       PlanValidation.requireApplicable(this, changes);
       confirm("Apply?", yes);
-      printApplied(this, "applied", path, changes.commit(client()));
+      printApplied(this, "applied", path, changes.commit(client()), "");
       return Cli.EXIT_OK;
     }
   }

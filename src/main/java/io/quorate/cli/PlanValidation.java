@@ -1,6 +1,5 @@
 package io.quorate.cli;
 
-import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.subtree.TransactionBuilder;
@@ -50,15 +49,8 @@ final class PlanValidation {
   private static void requireValid(CliCommand command, TransactionBuilder changes) {
     int invalidCount = 0;
     for (List<Map<String, Object>> values : changes.valuesInChunks()) {
-      CliClient.Response response =
-          command
-              .client()
-              .sendUnchecked(
-                  Request.of("POST", "/rules/validate-all").json(Map.of("values", values)));
-      if (response.status() == 404) {
-        return; // an earlier release, which has no rules
-      }
-      JsonNode report = response.requireSuccess().json();
+      Request request = Request.of("POST", "/rules/validate-all").json(Map.of("values", values));
+      JsonNode report = command.client().send(request).json();
       printInvalid(command, report);
       invalidCount += report.path("invalidCount").asInt(0);
     }

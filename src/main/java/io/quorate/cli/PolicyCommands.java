@@ -74,6 +74,8 @@ final class PolicyCommands extends CliCommand {
   @Option(names = "--remove", description = "Remove the policy at PATH.")
   boolean shouldRemove;
 
+  @Mixin WiderAccessOption widerAccess = new WiderAccessOption();
+
   @Mixin HoldingOption holding = new HoldingOption();
 
   @Override
@@ -88,12 +90,14 @@ final class PolicyCommands extends CliCommand {
     }
     String resource = "/policies?path=" + CliClient.urlEncode(RemoteZnode.normalizePath(path));
     if (shouldRemove) {
-      client().send(Request.of("DELETE", resource));
+      client().send(Request.of("DELETE", widerAccess.checked(resource)));
     } else if (grants.isEmpty() && !isChange()) {
       explain(resource + (principal == null ? "" : "&who=" + CliClient.urlEncode(principal)));
     } else {
+      String target = resource + (allowsLockout ? "&allow-lockout=true" : "");
       write(
-          RemoteZnode.normalizePath(path), resource + (allowsLockout ? "&allow-lockout=true" : ""));
+          RemoteZnode.normalizePath(path),
+          widerAccess.forGrant(target, isChange() ? added : grants));
     }
     return Cli.EXIT_OK;
   }
@@ -113,12 +117,7 @@ final class PolicyCommands extends CliCommand {
             ? Request.of("PATCH", target).json(Map.of("add", documents(added), "revoke", revoked))
             : Request.of("PUT", target).json(Map.of("grants", documents(grants)));
     PolicyListing before = tryReadPolicies();
-    CliClient.Response response = client().sendUnchecked(request);
-    if (response.status() == 405) {
-      throw CliException.failed(
-          "this member cannot change single grants: upgrade the cluster, or set the whole policy");
-    }
-    response.requireSuccess();
+    CliClient.Response response = client().send(request);
     PolicyListing after = before == null ? null : tryReadPolicies();
     if (before == null || after == null) {
       warn("changed the policy, but could not compare the grants; run \"quorate policy\"");

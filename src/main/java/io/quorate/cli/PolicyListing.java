@@ -44,13 +44,6 @@ record PolicyListing(List<JsonNode> policies) {
         .findFirst();
   }
 
-  /** Whether no listed policy denies an anonymous read at {@code path}. */
-  boolean letsAnyoneRead(String path) {
-    return nearest(path)
-        .map(policy -> permissions(policy).getOrDefault("world:anyone", Set.of()).contains("read"))
-        .orElse(true);
-  }
-
   /** Describes each grant in effect at {@code path} that {@code replacement} reduces. */
   List<String> losses(String path, JsonNode replacement) {
     Map<String, Set<String>> kept = permissions(replacement);

@@ -1,7 +1,6 @@
 package io.quorate.cli;
 
 import io.quorate.cli.client.CliClient.Request;
-import io.quorate.cli.client.CliClient.Response;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.ProcessArguments;
@@ -35,9 +34,6 @@ import tools.jackson.databind.JsonNode;
  * skip ephemeral znodes.
  */
 final class SubtreeCommands {
-  private static final String UNMASKED_WARNING =
-      "secret values that no rule masks at %s: %d; set a rule there with quorate rule";
-
   private SubtreeCommands() {}
 
   /** Base class of {@code copy} and {@code move}. */
@@ -56,25 +52,20 @@ final class SubtreeCommands {
         description = "Print the number of znodes and bytes without changing anything.")
     boolean isDryRun;
 
-    @Option(
-        names = "--yes",
-        description =
-            "Do not prompt if values that a policy restricts become readable by everyone.")
+    @Option(names = "--yes", description = "Has no effect, because there is no prompt.")
     boolean yes;
+
+    @Mixin WiderAccessOption widerAccess = new WiderAccessOption();
 
     @Mixin HoldingOption holding = new HoldingOption();
 
     int transfer(boolean isMove) {
-      Map<String, Object> body =
-          Map.of("from", source, "to", target, "move", isMove, "dryRun", isDryRun);
       String verb = isMove ? "moved" : "copied";
       EtcdKeySupport.warnIfKeysSkipped(
           this, RemoteZnode.normalizePath(source), verb, "copy them with an etcd client");
-      if (!isDryRun && !yes) {
-        confirmPublication(body, isMove ? "Move anyway?" : "Copy anyway?");
-      }
-      Response response = client().send(Request.of("POST", "/copy").json(body));
-      JsonNode result = response.json();
+      JsonNode dryRun = send(widerAccess.ifSet("/copy"), isMove, true);
+      JsonNode result =
+          isDryRun ? dryRun : send(widerAccess.afterDryRun("/copy", dryRun), isMove, false);
       String summary =
           "%d znodes with %d bytes"
               .formatted(result.path("znodes").asInt(0), result.path("bytes").asLong(0));
@@ -90,46 +81,13 @@ final class SubtreeCommands {
                   System.err.println(
                       "quorate: the policy of %s does not apply at %s; set one there with quorate policy"
                           .formatted(policy.asString(""), target)));
-      boolean isEarlierRelease = response.header("Quorate-Warning").isEmpty();
-      if (result.has("unmasked") && isEarlierRelease) {
-        warn(UNMASKED_WARNING.formatted(target, result.path("unmasked").asInt(0)));
-      }
       return Cli.EXIT_OK;
     }
 
-    /** Prompts if a dry run shows that a policy's values would become readable by everyone. */
-    private void confirmPublication(Map<String, Object> transfer, String prompt) {
-      var body = new LinkedHashMap<>(transfer);
-      body.put("dryRun", true);
-      body.put("gains", true);
-      Response response = client().sendUnchecked(Request.of("POST", "/copy").json(body));
-      boolean publishes;
-      if (UnknownFields.isRejected(response, "gains")) {
-        body.remove("gains");
-        publishes = mayPublish(client().send(Request.of("POST", "/copy").json(body)).json());
-      } else {
-        publishes =
-            response.requireSuccess().json().path("gains").path("publishes").asBoolean(false);
-      }
-      if (publishes) {
-        warn(
-            "the policy of %s would no longer keep its values from everyone; to keep them restricted, first set one at %s with quorate policy"
-                .formatted(source, target));
-        confirm(prompt, false);
-      }
-    }
-
-    /** An earlier release reports only the policies that stay behind, so ACLs do not count. */
-    private boolean mayPublish(JsonNode plan) {
-      if (plan.path("policies").isEmpty()) {
-        return false;
-      }
-      PolicyListing policies = PolicyListing.readIfAllowed(client());
-      return policies.letsAnyoneRead(RemoteZnode.normalizePath(target))
-          && plan.path("policies")
-              .valueStream()
-              .map(path -> path.asString(""))
-              .anyMatch(path -> policies.at(path).isEmpty() || !policies.letsAnyoneRead(path));
+    private JsonNode send(String route, boolean isMove, boolean isPreview) {
+      Map<String, Object> body =
+          Map.of("from", source, "to", target, "move", isMove, "dryRun", isPreview, "gains", true);
+      return client().send(Request.of("POST", route).json(body)).json();
     }
   }
 
@@ -298,6 +256,9 @@ final class SubtreeCommands {
       if (secrets.contains(node.path())) {
         fields.put("secret", true);
       }
+      if (node.isRestricted() && node.data().length > 0) {
+        fields.put("restricted", true);
+      }
       node.attributes()
           .forEach(
               (name, value) -> {
@@ -361,7 +322,6 @@ final class SubtreeCommands {
             CurrentSubtree.read(client(), path, reveal.secrets(), exportFile::contains);
 
         markedSecrets = exportFile.secrets();
-        warnOfUnmaskedSecrets();
         var folderAcls = new FolderAcls(client());
         TransactionBuilder changes = plan(exportFile, current, folderAcls, this::validate);
         printSummary();
@@ -376,7 +336,7 @@ final class SubtreeCommands {
         throw CliException.failed(file + " cannot be read: " + CliException.reason(e));
       }
       if (transactionCount == 1) {
-        printApplied(this, "imported", path, zxid);
+        printApplied(this, "imported", path, zxid, "");
       } else if (transactionCount > 1) {
         print(Map.of("zxid", zxid), "imported, in " + transactionCount + " transactions");
       }
@@ -390,7 +350,7 @@ final class SubtreeCommands {
         FolderAcls folderAcls,
         Consumer<TransactionBuilder> onFull)
         throws IOException {
-      var changes = new TransactionBuilder(onFull, exportFile::origin);
+      var changes = new TransactionBuilder(route(), onFull, exportFile::origin);
       readCount = 0;
       exportFile.forEach(
           (znode, desired) -> {
@@ -425,14 +385,6 @@ final class SubtreeCommands {
       changes.addFinalAcls();
       if (!changes.isEmpty()) {
         commit(changes);
-      }
-    }
-
-    private void warnOfUnmaskedSecrets() {
-      int unmasked =
-          markedSecrets.size() - Secrets.match(client(), List.copyOf(markedSecrets)).size();
-      if (unmasked > 0) {
-        warn(UNMASKED_WARNING.formatted(path, unmasked));
       }
     }
 

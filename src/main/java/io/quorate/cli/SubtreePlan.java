@@ -28,6 +28,8 @@ abstract class SubtreePlan extends CliCommand {
 
   @Mixin RevealOption reveal = new RevealOption();
 
+  @Mixin WiderAccessOption widerAccess = new WiderAccessOption();
+
   /** Whether existing znodes keep their values. */
   boolean keepsExisting;
 
@@ -61,13 +63,42 @@ abstract class SubtreePlan extends CliCommand {
    * @param data null to keep the data of an existing znode
    * @param attributes {@code contentType}, and for a new znode {@code acl}, {@code mode} and {@code
    *     ttl}
+   * @param origin the restrictions of an imported value, as {@code POST /txn} takes them; null for
+   *     a value that has no earlier readers
+   * @param inheritsAcl whether a new znode gets the ACL of its folder, if that restricts reading
    */
-  record DesiredState(byte @Nullable [] data, Map<String, JsonNode> attributes) {
+  record DesiredState(
+      byte @Nullable [] data,
+      Map<String, JsonNode> attributes,
+      @Nullable JsonNode origin,
+      boolean inheritsAcl) {
+    static DesiredState ofFile(byte @Nullable [] data) {
+      return new DesiredState(data, Map.of(), null, true);
+    }
+
     DesiredState withAcl(JsonNode acl) {
       var changed = new LinkedHashMap<>(attributes);
       changed.put("acl", acl);
-      return new DesiredState(data, changed);
+      return new DesiredState(data, changed, origin, inheritsAcl);
     }
+
+    /** Returns the fields of the operation that creates the znode, except for its data. */
+    Map<String, Object> createFields() {
+      var fields = new LinkedHashMap<String, Object>(attributes);
+      fields.remove("sequence");
+      if (origin != null) {
+        fields.put("origin", origin);
+      }
+      if (inheritsAcl) {
+        fields.put("inheritAcl", true);
+      }
+      return fields;
+    }
+  }
+
+  /** Returns the target of the plan's transactions. */
+  String route() {
+    return widerAccess.checked("/txn");
   }
 
   /**
@@ -84,7 +115,7 @@ abstract class SubtreePlan extends CliCommand {
     if (current == null) {
       created++;
       show("create", znode, ValueDiff.formatValue(bytes));
-      changes.create(znode, bytes, desired.attributes);
+      changes.create(znode, bytes, desired.createFields());
     } else if (!keepsExisting && desired.data != null) {
       if (!current.isRecipeContainer() || bytes.length == 0) {
         compareLifetimes(desired, current);
@@ -93,7 +124,7 @@ abstract class SubtreePlan extends CliCommand {
       if (!requireReadable(current).hasData(client(), bytes)
           || (!Objects.equals(contentType, current.contentType())
               && !RemoteZnode.isRecipeMarker(contentType))) {
-        set(changes, current, bytes, contentType);
+        set(changes, current, bytes, contentType, desired.origin);
       }
     }
   }
@@ -112,10 +143,14 @@ abstract class SubtreePlan extends CliCommand {
   }
 
   void set(
-      TransactionBuilder changes, CurrentZnode znode, byte[] data, @Nullable JsonNode contentType) {
+      TransactionBuilder changes,
+      CurrentZnode znode,
+      byte[] data,
+      @Nullable JsonNode contentType,
+      @Nullable JsonNode origin) {
     changed++;
     show("set", znode.path(), valueDiff(znode, data));
-    changes.set(znode, data, contentType);
+    changes.set(znode, data, contentType, origin);
   }
 
   private String valueDiff(CurrentZnode current, byte[] bytes) {
@@ -206,14 +241,20 @@ abstract class SubtreePlan extends CliCommand {
     };
   }
 
-  /** Prints the zxid of the change and, unless it is the first zxid, the command that undoes it. */
-  static void printApplied(CliCommand command, String verb, String path, String zxid) {
+  /**
+   * Prints the zxid of the change and, unless it is the first zxid, the command that undoes it.
+   *
+   * @param undoOptions further options of that command, each after a space
+   */
+  static void printApplied(
+      CliCommand command, String verb, String path, String zxid, String undoOptions) {
     long previousZxid = Long.decode(zxid) - 1;
     String undoHint =
         previousZxid == 0
             ? ""
-            : "; to undo: quorate restore %s --at 0x%x --changed-in %s"
-                .formatted(shellQuote(RemoteZnode.normalizePath(path)), previousZxid, zxid);
+            : "; to undo: quorate restore %s --at 0x%x --changed-in %s%s"
+                .formatted(
+                    shellQuote(RemoteZnode.normalizePath(path)), previousZxid, zxid, undoOptions);
     command.print(Map.of("zxid", zxid), "%s at zxid %s%s".formatted(verb, zxid, undoHint));
   }
 

@@ -1,6 +1,7 @@
 package io.quorate.cli;
 
 import io.quorate.cli.client.CliClient;
+import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliClient.Response;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.RemoteZnode;
@@ -16,10 +17,15 @@ import tools.jackson.databind.JsonNode;
  * applies it.
  *
  * @param changedIn the zxid whose changes are restored; null for the whole subtree
- * @param keepsAcls whether existing znodes keep their ACLs
+ * @param restoresAcls whether existing znodes get their earlier ACLs
  */
 record SubtreeRestore(
-    CliCommand command, String root, String at, @Nullable String changedIn, boolean keepsAcls) {
+    CliCommand command,
+    String root,
+    String at,
+    @Nullable String changedIn,
+    boolean restoresAcls,
+    WiderAccessOption widerAccess) {
   /** Maximum number of znodes for which the preview shows a value diff. */
   private static final int MAX_VALUE_DIFFS = 20;
 
@@ -29,16 +35,8 @@ record SubtreeRestore(
   private static final Set<String> CONFLICT_CODES = Set.of("NOTEMPTY", "NONODE", "NODEEXISTS");
 
   void run(Secrets secrets, boolean yes) {
-    Response dryRun = send(true).requireSuccess();
-    JsonNode plan = dryRun.json();
+    JsonNode plan = send(widerAccess.ifSet("/restore"), true).requireSuccess().json();
     preview(plan, secrets);
-    boolean changesAcls =
-        plan.path("changes")
-            .valueStream()
-            .anyMatch(change -> change.path("change").asString("").equals("acl"));
-    if (changesAcls && !dryRun.header("Quorate-Warning").isEmpty()) {
-      command.warn("the restored ACLs may widen access; --keep-acls keeps the current ones");
-    }
     boolean skipsKeys = plan.has("keys") && changedIn == null;
     if (skipsKeys) {
       command.warn(
@@ -49,12 +47,16 @@ record SubtreeRestore(
       return;
     }
     command.confirm("Restore?", yes);
-    String zxid = apply().path("zxid").asString("");
+    String zxid = apply(widerAccess.afterDryRun("/restore", plan)).path("zxid").asString("");
     if (zxid.isEmpty()) {
       command.warn("nothing left to restore at " + at);
     } else {
       SubtreePlan.printApplied(
-          command, skipsKeys ? "restored the znodes only" : "restored", root, zxid);
+          command,
+          skipsKeys ? "restored the znodes only" : "restored",
+          root,
+          zxid,
+          restoresAcls ? " --restore-acls" : "");
     }
   }
 
@@ -92,9 +94,9 @@ record SubtreeRestore(
   }
 
   /** The member cannot plan again itself, because the rejection consumes the idempotency key. */
-  private JsonNode apply() {
+  private JsonNode apply(String route) {
     for (int attempt = 1; ; attempt++) {
-      Response response = send(false);
+      Response response = send(route, false);
       boolean isConflict =
           response.raw().error().filter(error -> CONFLICT_CODES.contains(error.code())).isPresent();
       if (!isConflict || attempt == MAX_ATTEMPTS) {
@@ -103,17 +105,16 @@ record SubtreeRestore(
     }
   }
 
-  private Response send(boolean isDryRun) {
+  private Response send(String route, boolean isDryRun) {
     var body = new LinkedHashMap<String, Object>();
     body.put("path", root);
     body.put("at", at);
     if (changedIn != null) {
       body.put("changedIn", changedIn);
     }
-    if (keepsAcls) {
-      body.put("keepAcls", true);
-    }
+    body.put("keepAcls", !restoresAcls);
+    body.put("gains", true);
     body.put("dryRun", isDryRun);
-    return RestoreRequests.send(command.client(), body);
+    return command.client().sendUnchecked(Request.of("POST", route).json(body));
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.ControlCharacters;
@@ -9,7 +10,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -196,12 +196,14 @@ final class WriteCommands {
         description = "Request body for POST /txn, or - to read standard input.")
     String document;
 
+    @Mixin WiderAccessOption widerAccess = new WiderAccessOption();
+
     @Mixin HoldingOption holding = new HoldingOption();
 
     @Override
     public Integer call() {
       Request request =
-          Request.of("POST", "/txn")
+          Request.of("POST", widerAccess.ifSet("/txn"))
               .header("Content-Type", "application/json")
               .body(document.equals("-") ? readStdinAsUtf8() : readValue(document));
       printer().json(client().send(request).json());
@@ -249,17 +251,18 @@ final class WriteCommands {
     @Option(names = "--allow-lockout", description = AclCommand.LOCKOUT_HELP)
     boolean allowsLockout;
 
+    @Mixin WiderAccessOption widerAccess = new WiderAccessOption();
+
     @Mixin HoldingOption holding = new HoldingOption();
 
     @Override
     public Integer call() {
       if (!entries.isEmpty()) {
         List<Map<String, Object>> acl = entries.stream().map(AclCommand::parseEntry).toList();
-        String[] options = {"view", "acl", "allow-lockout", "true"};
-        client()
-            .send(
-                Request.znode("PUT", path, Arrays.copyOf(options, allowsLockout ? 4 : 2))
-                    .json(acl));
+        String target =
+            CliClient.target("/znodes", path, "view", "acl")
+                + (allowsLockout ? "&allow-lockout=true" : "");
+        client().send(Request.of("PUT", widerAccess.forGrant(target, entries)).json(acl));
         return Cli.EXIT_OK;
       }
       JsonNode acl = client().send(Request.znode("GET", path, "view", "acl")).json();

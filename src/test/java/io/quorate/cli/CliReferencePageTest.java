@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import static io.quorate.cli.ManualPages.valueLabel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -180,10 +181,6 @@ class CliReferencePageTest {
             ? String.join(", ", option.names()) + valueLabel(option)
             : argument.paramLabel();
     return "- `" + label + "`: " + markdown(String.join(" ", argument.description()));
-  }
-
-  private static String valueLabel(OptionSpec option) {
-    return option.arity().max() == 0 ? "" : " " + option.paramLabel();
   }
 
   private static String paragraph(String text) {

@@ -460,10 +460,13 @@ public class CliTest extends CliTestBase {
     removeShopPolicy("--user=ann:pw");
   }
 
+  /** Earlier tests have deleted values below the path, which the removal publishes. */
   private static void removeShopPolicy(String... options) {
     Result removed =
         run(
-            Stream.concat(Stream.of("policy", "/shop", "--remove"), Stream.of(options))
+            Stream.concat(
+                    Stream.of("policy", "/shop", "--remove", "--allow-wider-access"),
+                    Stream.of(options))
                 .toArray(String[]::new));
 
     assertThat(removed.status()).isZero();

@@ -7,19 +7,14 @@ import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.state.ClusterSettings;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/** The warnings and confirmations of the operations that widen read access. */
+/** The contents of the warnings and rejections that name new readers. */
 class ReadGainsTest {
   private static final int HISTORY_EVENTS = 30;
   private static final String BOB = "digest:bob:" + WebServer.digest("bob:pw");
@@ -49,72 +44,6 @@ class ReadGainsTest {
   }
 
   @Test
-  void moveThatPublishesRestrictedValueNeedsConfirmation() {
-    ok("policy /pay auth::all");
-    put("/pay/password");
-
-    Result declined = run("move /pay /billing");
-
-    assertThat(declined.status()).isEqualTo(1);
-    assertThat(declined.err()).contains("world:anyone gains read access to 2 znodes.", "--yes");
-    assertThat(server.http().get("/znodes/billing/password").status()).isEqualTo(404);
-    assertThat(ok("move /pay /billing --yes")).containsOnlyOnce("world:anyone gains");
-    assertThat(server.http().get("/znodes/billing/password").text()).isEqualTo("secret");
-  }
-
-  @Test
-  void copyToAnotherPolicyOnlyWarns() {
-    ok("policy /one auth::all");
-    ok("policy /two auth::all " + BOB + ":r");
-    put("/one/password");
-
-    assertThat(ok("copy /one /two"))
-        .containsOnlyOnce("digest:bob:x gains read access to 2 znodes.")
-        .doesNotContain(BOB);
-    assertThat(server.http().as("bob:pw").get("/znodes/two/password").text()).isEqualTo("secret");
-    assertThat(ok("copy /one/password /one/again")).isEmpty();
-  }
-
-  @Test
-  void copyOverHttpWarnsAndHasGainsOnlyOnRequest() {
-    ok("policy /http auth::all");
-    put("/http/password");
-    String body = "{\"from\":\"/http\",\"to\":\"/http-%s\",\"gains\":%<s}";
-
-    RawResponse plain = operator().post("/copy", body.formatted(false));
-    RawResponse detailed = operator().post("/copy", body.formatted(true));
-
-    assertThat(plain.header("Quorate-Warning"))
-        .isEqualTo("world:anyone gains read access to 2 znodes.");
-    assertThat(plain.json().has("gains")).isFalse();
-    assertThat(detailed.json().path("gains").toString())
-        .isEqualTo(
-            "{\"clients\":[{\"who\":[\"world:anyone\"],\"znodes\":2,\"oldValues\":0}],"
-                + "\"unlisted\":false,\"publishes\":true,\"complete\":true}");
-  }
-
-  @Test
-  void memberOfEarlierReleaseStillCausesConfirmation() throws IOException {
-    var responses =
-        new ArrayDeque<>(
-            List.of(
-                MockMember.MockResponse.of(
-                    400, "{\"code\":\"BADARGUMENTS\",\"detail\":\"unknown field \\\"gains\\\"\"}"),
-                MockMember.MockResponse.of(200, "{\"policies\":[\"/a\"]}")));
-    try (var member =
-        new MockMember(
-            request ->
-                request.startsWith("POST /copy")
-                    ? responses.remove()
-                    : MockMember.MockResponse.of(200, "{}"))) {
-      Result result = CliTestBase.runAt(member.url(), "move", "/a", "/b");
-
-      assertThat(result.status()).isEqualTo(1);
-      assertThat(result.err()).contains("use --yes");
-    }
-  }
-
-  @Test
   void policyRemovalNamesPurgeForValueThatIsOnlyKept() {
     ok("policy /vault auth::all");
     assertThat(operator().put("/rules?path=/vault", "{\"keepVersions\":2}").status())
@@ -126,9 +55,10 @@ class ReadGainsTest {
 
     RawResponse dryRun = operator().delete("/policies?path=/vault&dryRun=true");
 
-    assertThat(dryRun.header("Quorate-Warning")).contains("1 old value", "quorate purge /vault");
+    assertThat(dryRun.text()).contains("WIDERACCESS", "1 old value", "quorate purge /vault");
     assertThat(server.http().get(oldValue).status()).isIn(401, 403);
-    assertThat(ok("policy /vault --remove")).contains(dryRun.header("Quorate-Warning"));
+    assertThat(ok("policy /vault --remove --allow-wider-access"))
+        .contains("1 old value", "quorate purge /vault");
     assertThat(server.http().get(oldValue).text()).isEqualTo("secret");
   }
 
@@ -139,34 +69,8 @@ class ReadGainsTest {
     }
     ok("policy / auth::all");
 
-    assertThat(ok("policy / --remove")).contains("1 etcd key", "quorate purge --prefix");
-  }
-
-  @Test
-  void restoreNamesNewReadersOrKeepsAcls() {
-    String zxid = put("/dsn");
-    ok("acl /dsn auth::all");
-    operator().put("/znodes/dsn", "typo");
-
-    assertThat(ok("restore /dsn --keep-acls --yes --at " + zxid)).isEmpty();
-    assertThat(operator().get("/znodes/dsn").text()).isEqualTo("secret");
-    assertThat(server.http().get("/znodes/dsn").status()).isIn(401, 403);
-    assertThat(ok("restore /dsn --yes --at " + zxid))
-        .containsOnlyOnce("world:anyone gains read access to 1 znode")
-        .contains("--keep-acls");
-    assertThat(server.http().get("/znodes/dsn").text()).isEqualTo("secret");
-  }
-
-  @Test
-  void applyReportsOpenValueInRestrictedFolder(@TempDir Path directory) throws IOException {
-    put("/conf/a");
-    ok("acl /conf auth::all");
-    Files.writeString(directory.resolve("b"), "secret");
-
-    assertThat(ok("plan " + directory + " /conf"))
-        .contains("world:anyone gains read access to 1 znode.");
-    assertThat(ok("apply " + directory + " /conf --yes")).containsOnlyOnce("world:anyone gains");
-    assertThat(server.http().get("/znodes/conf/b").text()).isEqualTo("secret");
+    assertThat(ok("policy / --remove --allow-wider-access"))
+        .contains("1 etcd key", "quorate purge --prefix");
   }
 
   @Test
@@ -183,39 +87,39 @@ class ReadGainsTest {
   }
 
   @Test
-  void warningHidesReadersOfQueueThatAuthorCannotRead() {
+  void rejectionHidesReadersOfQueueThatAuthorCannotRead() {
     operator().post("/queues/inbox", "item");
     ok("acl /inbox auth::all x509:CN=hidden:r " + BOB + ":c");
     ok("policy /drafts " + BOB + ":all");
     put("/drafts/letter");
 
-    String warning = warningOfCopyByBob("/drafts/letter", "/inbox/ready/5-0000000000000001");
+    String rejection = rejectionOfCopyByBob("/drafts/letter", "/inbox/ready/5-0000000000000001");
 
-    assertThat(warning).contains("not listed").doesNotContain("hidden");
+    assertThat(rejection).contains("not listed").doesNotContain("hidden");
   }
 
   @Test
-  void warningDoesNotConfirmGranteeOfHiddenPolicy() {
+  void rejectionDoesNotConfirmGranteeOfHiddenPolicy() {
     put("/dropbox/value");
     ok("policy /dropbox x509:CN=hidden:r " + BOB + ":c");
     ok("policy /outbox " + BOB + ":all");
     put("/outbox/letter");
     ok("acl /outbox/letter x509:CN=hidden:r " + BOB + ":all");
 
-    String warning = warningOfCopyByBob("/outbox/letter", "/dropbox/letter");
+    String rejection = rejectionOfCopyByBob("/outbox/letter", "/dropbox/letter");
 
-    assertThat(warning).contains("not listed").doesNotContain("hidden");
+    assertThat(rejection).contains("not listed").doesNotContain("hidden");
   }
 
-  private static String warningOfCopyByBob(String from, String to) {
+  private static String rejectionOfCopyByBob(String from, String to) {
     RawResponse response =
         server
             .http()
             .as("bob:pw")
             .with("Content-Type", "application/json")
             .post("/copy", "{\"from\":\"%s\",\"to\":\"%s\"}".formatted(from, to));
-    assertThat(response.status()).as(response.text()).isEqualTo(200);
-    return response.header("Quorate-Warning");
+    assertThat(response.status()).as(response.text()).isEqualTo(409);
+    return response.text();
   }
 
   @Test

@@ -130,8 +130,11 @@ class RuleInteractionsTest {
 
     assertThat(Files.getPosixFilePermissions(file))
         .isEqualTo(PosixFilePermissions.fromString("rw-------"));
-    assertThat(succeed("import", file.toString(), "/staging"))
-        .contains("no rule masks")
+    Result rejected = cli("import", file.toString(), "/staging");
+    assertThat(rejected.out() + rejected.err())
+        .contains("would be unmasked")
+        .doesNotContain("hunter2");
+    assertThat(succeed("import", file.toString(), "/staging", "--allow-wider-access"))
         .doesNotContain("hunter2");
     assertThat(http().get("/znodes/staging/password").text()).isEqualTo("hunter2");
     Files.writeString(file, Files.readString(file).replace("\"hunter2\"", "hunter2"));

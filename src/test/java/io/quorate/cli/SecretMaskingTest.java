@@ -311,8 +311,11 @@ class SecretMaskingTest {
     assertThat(revealed()).containsExactly("/shop/db/keystore", "/shop/db/login");
     assertThat(cli("import", file, "/shop")).startsWith("0 to create, 0 to change");
 
-    cli("import", file, "/copy/imported");
-    assertThat(cli("copy", "/shop", "/copy/copied")).contains("no rule masks at /copy/copied: 2");
+    for (String line : List.of("import " + file + " /copy/imported", "copy /shop /copy/copied")) {
+      assertThat(CliTestBase.runAt("http://127.0.0.1:" + server.port, line.split(" ")).err())
+          .contains("2 secret values would be unmasked");
+      cli((line + " --allow-wider-access").split(" "));
+    }
     for (String root : List.of("/znodes/copy/imported", "/znodes/copy/copied")) {
       assertThat(http.get(root + "/db/login").text()).isEqualTo(NEW);
       assertThat(http.get(root + "/db/keystore").body()).isEqualTo(BINARY);

@@ -2,7 +2,6 @@ package io.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.cli.MockMember.MockResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -87,19 +86,6 @@ class SubtreeDryRunTest extends CliTestBase {
 
     assertThat(plan.status()).isEqualTo(1);
     assertThat(plan.err()).contains("/shop/large");
-  }
-
-  @Test
-  void planWorksWithMemberWithoutDryRuns() throws IOException {
-    String unknown = "{\"code\":\"BADARGUMENTS\",\"detail\":\"unknown field \\\"dryRun\\\"\"}";
-    try (var member =
-        new MockMember(
-            request ->
-                request.equals("POST /txn")
-                    ? MockResponse.of(400, unknown)
-                    : MockResponse.of(404, "{\"code\":\"NONODE\"}"))) {
-      assertThat(runAt(member.url(), "plan", directory.toString(), "/shop").status()).isZero();
-    }
   }
 
   @Test

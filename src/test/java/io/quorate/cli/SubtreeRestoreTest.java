@@ -154,24 +154,4 @@ class SubtreeRestoreTest extends RecipeTestBase {
     assertThat(queues).allMatch(queue -> valueOf(queue).contains("maxItems=5"));
     assertThat(valueOf("/shop/hits")).isEqualTo("7");
   }
-
-  @Test
-  void undoOnEarlierReleaseNamesTheRemedy() throws Exception {
-    var rejection =
-        new MockResponse(
-            400,
-            """
-        {"code":"BADARGUMENTS","outcome":"not-applied","detail":"unknown field \\"changedIn\\""}
-        """,
-            Map.of("Content-Type", "application/problem+json"));
-    try (var member = new MockMember(request -> rejection)) {
-      for (String scope : List.of("/shop", "--all-keys")) {
-        Result result =
-            runAt(member.url(), "restore", scope, "--at=0x1", "--changed-in=2", "--yes");
-
-        assertThat(result.err()).contains("upgraded member", "omit --changed-in", "later changes");
-        assertThat(result.status()).isEqualTo(1);
-      }
-    }
-  }
 }

@@ -351,7 +351,7 @@ public final class CliClient {
   /** Rewrites remedies meant for HTTP clients as CLI options and environment variables. */
   private static String translateRemedies(String detail) {
     return detail
-        .replaceAll("\\??\\b(allow-lockout|parents|recursive)=true", "--$1")
+        .replaceAll("\\??\\b(allow-lockout|allow-wider-access|parents|recursive)=true", "--$1")
         .replace("send \"Authorization: Bearer TOKEN\" with", "set QUORATE_TOKEN to");
   }
 

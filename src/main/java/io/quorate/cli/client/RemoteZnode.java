@@ -18,6 +18,7 @@ import tools.jackson.databind.JsonNode;
  * @param etag entity tag of the data, without quotes
  * @param attributes those of {@link #ATTRIBUTES} that were requested and are present
  * @param isReadable whether the client has read permission; if not, only the path is known
+ * @param isRestricted false only if the member has reported that everyone may read the znode
  * @param maskedBytes the size of a secret value that the server left out; otherwise 0
  */
 public record RemoteZnode(
@@ -27,6 +28,7 @@ public record RemoteZnode(
     boolean isEphemeral,
     Map<String, JsonNode> attributes,
     boolean isReadable,
+    boolean isRestricted,
     int maskedBytes) {
   /**
    * The fields that describe a znode besides its data, in a tree response and in an export line.

@@ -168,6 +168,7 @@ public final class SubtreeReader {
         stat.path("ephemeralOwner").asLong(0) != 0,
         RemoteZnode.attributes(document),
         !document.path("code").asString("").equals("NOAUTH"),
+        document.path("restricted").asBoolean(true),
         Secrets.isMasked(document) ? stat.path("dataLength").asInt(0) : 0);
   }
 

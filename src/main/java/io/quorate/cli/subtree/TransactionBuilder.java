@@ -36,6 +36,7 @@ public final class TransactionBuilder {
    */
   private static final int MAX_EXPLICIT_SEQUENCE = 1_000_000_000;
 
+  private final String route;
   private final @Nullable Consumer<TransactionBuilder> onFull;
   private final List<Map<String, Object>> conditions = new ArrayList<>();
   private final List<Map<String, Object>> operations = new ArrayList<>();
@@ -51,12 +52,14 @@ public final class TransactionBuilder {
   private boolean isSplit;
 
   /**
+   * @param route {@code /txn} with at least one query parameter
    * @param onFull commits the transaction before it exceeds the chunk limits, after which the
    *     builder starts a new one; null if all operations must be atomic
    * @param origin names the input for a path, such as a line of a file, in an error message
    */
   public TransactionBuilder(
-      @Nullable Consumer<TransactionBuilder> onFull, UnaryOperator<String> origin) {
+      String route, @Nullable Consumer<TransactionBuilder> onFull, UnaryOperator<String> origin) {
+    this.route = route;
     this.onFull = onFull;
     this.origin = origin;
   }
@@ -128,13 +131,12 @@ public final class TransactionBuilder {
     conditions.add(Map.of("path", znode.path(), "etag", znode.etag()));
   }
 
-  /** Adds a create of {@code path} with the given attributes, including any missing parents. */
-  public void create(String path, byte[] data, Map<String, JsonNode> attributes) {
+  /** Adds a create of {@code path} with further {@code fields}, including any missing parents. */
+  public void create(String path, byte[] data, Map<String, Object> fields) {
     var operation = new LinkedHashMap<String, Object>();
     operation.put("create", path);
     operation.put("parents", true);
-    operation.putAll(attributes);
-    operation.remove("sequence");
+    operation.putAll(fields);
     add(RemoteZnode.withData(operation, data));
   }
 
@@ -146,11 +148,18 @@ public final class TransactionBuilder {
     bytes += CliJson.MAPPER.writeValueAsBytes(update).length;
   }
 
-  public void set(CurrentZnode before, byte[] data, @Nullable JsonNode contentType) {
+  public void set(
+      CurrentZnode before,
+      byte[] data,
+      @Nullable JsonNode contentType,
+      @Nullable JsonNode valueOrigin) {
     var operation = new LinkedHashMap<String, Object>();
     operation.put("set", before.path());
     if (contentType != null) {
       operation.put("contentType", contentType);
+    }
+    if (valueOrigin != null) {
+      operation.put("origin", valueOrigin);
     }
     add(RemoteZnode.withData(operation, data));
     requireUnchanged(before);
@@ -172,7 +181,8 @@ public final class TransactionBuilder {
    */
   public List<List<Map<String, Object>>> valuesInChunks() {
     var chunks = new ArrayList<List<Map<String, Object>>>();
-    var chunker = new TransactionBuilder(full -> chunks.add(List.copyOf(full.operations)), origin);
+    var chunker =
+        new TransactionBuilder(route, full -> chunks.add(List.copyOf(full.operations)), origin);
     var descendants =
         new TreeSet<>(operations.stream().map(TransactionBuilder::descendantIn).toList());
     for (Map<String, Object> operation : operations) {
@@ -241,18 +251,11 @@ public final class TransactionBuilder {
     return switch (response.raw().error().map(error -> error.code()).orElse("")) {
       case "NOAUTH" -> Rejection.Kind.DENIED;
       case "BADARGUMENTS", "MARSHALLINGERROR" ->
-          lacksDryRuns(response) || isSplit && rejectsParent(response.json(), sent)
+          isSplit && rejectsParent(response.json(), sent)
               ? Rejection.Kind.NOT_PREDICTABLE
               : Rejection.Kind.INVALID;
       default -> Rejection.Kind.INVALID;
     };
-  }
-
-  /** Matches only earlier releases, which name an unknown field nowhere but in the detail. */
-  private static boolean lacksDryRuns(Response response) {
-    return response.status() == 400
-        && !response.json().has("failed")
-        && response.json().path("detail").asString("").contains("\"dryRun\"");
   }
 
   /** A parent is an invalid argument only if too many of its ancestors are missing. */
@@ -269,7 +272,7 @@ public final class TransactionBuilder {
     public enum Kind {
       INVALID,
       DENIED,
-      /** The member's release has no dry runs, or earlier transactions create too many parents. */
+      /** Earlier transactions create too many parents. */
       NOT_PREDICTABLE
     }
   }
@@ -282,7 +285,7 @@ public final class TransactionBuilder {
     // The client gives up only the permission that it has granted itself.
     boolean setsAcl = then.stream().anyMatch(operation -> operation.containsKey("setAcl"));
     return client.sendUnchecked(
-        Request.of("POST", setsAcl ? "/txn?allow-lockout=true" : "/txn").json(body));
+        Request.of("POST", setsAcl ? route + "&allow-lockout=true" : route).json(body));
   }
 
   private JsonNode requireSuccess(Response response, List<Map<String, Object>> sent) {
