@@ -59,11 +59,6 @@ public final class OperatorAuthorizer {
     requireWithZnodeAccess(request, action, stateFor(request));
   }
 
-  /** Like {@link #requireForKeys}. */
-  public void require(HttpServletRequest request, String action, State state) {
-    requireForKeys(request, action, state);
-  }
-
   /**
    * Requires an operator who may read all of {@code state}.
    *
