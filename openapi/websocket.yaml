@@ -246,6 +246,7 @@ channels:
             dataBase64: {type: string, description: "The data in Base64; replaces the data field."}
             contentType: {type: string}
             acl: {type: array, description: "The znode's ACL. Like the following fields, sent only with include node.", items: {type: object, properties: {scheme: {type: string}, id: {type: string}, perms: {type: array, items: {type: string}}}}}
+            ownAcl: {type: array, description: "The stored ACL of a queue item or lock node, if its queue or lock gives it another.", items: {type: object, properties: {scheme: {type: string}, id: {type: string}, perms: {type: array, items: {type: string}}}}}
             mode: {type: string, enum: [persistent, ephemeral, container]}
             ttlMs: {type: integer}
             children: {type: integer, description: Number of children.}
@@ -258,6 +259,7 @@ channels:
           properties:
             op: {type: string, const: bookmark}
             reload: {type: boolean, description: "True if the read access has changed, so that a cache needs a new snapshot."}
+            aclsOnly: {type: boolean, description: "True with reload if only the effective ACLs of queue items or lock nodes have changed. Sent only with include node."}
             stale: {type: boolean, description: "True if the member has not been caught up for 10 seconds."}
             id: {$ref: "#/components/schemas/Id"}
             pos: {type: string}

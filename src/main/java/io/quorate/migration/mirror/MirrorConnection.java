@@ -279,7 +279,8 @@ final class MirrorConnection implements AutoCloseable {
         }
       }
       case "bookmark" -> {
-        if (message.path("reload").asBoolean(false)) {
+        // The standby derives the effective ACLs of queue items itself.
+        if (message.path("reload").asBoolean(false) && !message.has("aclsOnly")) {
           if (!batch.mirror().hasAccessChanged()) {
             // A resync would delete what the mirror can no longer read, so the operator decides.
             LOG.warn("The standby may be incomplete: {}", Mirror.ACCESS_CHANGED);

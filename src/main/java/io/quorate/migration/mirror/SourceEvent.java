@@ -69,7 +69,7 @@ record SourceEvent(JsonNode json) {
   }
 
   Acl acl() throws IOException {
-    Acl acl = Json.readStoredAcl(json.path("acl"));
+    Acl acl = Json.readStoredAcl(json.path(json.has("ownAcl") ? "ownAcl" : "acl"));
     for (Acl.Entry entry : acl.entries()) {
       if (entry.scheme().equals("digest") && entry.id().endsWith(":x")) {
         throw new IOException(

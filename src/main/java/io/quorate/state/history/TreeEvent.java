@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param node the znode after the change; before it for {@link Kind#DELETED}; null for {@link
  *     Kind#CHILDREN}
  * @param version the data version; for {@link Kind#CHILDREN}, the cversion
- * @param acl the ACL that must grant READ for a watcher to receive the event
+ * @param acl the ACL that must grant READ for a watcher to receive the event. A watch stream
+ *     replaces it with the effective ACL before it sends the event
  * @param previousAcl the ACL before the change; differs from {@code acl} only for {@link Kind#ACL}
  * @param hasMore whether the same transaction has events for further znodes
  */
@@ -30,6 +31,13 @@ public record TreeEvent(
   public TreeEvent(
       Kind kind, ZPath path, EventPosition position, @Nullable Znode node, int version, Acl acl) {
     this(kind, path, position, node, version, acl, acl, false);
+  }
+
+  /** Returns this event with the ACL that is in effect for its znode. */
+  public TreeEvent withAcl(Acl effective) {
+    return effective.equals(acl)
+        ? this
+        : new TreeEvent(kind, path, position, node, version, effective, previousAcl, hasMore);
   }
 
   /** The kinds of events. */

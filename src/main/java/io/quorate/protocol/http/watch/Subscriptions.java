@@ -375,6 +375,12 @@ final class Subscriptions {
     }
 
     @Override
+    public void onEffectiveAclsChanged(EventPosition position) throws IOException {
+      Map<String, Object> bookmark = streams.bookmark(SocketMessages.of(id, "bookmark"), position);
+      send(() -> WatchMessages.withAclReload(bookmark));
+    }
+
+    @Override
     public void onLagged(EventPosition sent, EventPosition resume) throws IOException {
       send(() -> lastFrame(SocketMessages.lagging(id, sent, resume)));
     }

@@ -271,6 +271,12 @@ class WatchController implements WatchApi {
     }
 
     @Override
+    public void onEffectiveAclsChanged(EventPosition position) throws IOException {
+      Map<String, Object> message = streams.bookmark(new LinkedHashMap<>(), position);
+      send("bookmark", position, Json.bytes(WatchMessages.withAclReload(message)));
+    }
+
+    @Override
     public void onTransactionEnd(EventPosition position) throws IOException {
       sendBookmark(position);
     }

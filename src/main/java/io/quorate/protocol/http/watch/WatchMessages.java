@@ -93,7 +93,10 @@ final class WatchMessages {
           .ifPresent(type -> message.put("contentType", type));
     }
     if (detail == Detail.NODE) {
-      message.put("acl", Json.acl(caller.isSuper() ? node.acl() : AclView.masked(node.acl())));
+      message.put("acl", Json.acl(caller.isSuper() ? event.acl() : AclView.masked(event.acl())));
+      if (!event.acl().equals(node.acl())) { // a mirror copies the stored ACL
+        message.put("ownAcl", Json.acl(caller.isSuper() ? node.acl() : AclView.masked(node.acl())));
+      }
       switch (node.lifetime()) {
         case Lifetime.Persistent persistent -> message.put("mode", "persistent");
         case Lifetime.Ephemeral ephemeral -> message.put("mode", "ephemeral");
@@ -106,6 +109,13 @@ final class WatchMessages {
       message.put("children", node.numChildren());
       message.put("creations", node.childCreations());
     }
+  }
+
+  /** Adds the fields with which a bookmark reports other effective ACLs, but the same access. */
+  static Map<String, Object> withAclReload(Map<String, Object> bookmark) {
+    bookmark.put("reload", true);
+    bookmark.put("aclsOnly", true);
+    return bookmark;
   }
 
   static Map<String, Object> message(

@@ -69,6 +69,16 @@ final class AccessMonitor {
     return !isDelivered && missesVisibleChange(event, latest.policies());
   }
 
+  /** Whether {@code event} changes the effective ACL of readable znodes other than its own. */
+  boolean changesEffectiveAcls(TreeEvent event, State latest) {
+    if (event.kind() != TreeEvent.Kind.ACL || event.acl().equals(event.previousAcl())) {
+      return false;
+    }
+    boolean isAboveRoot = !event.path().isWithin(root);
+    return mayRead(latest.policies(), isAboveRoot ? root : event.path(), event.acl())
+        && (isAboveRoot ? belongsToRecipe(root, latest) : governsChildren(event.path(), latest));
+  }
+
   /** Whether a read would show the client the effect of an event that it does not receive. */
   private boolean missesVisibleChange(TreeEvent event, Policies policies) {
     if (mayRead(policies, event.path(), event.acl())) {

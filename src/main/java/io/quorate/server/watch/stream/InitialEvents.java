@@ -6,6 +6,7 @@ import io.quorate.server.watch.HistoryCursor;
 import io.quorate.server.watch.WatchTable.Scope;
 import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.TreeEvent;
+import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -133,7 +134,7 @@ final class InitialEvents implements AutoCloseable {
           lastVisited = path;
           int ordinal = visitedCount++;
           if (ordinal >= skip && view.canRead(identities, path, node)) {
-            events.add(event(path, node, ordinal));
+            events.add(event(path, node, view.effectiveAcl(path, node), ordinal));
             progress.bytes += HistoryCursor.weightBytes(events.getLast());
           }
           return true;
@@ -158,9 +159,9 @@ final class InitialEvents implements AutoCloseable {
         access.update(view.currentState().policies()));
   }
 
-  private TreeEvent event(ZPath path, Znode node, int ordinal) {
+  private TreeEvent event(ZPath path, Znode node, Acl acl, int ordinal) {
     return new TreeEvent(
-        TreeEvent.Kind.CREATED, path, position(ordinal), node, node.version(), node.acl());
+        TreeEvent.Kind.CREATED, path, position(ordinal), node, node.version(), acl);
   }
 
   @Override

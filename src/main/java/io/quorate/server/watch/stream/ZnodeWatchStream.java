@@ -15,6 +15,7 @@ import io.quorate.state.history.PurgedValues;
 import io.quorate.state.history.TreeEvent;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -133,6 +134,13 @@ public final class ZnodeWatchStream {
     default void onAccessChanged(EventPosition position) throws IOException {}
 
     /**
+     * Like {@link #onBookmark}, and reports that the next event changes the effective ACLs of
+     * znodes that have no event, such as the items of a queue. Only for a stream that includes
+     * ACLs.
+     */
+    default void onEffectiveAclsChanged(EventPosition position) throws IOException {}
+
+    /**
      * Called last, if the next events are no longer in the history or the snapshot was evicted.
      *
      * @param sent the position up to which all events were sent
@@ -179,6 +187,10 @@ public final class ZnodeWatchStream {
   /** The watch that a client requests. */
   public record WatchSpec(
       ZPath path, Scope scope, @Nullable EventPosition since, boolean snapshot) {
+    private boolean includesAcls() {
+      return scope == scope.withAcls();
+    }
+
     private boolean requests(TreeEvent event) {
       return event.kind() != TreeEvent.Kind.ACL
           || (scope.matches(path, event) && event.path().isWithin(path));
@@ -559,19 +571,31 @@ public final class ZnodeWatchStream {
     }
     Visibility visibility = visibilityOf(event);
     if (visibility.isAccessChanged) {
-      sink.onAccessChanged(
-          position.n() == 0
-              ? EventPosition.after(position.zxid() - 1)
-              : new EventPosition(position.zxid(), position.n() - 1));
+      sink.onAccessChanged(before(position));
+    } else if (visibility.changesEffectiveAcls) {
+      sink.onEffectiveAclsChanged(before(position));
     }
     if (visibility.isVisible) {
-      sink.onEvent(event, false);
+      sink.onEvent(withEffectiveAcl(event), false);
       unfinishedZxid = event.hasMore() ? position.zxid() : 0;
     }
     bookmarkIfDue(position);
   }
 
-  private record Visibility(boolean isVisible, boolean isAccessChanged) {}
+  private static EventPosition before(EventPosition position) {
+    return position.n() == 0
+        ? EventPosition.after(position.zxid() - 1)
+        : new EventPosition(position.zxid(), position.n() - 1);
+  }
+
+  private TreeEvent withEffectiveAcl(TreeEvent event) {
+    return spec.includesAcls() && event.node() instanceof Znode node
+        ? event.withAcl(watches.latestState().effectiveAcl(event.path(), node))
+        : event;
+  }
+
+  private record Visibility(
+      boolean isVisible, boolean isAccessChanged, boolean changesEffectiveAcls) {}
 
   /** Separate from sending, so that a blocked write retains no state. */
   private Visibility visibilityOf(TreeEvent event) {
@@ -579,7 +603,8 @@ public final class ZnodeWatchStream {
     boolean isVisible = spec.requests(event) && latest.isEventVisibleTo(reader.identities, event);
     return new Visibility(
         isVisible,
-        access.update(latest.policies()) || access.invalidatesCache(event, isVisible, latest));
+        access.update(latest.policies()) || access.invalidatesCache(event, isVisible, latest),
+        spec.includesAcls() && access.changesEffectiveAcls(event, latest));
   }
 
   /** Sends the next event from the queue or, if there is none, a bookmark that is due. */

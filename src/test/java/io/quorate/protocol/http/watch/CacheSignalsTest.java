@@ -134,6 +134,38 @@ class CacheSignalsTest {
     assertThat(text(query)).contains("\"reload\":true");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"", "/ready"})
+  void watchShowsTheAclThatAnItemHasThroughItsQueue(String below) {
+    String queue = "/" + UUID.randomUUID();
+    String since = admin.post("/queues" + queue, "{}").header("Quorate-Zxid");
+    String watch = queue + below + "&depth=*&include=node";
+    String item =
+        messages(queue + "/ready&depth=1&initial=snapshot").get(1).path("path").asString();
+
+    setReadable(queue, true);
+    JsonNode initial = eventOf(item, messages(watch + "&initial=snapshot"));
+    JsonNode read = server.http().get("/znodes" + queue + "?view=acl").json();
+    admin.put("/znodes" + item, "changed");
+
+    List<JsonNode> live = messages(watch + "&since=" + since);
+    assertThat(List.of(initial, eventOf(item, live)))
+        .allSatisfy(
+            event -> {
+              assertThat(event.path("acl").findValues("perms")).isEqualTo(read.findValues("perms"));
+              assertThat(event.path("ownAcl").toString()).contains("admin");
+            });
+    assertThat(live.getFirst().toString()).contains("\"reload\":true", "\"aclsOnly\":true");
+    assertThat(text(queue + below + "&depth=*&since=" + since)).doesNotContain("reload");
+  }
+
+  private static JsonNode eventOf(String path, List<JsonNode> messages) {
+    return messages.stream()
+        .filter(message -> message.path("path").asString("").equals(path))
+        .findFirst()
+        .orElseThrow();
+  }
+
   @Test
   void aclOfAnOrdinaryParentRequestsNoReload() {
     String since = put("/ordinary/ready");
