@@ -213,7 +213,7 @@ class MirrorHttpTest {
     String publicRead = "{\"grants\":[{\"who\":\"world:anyone\",\"perms\":[\"read\"]}]}";
     operator(source).put("/znodes/app", "1");
     operator(source).put("/policies?path=/services", publicRead);
-    startPartialMirror("/");
+    startPartialMirror("/app"); // without keys, whose feed the closed source would deny first
     awaitFollowing();
 
     closeAccess(source);
