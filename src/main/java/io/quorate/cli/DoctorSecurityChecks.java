@@ -73,11 +73,15 @@ final class DoctorSecurityChecks {
   }
 
   void checkStandby(CliClient client) {
-    Response response = client.sendUnchecked(Request.of("GET", "/mirror/policy-differences"));
-    if (response.status() == 404) {
+    Response status = client.sendUnchecked(Request.of("GET", "/mirror"));
+    if (status.status() == 404) {
       return; // no mirror
     }
-    JsonNode differences = response.requireSuccess().json();
+    String problem = status.requireSuccess().json().path("problem").asString("");
+    if (!problem.isEmpty()) {
+      reporter.accept("this standby is stalled or incomplete", problem);
+    }
+    JsonNode differences = client.send(Request.of("GET", "/mirror/policy-differences")).json();
     List<String> paths = texts(differences.path("paths"));
     if (!paths.isEmpty()) {
       advisor.accept(

@@ -1,8 +1,10 @@
 package io.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.cli.MockMember.MockResponse;
+import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.security.tls.CrlSummary;
 import io.quorate.testing.TestCertificateAuthority;
@@ -14,6 +16,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DoctorSecurityChecksTest {
+  @Test
+  void standbyThatCannotReadEverythingIsAFinding() {
+    try (WebServer source = WebServer.start();
+        WebServer standby = WebServer.start()) {
+      RawHttpClient http = standby.http().with("Content-Type", "application/json");
+      http.post("/mirror", "{\"from\":\"http://127.0.0.1:%d\"}".formatted(source.port));
+      source.http().as("team:pw").put("/znodes/private?acl=creator", "1");
+      http.post("/mirror/resync", "");
+      await().until(() -> http.get("/mirror").json().has("problem"));
+
+      assertThat(CliTestBase.runAt("http://127.0.0.1:" + standby.port, "doctor").out())
+          .contains("stalled or incomplete", "cannot read all of /");
+    }
+  }
+
   @Test
   void differentOperatorsAndStandbyPoliciesAreReported() {
     try (WebServer first = WebServer.start(WebServer.SETTINGS, "--quorate.operators=x509:CN=old");
