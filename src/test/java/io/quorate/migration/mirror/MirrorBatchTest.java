@@ -12,7 +12,9 @@ import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.apply.StateMachine;
 import io.quorate.state.kept.KeptVersions;
+import io.quorate.state.mvcc.KeyStep;
 import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -86,6 +88,17 @@ class MirrorBatchTest {
 
   private long keptBytes() {
     return state.kept().znodes().keptBytes(KeptVersions.rangesOf(ZPath.ROOT));
+  }
+
+  /** They can be ahead of the data, and disable authentication that a new policy has replaced. */
+  @Test
+  void usersAndRolesNeedTheLatestPolicies() {
+    MirrorBatch batch = newBatch();
+    assertThat(batch.hasUnorderedKeys()).isFalse();
+
+    batch.add(new KeyStep.SetAccounts(Bytes.utf8("changed")), 0);
+
+    assertThat(batch.hasUnorderedKeys()).isTrue();
   }
 
   @Test

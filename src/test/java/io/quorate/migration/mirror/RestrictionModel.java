@@ -65,6 +65,11 @@ final class RestrictionModel {
           .as("the source has the key unmasked at or after zxid 0x%x", zxid)
           .isTrue();
     }
+    if (mirror.hasKeys() && mirror.isFollowing() && !after.keys().accounts().enabled()) {
+      assertThat(later.stream().anyMatch(source -> !source.keys().accounts().enabled()))
+          .as("the source has etcd authentication disabled at or after zxid 0x%x", zxid)
+          .isTrue();
+    }
     for (Disclosure disclosure : disclosures(mirror, after)) {
       if (!disclosure.onStandby.test(after)) {
         continue;

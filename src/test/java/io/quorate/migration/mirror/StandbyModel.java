@@ -308,7 +308,7 @@ final class StandbyModel implements SimCluster.Listener {
       assertThat(metadata(standby, into))
           .as("leases, users, policies and rules")
           .isIn(metadata(before, path), metadata(source.latest(), path));
-      RestrictionModel.requireSameSecrets(mirror, standby, before);
+      RestrictionModel.requireSameSecrets(Objects.requireNonNull(mirror), standby, before);
       before.kept().purges().forEach(purge -> requireRepeated(purge, standby));
     }
   }
