@@ -72,7 +72,7 @@ final class SimServer implements Node, AppliedEntryListener, ServerMetrics {
       Optional<State> initial = scenario.initialState();
       restored =
           initial.isPresent() && store.latest().isEmpty()
-              ? RestoredState.bootstrap(store, initial.get())
+              ? bootstrap(member.checkpointDisk, initial.get())
               : RestoredState.load(store);
     } catch (CorruptCheckpointException e) {
       throw new AssertionError(e);
@@ -103,6 +103,15 @@ final class SimServer implements Node, AppliedEntryListener, ServerMetrics {
     server.cluster().upgrade().configure(build, scenario.options().finalization());
     server.setEntryListener(simulation.entryListeners.apply(this));
     server.start();
+  }
+
+  /** The initial state stands for data from before the run, so a full disk does not reject it. */
+  private RestoredState bootstrap(SimDisk disk, State initial) {
+    long usableBytes = disk.usableBytes;
+    disk.usableBytes = SimDisk.SIZE_BYTES;
+    RestoredState restored = RestoredState.bootstrap(store, initial);
+    disk.usableBytes = usableBytes;
+    return restored;
   }
 
   /** Replaces the replicator's 2 real waits: for its shutdown, and for a full apply queue. */
