@@ -21,6 +21,7 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -154,7 +155,7 @@ final class MirroredRules {
               .anyMatch(
                   rule ->
                       rule.secret()
-                          && (rule.match() == null || rule.match().equals(other.match())));
+                          && (rule.match() == null || Objects.equals(rule.match(), other.match())));
       if (other.secret() && !isCovered) {
         all.add(secret(other.match()));
       }

@@ -5,7 +5,7 @@ import io.quorate.state.Policies;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 
 /**
@@ -76,7 +76,7 @@ final class DeadLetterAcls {
       return true;
     }
     context.spend((acl.entries().size() + limit.entries().size()) / WorkBudget.VISITS_PER_UNIT);
-    var granted = new HashMap<String, Integer>();
+    var granted = new LinkedHashMap<String, Integer>();
     limit.entries().forEach(entry -> granted.merge(grantee(entry), entry.perms(), (a, b) -> a | b));
     int toAnyone = granted.getOrDefault("world:anyone", 0);
     return acl.entries().stream()

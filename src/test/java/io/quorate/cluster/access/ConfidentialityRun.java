@@ -22,6 +22,7 @@ import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -162,18 +163,18 @@ final class ConfidentialityRun implements AutoCloseable {
     recordVersions();
     for (Caller caller : Caller.RESTRICTABLE) {
       Set<String> now = readEverything(source, caller);
-      for (String token : without(now, readable.get(caller))) {
+      for (String token : without(now, readableBy(caller))) {
         assertThat(succeeded && mayGain(caller, token, route, before))
             .as(() -> caller + " has gained " + token + context())
             .isTrue();
       }
       if (caller == author) {
-        assertThat(without(without(ValueTokens.in(response), readable.get(caller)), Set.of(value)))
+        assertThat(without(without(ValueTokens.in(response), readableBy(caller)), Set.of(value)))
             .as(() -> "further values in the response" + context())
             .isEmpty();
       }
       readable.put(caller, now);
-      everReadable.get(caller).addAll(now);
+      everReadableBy(caller).addAll(now);
     }
   }
 
@@ -196,7 +197,7 @@ final class ConfidentialityRun implements AutoCloseable {
     return ValueRoutes.DELETIONS.contains(route)
         && copies.stream().anyMatch(isUncovered)
         && (caller != Caller.ANONYMOUS
-            || everReadable.get(caller).contains(token)
+            || everReadableBy(caller).contains(token)
             || copies.stream().anyMatch(ConfidentialityRun::isShortLived));
   }
 
@@ -270,7 +271,7 @@ final class ConfidentialityRun implements AutoCloseable {
         .isNotEqualTo(400)
         .isLessThan(500);
     if (caller != Caller.OPERATOR) {
-      assertThat(without(found, readable.get(caller)))
+      assertThat(without(found, readableBy(caller)))
           .as(() -> "further values for " + caller + " from " + request + context())
           .isEmpty();
     }
@@ -292,7 +293,7 @@ final class ConfidentialityRun implements AutoCloseable {
     recordVersions();
     for (Caller caller : Caller.RESTRICTABLE) {
       readable.put(caller, readEverything(source, caller));
-      everReadable.get(caller).addAll(readable.get(caller));
+      everReadableBy(caller).addAll(readableBy(caller));
       Set<String> found = readEverything(server, caller);
       for (Route route : ValueRoutes.READS) {
         found.addAll(ValueTokens.in(caller.send(server, expand(route.request()))));
@@ -300,7 +301,7 @@ final class ConfidentialityRun implements AutoCloseable {
       assertThat(found)
           .as(() -> "values on the standby for " + caller + context())
           .contains(marker)
-          .isSubsetOf(everReadable.get(caller));
+          .isSubsetOf(everReadableBy(caller));
     }
     for (Route route : ValueRoutes.MASKED_READS) {
       assertThat(ValueTokens.in(Caller.OPERATOR.send(server, route.request())))
@@ -400,5 +401,13 @@ final class ConfidentialityRun implements AutoCloseable {
       standby.close();
     }
     source.close();
+  }
+
+  private Set<String> readableBy(Caller caller) {
+    return Objects.requireNonNull(readable.get(caller));
+  }
+
+  private Set<String> everReadableBy(Caller caller) {
+    return Objects.requireNonNull(everReadable.get(caller));
   }
 }

@@ -260,7 +260,8 @@ sealed interface Operation {
   record Restore(ZPath path, Snapshot past) implements Operation {
     @Override
     public String http() {
-      return "POST /restore?allow-wider-access=true {'path':'%s','at':'%s','keepAcls':false}".formatted(path, Json.hex(past.zxid()));
+      return "POST /restore?allow-wider-access=true {'path':'%s','at':'%s','keepAcls':false}"
+          .formatted(path, Json.hex(past.zxid()));
     }
   }
 
