@@ -10,6 +10,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaCall;
@@ -20,10 +21,16 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.env.SystemEnvironment;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.apply.StateMachine;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -39,6 +46,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,6 +58,11 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("static")
 class ArchitectureTest {
+  /** A constant of {@link FormatLevel}, or what a level is compared with. */
+  private static final Pattern LEVEL_USE =
+      Pattern.compile(
+          "(FormatLevel\\.[A-Z_]+)\\b|[lL]evel(?:\\(\\))?\\s+[<>]=?\\s+(\\d+|[A-Z]\\w+\\.[A-Z_]+)\\b");
+
   /** The top-level packages, lowest layer first. Each may import only those before it. */
   private static final List<String> LAYERS =
       List.of(
@@ -369,6 +383,47 @@ class ArchitectureTest {
     assertConfined("io.micrometer..", "io.quorate.app..");
     assertConfined("io.vertx..", "io.quorate.protocol.etcd..");
     assertConfined("com.google.protobuf..", "io.quorate.protocol.etcd..");
+  }
+
+  /**
+   * No member serves below the minimum level, so only the replay of old logs needs the lower ones.
+   * The compiler inlines constants, so this reads the sources.
+   */
+  @Test
+  void onlyTheStateKnowsLevelsUpToTheMinimum() throws IOException, ReflectiveOperationException {
+    Path main = Path.of("src/main/java/io/quorate");
+    var violations = new ArrayList<String>();
+    try (Stream<Path> files = Files.walk(main)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        if (file.startsWith(main.resolve("state"))) {
+          continue;
+        }
+        for (MatchResult use : LEVEL_USE.matcher(Files.readString(file)).results().toList()) {
+          String level = use.group(1) != null ? use.group(1) : use.group(2);
+          if (!level.equals("FormatLevel.MIN_SERVING")
+              && valueOf(level) <= FormatLevel.MIN_SERVING) {
+            violations.add(file + ": " + use.group());
+          }
+        }
+      }
+    }
+    assertThat(violations).isEmpty();
+  }
+
+  /** Returns the value of a literal, or of a constant such as {@code CheckedAcl.LEVEL}. */
+  private static int valueOf(String level) throws ReflectiveOperationException {
+    String[] names = level.split("\\.");
+    if (names.length == 1) {
+      return Integer.parseInt(level);
+    }
+    for (JavaClass type : PRODUCTION_CLASSES) {
+      if (type.getSimpleName().equals(names[0]) && type.tryGetField(names[1]).isPresent()) {
+        Field constant = type.getField(names[1]).reflect();
+        constant.setAccessible(true);
+        return constant.getInt(null);
+      }
+    }
+    throw new NoSuchFieldException(level);
   }
 
   @Test

@@ -56,14 +56,8 @@ public final class FormatLevel {
    */
   public static final int RECIPE_PERMISSIONS = 3;
 
-  /** Copied znodes keep their sequence counters. See {@link Command.Sequence}. */
-  public static final int SEQUENCES = 4;
-
   /** Adds the etcd key space. */
   public static final int KEYS = 4;
-
-  /** Adds locks that are granted once per period. */
-  static final int PERIODIC_LOCKS = 4;
 
   /** The cutover from an ensemble raises the data size limit to fit the largest migrated znode. */
   public static final int LARGE_DATA = 4;
@@ -83,29 +77,14 @@ public final class FormatLevel {
   /** The consistency check covers leases, users and roles. */
   public static final int KEY_METADATA_DIGEST = 5;
 
-  /** Every member reports its heap, and as leader enforces {@code RevisionRetention.BY_AGE}. */
-  public static final int RETENTION_BY_AGE = 6;
-
-  /** Adds migration from etcd. See {@code EtcdMigration}. */
-  static final int ETCD_MIGRATION = 5;
-
   /** Adds rules, kept versions and the purge of old values. */
   public static final int RULES = 5;
 
   /** Rejection details are reworded. Lower levels use {@code LegacyRejectionTexts}. */
   public static final int REJECTION_TEXTS = 5;
 
-  /** Adds locks, groups, barriers, queues, counters, and session timeouts of up to 1 hour. */
-  static final int RECIPES = 1;
-
   /** The history records the identity that made each change. */
   public static final int CHANGED_BY = 1;
-
-  /** Adds migration from a ZooKeeper ensemble. */
-  static final int MIGRATION = 1;
-
-  /** Adds {@link Command.Parents#OWNED}. */
-  static final int OWNED_PARENTS = 1;
 
   /** Adds mirroring of other clusters. See {@link MirroredTree}. */
   public static final int MIRROR = 1;
@@ -119,34 +98,11 @@ public final class FormatLevel {
   /** The latest purges are recorded, so that standby clusters can repeat them. */
   public static final int MIRRORED_PURGES = 6;
 
-  /** A change of rules may have a precondition. */
-  public static final int CONDITIONAL_RULES = 6;
-
   /** The weight of a cached rejection does not depend on its wording. */
   public static final int FIXED_LENGTH_DETAILS = 6;
 
-  /**
-   * Rules may use JSON Schema drafts 4 and 6, the keyword {@code id} and a relative {@code $id}.
-   */
-  public static final int MORE_SCHEMAS = 6;
-
-  /** Every member stores and relays the address changes of members. */
-  public static final int ADDRESS_CHANGES = 6;
-
-  /** Adds {@link Command.Promote}. */
-  public static final int PROMOTION = 6;
-
-  /** A put that names a lifetime also gives it to an existing znode. */
-  public static final int PUT_LIFETIME = 7;
-
-  /** A mirror stores the cluster ID of its source. */
-  public static final int MIRROR_SOURCE_ID = 7;
-
   /** Applying one log entry takes a limited amount of memory, for etcd keys too. */
   public static final int APPLY_MEMORY_LIMIT = 7;
-
-  /** Adds {@code Command.SetLifetime}. */
-  public static final int MIRRORED_LIFETIMES = 7;
 
   /** Abandoning a migration from etcd takes no zxid if the key space is unused. */
   public static final int UNUSED_KEYS_TAKE_NO_ZXID = 7;
@@ -156,9 +112,6 @@ public final class FormatLevel {
 
   /** Rules may have quotas. */
   public static final int QUOTAS = 7;
-
-  /** Adds {@link ClusterSettings#access}. */
-  public static final int CLOSED_ACCESS = 8;
 
   /** The idempotency cache keeps no denials, and has headroom for operators and named grantees. */
   public static final int PROTECTED_IDEMPOTENCY_CACHE = 8;
@@ -172,23 +125,11 @@ public final class FormatLevel {
   /** A queue never reuses an item name, even if it has items from another cluster. */
   public static final int UNIQUE_ITEM_NAMES = 8;
 
-  /** Rules may have {@code maxKeptBytes}. */
-  public static final int KEPT_BYTES_LIMIT = 8;
-
   /** Drains are recorded. An earlier member would enable an instance and leave its record. */
   public static final int DRAIN_RECORDS = 8;
 
   /** Recipes and values can share paths. See {@link RecipeZnodes}. */
   public static final int RECIPE_ZNODES = 9;
-
-  /** A mirror may include policies. An earlier member could not parse its znode. */
-  public static final int MIRRORED_POLICIES = 9;
-
-  /** Adds {@link Command.ChangeGrants}. */
-  static final int GRANT_CHANGES = 9;
-
-  /** Adds {@link Command.ReturnItem}. */
-  public static final int UNDELIVERED_ITEMS = 9;
 
   /** {@code maxAttempts} also applies while the dead-letter queue is missing or full. */
   public static final int EXHAUSTED_ITEMS = 9;
@@ -218,9 +159,6 @@ public final class FormatLevel {
   public static final int CONFIGURABLE_KEY_CAPACITY = 10;
 
   private FormatLevel() {}
-
-  /** Digests use {@link DigestFunction#XXH3}. */
-  static final int DIGESTS = 1;
 
   /** Returns the digest function that consistency checks use at {@code level}. */
   public static DigestFunction digestFunction(int level) {

@@ -61,28 +61,27 @@ public sealed interface Precondition {
 
     /** Whether one of {@code etags} allows a write or delete of {@code node}. */
     public static boolean anyMatches(List<String> etags, Znode node, int level) {
-      return etags.contains(data(node))
-          || etags.contains(copied(node, level))
-          || (node.pzxid() == node.mzxid() && etags.contains(listing(node, level)));
+      if (etags.contains(data(node))) {
+        return true;
+      }
+      return level >= FormatLevel.COMPOUND_ETAGS
+          && (etags.contains(copied(node))
+              || (node.pzxid() == node.mzxid() && etags.contains(listing(node))));
     }
 
     /** Covers all that a copy takes from a znode: data, ACL and sequence counter. */
-    public static String copied(Znode node, int level) {
-      return level >= FormatLevel.COMPOUND_ETAGS
-          ? data(node) + "+" + acl(node) + "+" + node.childCreations()
-          : data(node);
+    public static String copied(Znode node) {
+      return data(node) + "+" + acl(node) + "+" + node.childCreations();
     }
 
     /** Returns the ETag of the children's names. */
-    public static String listing(Znode node, int level) {
-      return listing(node.pzxid(), level);
+    public static String listing(Znode node) {
+      return listing(node.pzxid());
     }
 
     /** Returns the ETag of a listing that last changed at {@code pzxid}. */
-    public static String listing(long pzxid, int level) {
-      return "0x"
-          + Long.toHexString(pzxid)
-          + (level >= FormatLevel.COMPOUND_ETAGS ? LISTING_SUFFIX : "");
+    public static String listing(long pzxid) {
+      return "0x" + Long.toHexString(pzxid) + LISTING_SUFFIX;
     }
 
     public static String data(Znode node) {

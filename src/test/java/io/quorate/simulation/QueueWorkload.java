@@ -121,8 +121,7 @@ final class QueueWorkload implements Workload {
   }
 
   private void returnItems(Node node, RecipeService.TakeResult result) {
-    if (result instanceof RecipeService.TakeResult.Taken taken
-        && result.state().level() >= FormatLevel.UNDELIVERED_ITEMS) {
+    if (result instanceof RecipeService.TakeResult.Taken taken) {
       taken.items().forEach(item -> undeliveredTokens.add(item.fencingToken()));
     }
     requests.call(

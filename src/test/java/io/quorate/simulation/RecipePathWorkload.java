@@ -56,9 +56,7 @@ final class RecipePathWorkload implements Workload {
             ? guarded.command()
             : submission.command();
     ZPath path = command.path();
-    if (command instanceof Command.RaiseLevel raise) {
-      tree.raiseLevel(raise.level());
-    } else if (command instanceof Command.Reap reap && tree.isUnused(reap.path())) {
+    if (command instanceof Command.Reap reap && tree.isUnused(reap.path())) {
       requests.trace.count(RareBranch.RECIPE_CONTAINER_REAPED);
       tree.delete(reap.path());
     } else if (command instanceof Command.OfZnode op

@@ -73,7 +73,6 @@ final class RecipeTree {
 
   private final Trace trace;
   private final Map<ZPath, Entry> entries = new TreeMap<>();
-  private int level;
 
   RecipeTree(Trace trace) {
     this.trace = trace;
@@ -81,14 +80,6 @@ final class RecipeTree {
 
   static ZPath pickPath(Requests requests) {
     return requests.pickRecent(PATHS, PATHS.size());
-  }
-
-  void raiseLevel(int newLevel) {
-    level = Math.max(level, newLevel);
-  }
-
-  boolean hasLevel(int required) {
-    return level >= required;
   }
 
   boolean exists(ZPath path) {

@@ -21,7 +21,7 @@ final class EventEncoder {
       new AtomicReferenceArray<>(SLOTS);
 
   /** Everything besides the event that its JSON depends on. */
-  private record View(Detail detail, boolean showsDigests, int level) {}
+  private record View(Detail detail, boolean showsDigests) {}
 
   private static final class Encoding {
     final TreeEvent event;
@@ -42,18 +42,18 @@ final class EventEncoder {
   }
 
   /** Returns a JSON object, which the caller must not modify. */
-  byte[] encode(TreeEvent event, boolean isInitial, Detail detail, HttpCaller caller, int level) {
+  byte[] encode(TreeEvent event, boolean isInitial, Detail detail, HttpCaller caller) {
     if (isInitial) {
-      return Json.bytes(WatchMessages.message(event, true, detail, caller, level));
+      return Json.bytes(WatchMessages.message(event, true, detail, caller));
     }
-    var view = new View(detail, detail == Detail.NODE && caller.isSuper(), level);
+    var view = new View(detail, detail == Detail.NODE && caller.isSuper());
     int slot = slotOf(event, view);
     WeakReference<Encoding> reference = recent.get(slot);
     Encoding cached = reference == null ? null : reference.get();
     if (cached != null && cached.isOf(event, view)) {
       return cached.json;
     }
-    byte[] json = Json.bytes(WatchMessages.message(event, false, detail, caller, level));
+    byte[] json = Json.bytes(WatchMessages.message(event, false, detail, caller));
     recent.set(slot, new WeakReference<>(new Encoding(event, view, json)));
     return json;
   }

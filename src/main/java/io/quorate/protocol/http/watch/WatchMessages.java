@@ -55,23 +55,20 @@ final class WatchMessages {
    * Adds the fields of {@code event} to {@code message}.
    *
    * @param caller sees the password digests in ACLs only if it is an operator
-   * @param level the cluster's format level
    */
   private static void putEventFields(
       Map<String, Object> message,
       TreeEvent event,
       boolean isInitial,
       Detail detail,
-      HttpCaller caller,
-      int level) {
+      HttpCaller caller) {
     message.put("event", kind(event));
     message.put("path", event.path().toString());
     message.put("zxid", Json.hex(event.position().zxid()));
     message.put("pos", event.position().toString());
     message.put("version", event.version());
     Znode node = event.node();
-    message.put(
-        "etag", node == null ? Etags.listing(event.position().zxid(), level) : Etags.data(node));
+    message.put("etag", node == null ? Etags.listing(event.position().zxid()) : Etags.data(node));
     if (isInitial) {
       message.put("initial", true);
     }
@@ -119,9 +116,9 @@ final class WatchMessages {
   }
 
   static Map<String, Object> message(
-      TreeEvent event, boolean isInitial, Detail detail, HttpCaller caller, int level) {
+      TreeEvent event, boolean isInitial, Detail detail, HttpCaller caller) {
     var message = new LinkedHashMap<String, Object>();
-    putEventFields(message, event, isInitial, detail, caller, level);
+    putEventFields(message, event, isInitial, detail, caller);
     return message;
   }
 

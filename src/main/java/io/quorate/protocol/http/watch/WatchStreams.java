@@ -129,7 +129,7 @@ final class WatchStreams implements SmartLifecycle {
 
   /** Returns the event as a JSON object, which other subscriptions may share. */
   byte[] encode(TreeEvent event, boolean isInitial, Detail detail, HttpCaller caller) {
-    return eventEncoder.encode(event, isInitial, detail, caller, coordinator.state().level());
+    return eventEncoder.encode(event, isInitial, detail, caller);
   }
 
   /** Adds the fields of a bookmark to {@code message}, and returns it. */

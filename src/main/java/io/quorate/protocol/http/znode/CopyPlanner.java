@@ -131,8 +131,7 @@ final class CopyPlanner {
         new Origin(Readers.ofCurrent(state, path, node), state.rules().isSecret(path), false));
     sequences.recordCreated(copy, node);
     deletions.add(
-        new Command.Delete(
-            path, new Precondition.OneOf(List.of(Precondition.Etags.copied(node, state.level())))));
+        new Command.Delete(path, new Precondition.OneOf(List.of(Precondition.Etags.copied(node)))));
   }
 
   List<Command.Op> copyOperations() {

@@ -41,7 +41,7 @@ final class SubtreeTransaction {
    *
    * @param consequence appended to the error detail to tell the client what the rejection means
    * @throws Problem 409 if it was rejected because the znodes changed after the state was read, 422
-   *     if a value violates a rule, or 507 if it exceeds a rule's quota
+   *     if a value violates a rule, or 507 if it exceeds a quota
    */
   static void requireApplied(WriteResult result, String consequence) {
     if (result.outcome() instanceof Outcome.MultiRejected failed) {

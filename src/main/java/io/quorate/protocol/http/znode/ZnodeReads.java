@@ -171,7 +171,7 @@ final class ZnodeReads {
         }
         case "children" ->
             include.isEmpty()
-                ? Etags.listing(node, readView.currentState().level())
+                ? Etags.listing(node)
                 : pageEtag(
                     readView,
                     node,
@@ -182,7 +182,7 @@ final class ZnodeReads {
 
     private String pageEtag(ReadView readView, Znode node, ZnodeViews.Page page) {
       return include.isEmpty()
-          ? Etags.listing(node, readView.currentState().level())
+          ? Etags.listing(node)
           : etags(readView, masks.forListing(target, caller), include).page(path, node, page);
     }
 

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.watch.WatchMessages.Detail;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.TreeEvent;
 import io.quorate.state.tree.Acl;
@@ -25,7 +24,6 @@ class EventEncoderTest {
       new HttpCaller(List.of(new Identity("ip", "192.0.2.1")), false);
   private static final HttpCaller BOB =
       new HttpCaller(List.of(new Identity("ip", "192.0.2.2")), false);
-  private static final int LEVEL = FormatLevel.NEWEST;
 
   private final EventEncoder encoder = new EventEncoder();
 
@@ -37,8 +35,8 @@ class EventEncoderTest {
     assertThat(IntStream.range(0, 10))
         .anySatisfy(
             attempt ->
-                assertThat(encoder.encode(event, false, Detail.DATA, ALICE, LEVEL))
-                    .isSameAs(encoder.encode(event, false, Detail.DATA, BOB, LEVEL)));
+                assertThat(encoder.encode(event, false, Detail.DATA, ALICE))
+                    .isSameAs(encoder.encode(event, false, Detail.DATA, BOB)));
   }
 
   @Test
@@ -47,18 +45,17 @@ class EventEncoderTest {
       TreeEvent event = changed("value " + value);
       for (Detail detail : Detail.values()) {
         for (HttpCaller caller : List.of(OPERATOR, ALICE)) {
-          assertSameAsUncached(event, false, detail, caller, LEVEL);
-          assertSameAsUncached(event, true, detail, caller, LEVEL);
-          assertSameAsUncached(event, false, detail, caller, FormatLevel.FIRST);
+          assertSameAsUncached(event, false, detail, caller);
+          assertSameAsUncached(event, true, detail, caller);
         }
       }
     }
   }
 
   private void assertSameAsUncached(
-      TreeEvent event, boolean isInitial, Detail detail, HttpCaller caller, int level) {
-    assertThat(encoder.encode(event, isInitial, detail, caller, level))
-        .isEqualTo(Json.bytes(WatchMessages.message(event, isInitial, detail, caller, level)));
+      TreeEvent event, boolean isInitial, Detail detail, HttpCaller caller) {
+    assertThat(encoder.encode(event, isInitial, detail, caller))
+        .isEqualTo(Json.bytes(WatchMessages.message(event, isInitial, detail, caller)));
   }
 
   private static TreeEvent changed(String value) {

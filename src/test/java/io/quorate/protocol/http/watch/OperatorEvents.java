@@ -1,7 +1,6 @@
 package io.quorate.protocol.http.watch;
 
 import io.quorate.protocol.http.exchange.HttpCaller;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.history.TreeEvent;
 import io.quorate.state.tree.Identity;
 import java.util.List;
@@ -15,8 +14,7 @@ public final class OperatorEvents {
 
   public static Map<String, Object> frame(TreeEvent event, boolean isInitial) {
     Map<String, Object> frame =
-        WatchMessages.message(
-            event, isInitial, WatchMessages.Detail.NODE, OPERATOR, FormatLevel.COMPOUND_ETAGS);
+        WatchMessages.message(event, isInitial, WatchMessages.Detail.NODE, OPERATOR);
     frame.put("op", "event");
     return frame;
   }
