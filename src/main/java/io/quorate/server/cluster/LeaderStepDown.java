@@ -43,20 +43,27 @@ public final class LeaderStepDown {
   public void tick(long nowMs, long periodMs) {
     Replicator replicator = coordinator.replicator();
     logFullMs = replicator.isLogFull() ? logFullMs + periodMs : 0;
-    String reason = replicator.leadership().localLeader() ? reasonNotToLead() : null;
-    if (reason == null || !transfer.isDone() || nowMs - lastAttemptMs < RETRY_MS) {
+    boolean mayTransfer = transfer.isDone() && nowMs - lastAttemptMs >= RETRY_MS;
+    if (!replicator.leadership().localLeader() || !mayTransfer) {
       return;
     }
-    memberStatus
-        .rules()
-        .successor(replicator.membership())
-        .ifPresent(
-            target -> {
-              lastAttemptMs = nowMs;
-              transfer = replicator.transferLeadership(target).toCompletableFuture();
-              // Last, because the log may be on the disk that hangs.
-              LOG.warn("Transferring leadership: target={}, reason={}", target, reason);
-            });
+    QuorumRules rules = memberStatus.rules();
+    String reason = reasonNotToLead();
+    if (reason != null) {
+      rules.successor(replicator.membership()).ifPresent(id -> transferTo(id, reason, nowMs));
+    } else if (coordinator.formatLevelProblem().isPresent()) {
+      // An older member still serves, and its clients need a leader that expires sessions.
+      rules
+          .olderSuccessor(replicator.membership())
+          .ifPresent(id -> transferTo(id, "this version needs a higher format level", nowMs));
+    }
+  }
+
+  private void transferTo(int target, String reason, long nowMs) {
+    lastAttemptMs = nowMs;
+    transfer = coordinator.replicator().transferLeadership(target).toCompletableFuture();
+    // Last, because the log may be on the disk that hangs.
+    LOG.warn("Transferring leadership: target={}, reason={}", target, reason);
   }
 
   private @Nullable String reasonNotToLead() {
