@@ -5,6 +5,7 @@ import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliClient.Response;
 import io.quorate.cli.client.CliException;
+import io.quorate.state.FormatLevel;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -103,6 +104,15 @@ final class Doctor {
   void run() {
     JsonNode cluster = client.send(Request.of("GET", "/cluster")).json();
     boolean hasLeader = checkMembers(cluster);
+    int level = cluster.path("formatLevel").asInt(FormatLevel.MIN_SERVING);
+    if (hasLeader && level < FormatLevel.MIN_SERVING) { // each read would wait for its timeout
+      report(
+          "the cluster is at format level %d, and this version serves from level %d"
+              .formatted(level, FormatLevel.MIN_SERVING),
+          "stop all members, and start this version on all; see docs/operating/upgrading.md");
+      listener.onSkipped("skipped the other checks, which need a serving cluster");
+      return;
+    }
     client.servers().forEach(this::checkServer);
     encryptionChecks.checkCluster();
     securityChecks.checkCluster();

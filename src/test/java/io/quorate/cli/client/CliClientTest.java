@@ -108,6 +108,27 @@ class CliClientTest {
   }
 
   @Test
+  void doctorSendsNoReadsToAClusterBelowTheMinimumLevel() throws IOException {
+    String members =
+        """
+        {"formatLevel":9,"members":[
+          {"id":1,"role":"leader","health":"ok","addresses":{"http":"127.0.0.1:8080"}}]}
+        """;
+    try (var member =
+        new MockMember(
+            request ->
+                request.equals("GET /cluster")
+                    ? MockResponse.of(200, members)
+                    : MockResponse.of(503, NOT_APPLIED))) {
+      Result result = CliTestBase.runAt(member.url(), "doctor");
+
+      assertThat(result.status()).isEqualTo(CliException.EXIT_FAILED);
+      assertThat(result.out()).contains("format level 9", "stop all members");
+      assertThat(result.err()).containsOnlyOnce("skipped");
+    }
+  }
+
+  @Test
   void doctorReportsOnlyTheUnreachableMember() throws IOException {
     String members =
         """
