@@ -54,7 +54,12 @@ public final class Problem extends RuntimeException {
   }
 
   public static Problem tooLarge(String detail, long limit) {
-    return new Problem(413, "TOOLARGE", detail).with("limit", limit);
+    return tooLarge(detail).with("limit", limit);
+  }
+
+  /** Without {@code resultTooLarge}, a library would resend the request without its key. */
+  public static Problem tooLarge(String detail) {
+    return new Problem(413, "TOOLARGE", detail).with("resultTooLarge", false);
   }
 
   /** Adds an extension field to the document, unless {@code value} is null. */

@@ -131,7 +131,7 @@ class QueryExecutor {
     String detail = String.valueOf(e.getMessage());
     return switch (e.reason()) {
       case INVALID -> Problem.badArguments(detail);
-      case TOO_LARGE -> new Problem(413, "TOOLARGE", detail);
+      case TOO_LARGE -> Problem.tooLarge(detail);
       case TIMEOUT -> new Problem(503, "TIMEOUT", detail);
       case STATE_GONE -> throttled(detail);
       case DENIED -> Problems.noAuth(detail, caller);

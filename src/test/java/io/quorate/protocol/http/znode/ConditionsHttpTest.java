@@ -301,6 +301,15 @@ class ConditionsHttpTest extends ZnodeTestBase {
   // Idempotency keys
 
   @Test
+  void bodyThatIsTooLargeIsNoReasonToOmitTheKey() {
+    RawResponse rejected =
+        http().with("Idempotency-Key", "large-body").put(uniqueTarget(), "x".repeat((1 << 20) + 1));
+
+    assertThat(rejected.status()).isEqualTo(413);
+    assertThat(rejected.json().path("resultTooLarge").asBoolean(true)).isFalse();
+  }
+
+  @Test
   void resultThatIsTooLargeForAKeyIsNamedInAField() {
     String operations = ",{\"check\":\"/\",\"version\":0}".repeat(500).substring(1);
 
