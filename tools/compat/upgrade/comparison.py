@@ -62,14 +62,14 @@ class ItemNames:
 def differences(case: str, old: Any, new: Any, at: str = "") -> Iterator[str]:
     """Yields lines such as "status: 200 -> 400 BADARGUMENTS" and "body.stat.mode: missing".
 
-    A new field is no difference, and neither is a success in place of an error.
+    A new field is no difference, and neither is a success in place of a rejection as unsupported.
     """
     if old == new and type(old) is type(new) and not isinstance(old, dict | list):
         return
     if isinstance(old, dict) and isinstance(new, dict):
         prefix = at and at + "."
         if at in ("", "retry") and (old["status"] != new["status"] or old["status"] == NOT_RUN):
-            if not (is_error(old) and is_success(new)):
+            if not (is_unsupported(old) and is_success(new)):
                 yield f"{prefix}status: {outcome(old)} -> {outcome(new)}"
             return
         for name in sorted(old.keys() - TRANSPORT_HEADERS if at.endswith("headers") else old.keys()):
@@ -94,8 +94,9 @@ def is_success(result: dict[str, Any]) -> bool:
     return result["status"] == 0 or result["status"] in range(200, 300)
 
 
-def is_error(result: dict[str, Any]) -> bool:
-    return not is_success(result) and result["status"] not in (NOT_RUN, *range(300, 400))
+def is_unsupported(result: dict[str, Any]) -> bool:
+    """Any other error is a result that programs rely on, such as a failed condition, a denial or an exit status."""
+    return result["status"] in (400, 405, 406, 413, 415, 501, 503) or outcome(result) == "404 NOROUTE"
 
 
 def outcome(result: dict[str, Any]) -> str:

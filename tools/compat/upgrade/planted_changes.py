@@ -20,6 +20,7 @@ INCOMPATIBLE = {
     "other error": (r'^{"status": 404', '{"status": 400'),
     "other error code": (r'"code": "NONODE"', '"code": "NOROUTE"'),
     "error instead of a success": (r'^{"status": (0|200)\b', '{"status": 409'),
+    "success instead of a failed condition or a denial": (r'^{"status": (1|401|403|409|412)\b', '{"status": 200'),
     "body instead of a 304": (r'^{"status": 304', '{"status": 200'),
     "fixture that failed": (r'^{"status": 404', '{"status": "not run"'),
     "write that also sets a TTL": (r'("effect": {"name": "case\d+", )(?!.*"ttl")', r'\1"ttl": 1, '),
@@ -34,7 +35,7 @@ INCOMPATIBLE = {
 }
 COMPATIBLE = {
     "new field": (r'(?<=[ \[]){(?="[\w-]+": )', '{"planted": 1, '),
-    "success instead of an error": (r'^{"status": (1|[45]\d\d)\b', '{"status": 200'),
+    "success instead of an unsupported request": (r'^{"status": (400|415)\b', '{"status": 200'),
 }
 
 CHANGELOG = "# Changelog\n\n## Unreleased\n\n### Breaks\n\n- `a` is gone.\n\n## 0.1.0\n\n- `b` is gone.\n"
