@@ -22,7 +22,10 @@ class DefaultOperatorsHttpTest {
   private static final String TEAM = "team:password";
   private static final String TEAM_ID = "digest:team:" + WebServer.digest(TEAM);
   private static final List<String> COPIES =
-      List.of("/backup", "/export?format=zookeeper", "/export?format=etcd");
+      List.of(
+          "/backup",
+          "/export?format=zookeeper&allow-wider-access=true",
+          "/export?format=etcd&allow-wider-access=true");
 
   private final WebServer server = WebServer.start();
 
