@@ -97,7 +97,7 @@ final class QueueConfigurer {
   /**
    * Returns whether a dead-letter queue accepts an item, after creating it again if necessary. It
    * must have capacity and name {@code queue} as its source, which requires WRITE on it. It must
-   * also be no more open than {@code queue}, or be narrowed.
+   * also mask its secrets, and be no more open than {@code queue}, or be narrowed.
    */
   boolean prepareDeadLetterQueue(ZPath queue, ZPath deadLetterQueue) {
     if (context.level() >= FormatLevel.EXHAUSTED_ITEMS
@@ -116,7 +116,19 @@ final class QueueConfigurer {
     ItemQueue.Config config = configOf(deadLetterQueue);
     return Objects.equals(queue, config.sourceQueue())
         && countItems(deadLetterQueue) < config.maxItems()
+        && !wouldUnmask(queue, deadLetterQueue)
         && deadLetterAcls.tryNarrow(queue, deadLetterQueue);
+  }
+
+  private boolean wouldUnmask(ZPath queue, ZPath deadLetterQueue) {
+    return context.level() >= ItemQueue.PRIVATE_QUEUES
+        && masksItems(queue)
+        && !masksItems(deadLetterQueue);
+  }
+
+  /** Item names are generated, so any one stands for all. */
+  private boolean masksItems(ZPath queue) {
+    return context.rules().isSecret(ItemQueue.readyFolder(queue).child(ItemQueue.itemName(0, 0)));
   }
 
   /**
@@ -227,6 +239,16 @@ final class QueueConfigurer {
           ErrorCode.BADARGUMENTS,
           deadLetterQueue,
           "the dead-letter queue must not overlap " + queue);
+    }
+    if (deadLetterQueue != null && wouldUnmask(queue, deadLetterQueue)) {
+      return Rejected.of(
+          ErrorCode.CONFLICT,
+          deadLetterQueue,
+          "the items of "
+              + queue
+              + " are secret: first mark "
+              + deadLetterQueue
+              + " as secret with a rule");
     }
     context.setSavepoint();
     rejection = deadLetterQueue == null ? null : linkDeadLetterQueue(queue, deadLetterQueue);

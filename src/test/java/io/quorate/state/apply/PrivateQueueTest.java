@@ -12,6 +12,8 @@ import io.quorate.state.Precondition;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.Submission.DefaultAcl;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
@@ -94,6 +96,31 @@ class PrivateQueueTest {
     succeed(ANN, restriction.of(MAIL, grantAll("ann")));
 
     assertOnlyAnnGets(DEAD, failOneItem());
+  }
+
+  @Test
+  void secretItemWaitsUntilTheDeadLetterQueueMasksIt() {
+    succeed(ANN, CONFIGURE);
+    markSecret(MAIL);
+    assertThat(failOneItem().isWithin(DEAD)).as("as released").isTrue();
+    finalizeUpgrade();
+
+    ZPath waiting = failOneItem();
+
+    assertThat(waiting.parent()).isEqualTo(MAIL.child(ItemQueue.DELAYED));
+    markSecret(DEAD);
+    assertThat(expire(waiting).parent()).isEqualTo(ItemQueue.readyFolder(DEAD));
+  }
+
+  @Test
+  void secretQueueNeedsASecretDeadLetterQueue() {
+    finalizeUpgrade();
+    markSecret(MAIL);
+
+    assertThat(errorOf(ANN, CONFIGURE)).isEqualTo(ErrorCode.CONFLICT);
+
+    markSecret(DEAD);
+    succeed(ANN, CONFIGURE);
   }
 
   @Test
@@ -191,6 +218,11 @@ class PrivateQueueTest {
     }
     succeed(ANN, new Command.Read(item));
     assertThat(machine.state.isAllowedAt(Acl.DELETE, ANN.identities(), queue)).isTrue();
+  }
+
+  private void markSecret(ZPath path) {
+    var secret = new Rule(null, null, null, true, 0);
+    succeed(OPERATOR, new Command.SetRules(new RuleScope.Subtree(path), List.of(secret)));
   }
 
   private void finalizeUpgrade() {
