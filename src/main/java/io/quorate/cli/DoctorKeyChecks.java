@@ -38,8 +38,8 @@ final class DoctorKeyChecks {
         && !status.path("operatorsConfigured").asBoolean(true)
         && hasPolicies()) {
       reporter.accept(
-          "no client can take a backup: etcd authentication is enabled, a policy exists, and"
-              + " quorate.operators is empty",
+          "no client can change settings, or back up what root may not read: etcd authentication is"
+              + " enabled, a policy exists, and quorate.operators is empty",
           "add an operator to quorate.operators, for example etcd:root");
     }
     for (JsonNode key : status.path("largestKeys")) {

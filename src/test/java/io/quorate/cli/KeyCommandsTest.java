@@ -134,7 +134,7 @@ class KeyCommandsTest extends CliTestBase {
                       case "GET /policies" -> "{\"policies\":[{\"path\":\"/a\"}]}";
                       default -> "{}";
                     }))) {
-      assertThat(runAt(member.url(), "doctor").out()).contains("no client can take a backup");
+      assertThat(runAt(member.url(), "doctor").out()).contains("back up what root may not read");
     }
   }
 
