@@ -107,6 +107,7 @@ public final class TrainingRun {
     // Loads the token decoder. No request has a token, so the issuer is never contacted.
     keys.put(
         "spring.security.oauth2.resourceserver.jwt.issuer-uri", "https://127.0.0.1:" + httpPort);
+    keys.put("spring.security.oauth2.resourceserver.jwt.audiences", "quorate");
     return keys.entrySet().stream().map(key -> "--" + key.getKey() + "=" + key.getValue()).toList();
   }
 
