@@ -2,11 +2,13 @@ package io.quorate.testing;
 
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.config.ClusterConfiguration.Finalization;
 import io.quorate.server.Clock;
 import io.quorate.server.Coordinator;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.RestoredState;
 import io.quorate.server.WriteResult;
+import io.quorate.server.cluster.ClusterUpgrade.Build;
 import io.quorate.server.env.Environment;
 import io.quorate.server.kv.ReplicatedKvStore;
 import io.quorate.server.monitoring.ServerMetrics;
@@ -108,6 +110,49 @@ public final class TestServer implements AutoCloseable {
       Duration containerDelay,
       InMemoryCheckpointStore store,
       Environment environment) {
+    TestServer started =
+        create(id, replicator, clock, settings, requestTimeout, containerDelay, store, environment);
+    started.server.start();
+    awaitBootstrap(started.server, settings);
+    // A slow start proposes the settings more than once. This write waits for those in flight.
+    started.submit(new Command.Check(ZPath.ROOT, -1));
+    return started;
+  }
+
+  /** Starts a member that leads, but whose format level stays below the minimum. */
+  public static TestServer startBelowMinimumLevel() {
+    var clock = new PausableClock();
+    TestServer member =
+        create(
+            1,
+            new InMemoryReplicator(clock::wallMs),
+            clock,
+            ClusterSettings.DEFAULT,
+            Waits.TIMEOUT,
+            Duration.ZERO,
+            new InMemoryCheckpointStore(),
+            Environment.SYSTEM);
+    member
+        .server
+        .cluster()
+        .upgrade()
+        .configure(new Build("older", FormatLevel.MIN_SERVING - 1), Finalization.AUTO);
+    member.server.start();
+    await()
+        .atMost(Waits.TIMEOUT)
+        .until(() -> member.coordinator().formatLevelProblem().isPresent());
+    return member;
+  }
+
+  private static TestServer create(
+      int id,
+      InMemoryReplicator replicator,
+      PausableClock clock,
+      ClusterSettings settings,
+      Duration requestTimeout,
+      Duration containerDelay,
+      InMemoryCheckpointStore store,
+      Environment environment) {
     Clock memberClock = environment instanceof ManualTime time ? time : clock;
     try {
       var server =
@@ -130,12 +175,7 @@ public final class TestServer implements AutoCloseable {
               store,
               RestoredState.load(store),
               environment);
-      server.start();
-      awaitBootstrap(server, settings);
-      var started = new TestServer(replicator, server, clock);
-      // A slow start proposes the settings more than once. This write waits for those in flight.
-      started.submit(new Command.Check(ZPath.ROOT, -1));
-      return started;
+      return new TestServer(replicator, server, clock);
     } catch (CorruptCheckpointException e) {
       throw new IllegalStateException(e);
     }

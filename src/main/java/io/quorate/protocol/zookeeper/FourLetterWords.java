@@ -180,7 +180,8 @@ final class FourLetterWords {
 
   private boolean isServing() {
     return server.coordinator().replicator().leadership().hasLeader()
-        && server.coordinator().stallDetector().canServe();
+        && server.coordinator().stallDetector().canServe()
+        && server.coordinator().formatLevelProblem().isEmpty();
   }
 
   private static Map<String, Object> inSnakeCase(Map<String, Object> values) {

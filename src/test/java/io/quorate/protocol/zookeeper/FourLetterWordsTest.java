@@ -1,15 +1,18 @@
 package io.quorate.protocol.zookeeper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.apache.zookeeper.client.FourLetterWordMain.send4LetterWord;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
+import io.quorate.testing.TestServer;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
@@ -163,6 +166,24 @@ class FourLetterWordsTest extends RawClientTestBase {
     }
     assertThat(sendWord("isro")).isEqualTo("null");
     assertThat(sendWord("ruok")).isEqualTo("imok");
+  }
+
+  @Test
+  void commandsReportNotServingBelowMinimumLevel() throws Exception {
+    try (TestServer member = TestServer.startBelowMinimumLevel();
+        ZooKeeperPort port =
+            ZooKeeperPortRig.serve(
+                member,
+                0,
+                ZooKeeperPort.Options.HANDSHAKE_TIMEOUT,
+                ZooKeeperPortRig.SUPER_DIGEST,
+                Optional.empty(),
+                Optional.empty())) {
+      assertThat(send4LetterWord("127.0.0.1", port.port(), "srvr"))
+          .contains("not currently serving requests");
+      assertThat(send4LetterWord("127.0.0.1", port.port(), "isro")).startsWith("null");
+      assertThat(send4LetterWord("127.0.0.1", port.port(), "ruok")).startsWith("imok");
+    }
   }
 
   @Test
