@@ -138,26 +138,20 @@ class RestoreController implements RestoreApi {
         state, caller, command -> submitter.submit(request, target, body, command));
   }
 
-  /**
-   * Parses the path. An omitted path means the root; a null or empty one is rejected, since it
-   * usually comes from an unset variable.
-   */
-  private static ZPath parsePath(String path, JsonNode json) {
-    if (!path.isEmpty()) {
-      return ZPath.of(path);
-    }
-    if (json.has("path") || KEY_FIELDS.stream().anyMatch(json::has)) {
+  /** Has no default, so that an unset variable in a script cannot restore the whole tree. */
+  private static ZPath parsePath(String path) {
+    if (path.isEmpty()) {
       throw Problem.badArguments(
-          "\"path\" or \"prefix\" is null or empty; to restore the whole tree, send"
+          "\"path\" or \"prefix\" is missing, null or empty; to restore the whole tree, send"
               + " \"path\":\"/\"");
     }
-    return ZPath.ROOT;
+    return ZPath.of(path);
   }
 
   private Response restoreSubtree(HttpServletRequest request, byte[] body, JsonNode json) {
     RequestTarget target = RequestTarget.of(request);
     RestoreRequest restore = JsonRecords.bind(json, RestoreRequest.class);
-    ZPath path = parsePath(restore.path(), json);
+    ZPath path = parsePath(restore.path());
     boolean isDryRun = restore.dryRun();
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
