@@ -424,6 +424,19 @@ final class Registrations {
     String contentType = edited.isPresent() ? node.contentType().orElse(null) : Api.JSON;
     commands.authorize(
         options, state, new Command.SetData(path, data, contentType, registration.precondition));
+    // The write needs no condition on the checked ACL, since it has one on the znode itself.
+    accessGuard.checkPut(
+        RequestTarget.of(registration.request),
+        options,
+        new Command.Put(
+            path,
+            data,
+            contentType,
+            Precondition.NONE,
+            defaultAcls.of(registration.requestedAcl(), options.caller()),
+            Lifetime.PERSISTENT,
+            Command.Parents.REQUIRED,
+            Command.LifetimeScope.NEW_ZNODE));
     Precondition unchanged = DiscoveryTree.unchanged(state, path).precondition();
     return commands.setStatus(
         options,

@@ -80,8 +80,11 @@ class CopyController implements CopyApi {
           isMove,
           caller);
     }
-    var planner =
-        new CopyPlanner(state, from, to, caller, defaultAcls.parents(true, caller), clock.wallMs());
+    CopyPlanner.ParentsChoice parents =
+        (acl, lifetime) ->
+            defaultAcls.parentsOf(
+                defaultAcls.parents(true, caller), acl, lifetime, Command.Naming.EXACT);
+    var planner = new CopyPlanner(state, from, to, caller, parents, clock.wallMs());
     List<Command.Op> operations = isMove ? planner.moveOperations() : planner.copyOperations();
     var transfer =
         new Transfer(

@@ -12,6 +12,7 @@ import io.quorate.state.Precondition;
 import io.quorate.state.Readers;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
@@ -49,6 +50,11 @@ final class CopyPlanner {
   /** Path of one skipped ephemeral znode, for the error message. */
   private String ephemeralPath = "";
 
+  /** Chooses how to create the missing parents of a copy with this ACL and lifetime. */
+  interface ParentsChoice {
+    Command.Parents of(Acl acl, Lifetime lifetime);
+  }
+
   /**
    * Walks the source subtree and plans its copy.
    *
@@ -56,7 +62,7 @@ final class CopyPlanner {
    *     transaction
    */
   CopyPlanner(
-      State state, ZPath from, ZPath to, HttpCaller caller, Command.Parents parents, long nowMs) {
+      State state, ZPath from, ZPath to, HttpCaller caller, ParentsChoice parents, long nowMs) {
     this.from = from;
     this.to = to;
     this.nowMs = nowMs;
@@ -79,7 +85,7 @@ final class CopyPlanner {
             from,
             null,
             (path, node) -> {
-              add(state, caller, path, node, Command.Parents.REQUIRED);
+              add(state, caller, path, node, (acl, lifetime) -> Command.Parents.REQUIRED);
               return true;
             });
     var operations = new ArrayList<>(creations);
@@ -87,8 +93,7 @@ final class CopyPlanner {
     copyOperations = DeferredAcls.rewrite(operations, caller.identities());
   }
 
-  private void add(
-      State state, HttpCaller caller, ZPath path, Znode node, Command.Parents parents) {
+  private void add(State state, HttpCaller caller, ZPath path, Znode node, ParentsChoice parents) {
     if (!state.isAllowed(Acl.READ, caller.identities(), path, node)) {
       // Omit the znode's path: its name may be as confidential as its data.
       throw Problems.noAuth("not allowed to read all znodes below " + from, caller)
@@ -115,7 +120,7 @@ final class CopyPlanner {
           MAX_ZNODES);
     }
     ZPath copy = ZPath.of(to + path.toString().substring(from.toString().length()));
-
+    Lifetime lifetime = SubtreeTransaction.lifetimeOfCopy(path, node, nowMs);
     creations.add(
         new Command.Create(
             copy.parent(),
@@ -124,8 +129,8 @@ final class CopyPlanner {
             node.data().orElse(null),
             node.contentType().orElse(null),
             acl,
-            SubtreeTransaction.lifetimeOfCopy(path, node, nowMs),
-            parents));
+            lifetime,
+            parents.of(acl, lifetime)));
     origins.put(
         copy,
         new Origin(Readers.ofCurrent(state, path, node), state.rules().isSecret(path), false));

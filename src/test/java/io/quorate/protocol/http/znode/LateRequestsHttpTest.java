@@ -161,7 +161,7 @@ class LateRequestsHttpTest extends ZnodeTestBase {
             ZPath.of("/source"),
             ZPath.of("/moved"),
             new HttpCaller(List.of(), false),
-            Command.Parents.REQUIRED,
+            (acl, lifetime) -> Command.Parents.REQUIRED,
             0);
     http().put("/znodes/source?view=acl", "[{\"scheme\":\"world\",\"perms\":[\"read\"]}]");
 

@@ -159,7 +159,8 @@ class ReadGainsPropertyTest {
   }
 
   private void copy(ZPath from, ZPath to) {
-    var planner = new CopyPlanner(state, from, to, OPERATOR, Command.Parents.REQUIRED, 0);
+    var planner =
+        new CopyPlanner(state, from, to, OPERATOR, (acl, lifetime) -> Command.Parents.REQUIRED, 0);
     List<Command.Op> operations =
         random.nextBoolean() ? planner.moveOperations() : planner.copyOperations();
     Original source = inPlace(state);

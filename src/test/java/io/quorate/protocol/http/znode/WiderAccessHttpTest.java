@@ -198,6 +198,23 @@ class WiderAccessHttpTest extends ZnodeTestBase {
   }
 
   @Test
+  void editOfEphemeralInstanceWithNarrowerAclIsRejected() {
+    ok(send(alice(), "PUT /services/cache/a", "{'port':80,'ttl':'60s'}"));
+    String edit = "{'port':80,'metadata':{'token':'hunter2'}}";
+
+    rejection(send(alice(), "PUT /services/cache/a?acl=creator", edit));
+    assertThat(http().get("/services/cache").text()).doesNotContain("hunter2");
+    ok(send(alice(), "PUT /services/cache/b?acl=creator", "{'port':80,'ttl':'60s'}"));
+    RawResponse edited = ok(send(alice(), "PUT /services/cache/b?acl=creator", edit));
+    assertThat(edited.text()).contains("hunter2");
+    assertThat(
+            alice()
+                .get("/znodes" + edited.json().path("path").asString())
+                .header("Quorate-Ephemeral-Owner"))
+        .isNotNull();
+  }
+
+  @Test
   void putRestrictsContainerOfLock() {
     ok(send(alice(), "POST /locks/report", "{'ttl':'30s'}"));
 
@@ -273,6 +290,19 @@ class WiderAccessHttpTest extends ZnodeTestBase {
     }
     ok(alice().post("/znodes/teams/jobs?sequential=true&acl=creator&parents=true", ""));
     ok(bob().delete("/znodes/teams/jobs?recursive=true"));
+  }
+
+  @Test
+  void newParentProtectsRestrictedCopy() {
+    ok(alice().put("/znodes/shop/dsn?acl=creator&parents=true", "db-1"));
+    ok(copy(alice(), "/shop/dsn", "/shop-test/dsn", "false"));
+    ok(send(alice(), "POST /copy", "{'from':'/shop/dsn','to':'/store/dsn','move':true}"));
+
+    for (String folder : List.of("/znodes/shop-test", "/znodes/store")) {
+      assertThat(bob().delete(folder + "/dsn").code()).isEqualTo("NOAUTH");
+      ok(bob().put(folder + "/own", "x"));
+      ok(alice().delete(folder + "/dsn"));
+    }
   }
 
   @Test
