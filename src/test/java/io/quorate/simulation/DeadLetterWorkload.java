@@ -3,6 +3,7 @@ package io.quorate.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.Command;
+import io.quorate.state.ErrorCode;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
@@ -10,21 +11,29 @@ import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.Submission.DefaultAcl;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
- * Lets every item of a queue fail, while its owner changes the ACLs, across the finalization. A
- * dead letter of a private queue must make the dead-letter queue private.
+ * Lets every item of a queue fail, while the ACLs and rules change, across the finalization. A dead
+ * letter of a private queue must make the dead-letter queue private. A secret item must wait for as
+ * long as the dead-letter queue would unmask it, and no longer.
  */
 final class DeadLetterWorkload implements Workload {
   private static final ZPath QUEUE = ZPath.of("/failing");
   private static final ZPath DEAD = ZPath.of("/failed");
   private static final List<Identity> OWNER = List.of(new Identity("x509", "owner"));
+  private static final RuleScope QUEUE_RULES = new RuleScope.Subtree(QUEUE);
+  private static final RuleScope DEAD_RULES = new RuleScope.Subtree(DEAD);
+  private static final Rule SECRET = new Rule(null, null, null, true, 0);
 
   private enum Access {
     ABSENT,
@@ -33,6 +42,7 @@ final class DeadLetterWorkload implements Workload {
   }
 
   private final Requests requests;
+  private final Set<RuleScope> secrets = new HashSet<>();
   private Access queue = Access.ABSENT;
   private Access dead = Access.ABSENT;
   private int level;
@@ -47,6 +57,16 @@ final class DeadLetterWorkload implements Workload {
 
   @Override
   public void act(Node node) {
+    if (requests.oneIn(6)) {
+      RuleScope scope = requests.oneIn(2) ? QUEUE_RULES : DEAD_RULES;
+      requests.write(
+          node,
+          Author.CLUSTER,
+          requests.oneIn(3)
+              ? new Command.RemoveRules(scope)
+              : new Command.SetRules(scope, List.of(SECRET)));
+      return;
+    }
     Command command =
         switch (requests.random.nextInt(9)) {
           case 0 -> new Command.SetQueue(QUEUE, 1, DEAD, 5_000);
@@ -67,11 +87,18 @@ final class DeadLetterWorkload implements Workload {
     if (command instanceof Command.RaiseLevel raise) {
       level = Math.max(level, raise.level());
     }
+    if (command instanceof Command.SetRules set && !outcome.isRejection()) {
+      secrets.add(set.scope());
+    } else if (command instanceof Command.RemoveRules remove && !outcome.isRejection()) {
+      secrets.remove(remove.scope());
+    }
     if (!owns(command)) {
       return;
     }
     switch (command) {
       case Command.AddItem add -> onUsed(submission.author());
+      case Command.SetQueue set when wouldUnmask() ->
+          Requests.checkError(set, outcome, ErrorCode.CONFLICT);
       case Command.SetQueue set -> {
         Requests.checkError(set, outcome, null);
         onUsed(submission.author());
@@ -84,6 +111,11 @@ final class DeadLetterWorkload implements Workload {
           queue = set.acl().equals(Acl.OPEN) ? Access.OPEN : Access.PRIVATE;
         }
       }
+      case Command.EndLease end
+          when outcome instanceof Outcome.Created moved && dead != Access.ABSENT && wouldUnmask() ->
+          assertThat(moved.path().parent())
+              .as("folder of a failed secret item")
+              .isEqualTo(QUEUE.child(ItemQueue.DELAYED));
       case Command.EndLease end when outcome instanceof Outcome.Created moved -> {
         assertThat(moved.path().parent())
             .as("folder of a failed item")
@@ -94,6 +126,12 @@ final class DeadLetterWorkload implements Workload {
       }
       default -> {}
     }
+  }
+
+  private boolean wouldUnmask() {
+    return level >= ItemQueue.PRIVATE_QUEUES
+        && secrets.contains(QUEUE_RULES)
+        && !secrets.contains(DEAD_RULES);
   }
 
   private void onUsed(Author author) {
