@@ -355,6 +355,15 @@ public final class CliClient {
         .replace("send \"Authorization: Bearer TOKEN\" with", "set QUORATE_TOKEN to");
   }
 
+  /** Requests the ID of the cluster; empty if the member does not know it yet. */
+  public String clusterId() {
+    return sendUnchecked(Request.of("GET", "/znodes?view=stat")).header("Quorate-Cluster");
+  }
+
+  public Map<String, String> writeHeaders() {
+    return writeHeaders;
+  }
+
   public List<URI> servers() {
     return settings.servers();
   }
