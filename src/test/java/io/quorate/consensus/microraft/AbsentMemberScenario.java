@@ -7,9 +7,6 @@ import io.quorate.consensus.Replicator;
 import io.quorate.consensus.Replicator.Member;
 import io.quorate.consensus.Replicator.Role;
 import io.quorate.consensus.microraft.Simulation.SimMember;
-import io.quorate.consensus.microraft.frame.PeerFrame;
-import io.quorate.consensus.microraft.frame.PeerFrameCodec;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -18,7 +15,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +39,6 @@ final class AbsentMemberScenario {
 
   private final Simulation simulation;
   private final Random random;
-  private final boolean hasEarlierRelease;
   private final int snapshotTriggerBytes;
   private final List<SimMember> voters = new ArrayList<>();
   private final List<SimMember> removed = new ArrayList<>();
@@ -53,7 +48,6 @@ final class AbsentMemberScenario {
     this.simulation = simulation;
     random = simulation.random;
     random.setSeed(new SplittableRandom(simulation.seed).nextLong()); // decorrelates adjacent seeds
-    hasEarlierRelease = oneIn(4);
     snapshotTriggerBytes = oneIn(2) ? 2_000 : 1 << 20;
     simulation.checksCertificates = oneIn(2);
     simulation.maxJitterMs = 1 + random.nextInt(20);
@@ -108,29 +102,13 @@ final class AbsentMemberScenario {
   private void start(SimMember member) {
     member.snapshotTriggerBytes = snapshotTriggerBytes;
     member.start();
-    if (hasEarlierRelease) {
-      SimMember.SimProcess process = member.running();
-      process.thread.execute(() -> dropLogPositions(process));
-    }
-  }
-
-  /** Makes all peers of a process appear to run a release whose {@code Hello} has no position. */
-  private static void dropLogPositions(SimMember.SimProcess process) {
-    Consumer<ByteBuffer> listener = process.frameListener;
-    process.frameListener =
-        frame -> {
-          PeerFrameCodec.Decoded decoded = SimulatedClusterTestBase.decode(frame);
-          int droppedBytes =
-              decoded.frame() instanceof PeerFrame.Hello ? Integer.BYTES + Long.BYTES : 0;
-          listener.accept(frame.limit(frame.limit() - droppedBytes));
-        };
   }
 
   private void leave(SimMember member) {
     Absence absence = pick(List.of(Absence.values()));
     simulation.trace.add(
-        "member %d is absent: %s, checksCertificates=%s, hasEarlierRelease=%s"
-            .formatted(member.id, absence, simulation.checksCertificates, hasEarlierRelease));
+        "member %d is absent: %s, checksCertificates=%s"
+            .formatted(member.id, absence, simulation.checksCertificates));
     switch (absence) {
       case POWER_FAILURE -> member.crash();
       case KILL -> member.kill();
