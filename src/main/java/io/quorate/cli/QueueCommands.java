@@ -184,7 +184,7 @@ final class QueueCommands {
       String queue = RemoteZnode.normalizePath(path);
       Item item;
       Quorate.Connection connection = client().connection(Request.of("GET", "/znodes?view=stat"));
-      holding.headers().forEach(connection::header);
+      client().writeHeaders().forEach(connection::header);
       try (Quorate quorate = connection.connectLater()) {
         item =
             quorate

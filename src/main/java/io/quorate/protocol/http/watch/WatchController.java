@@ -97,7 +97,7 @@ class WatchController implements WatchApi {
   private static Optional<Duration> duration(RequestTarget target) {
     Optional<Duration> duration =
         Optional.ofNullable(target.parameter("duration"))
-            .map(text -> RequestTarget.coarseDuration("duration", text));
+            .map(text -> RequestTarget.duration("duration", text));
     if (duration.filter(Duration::isNegative).isPresent()) {
       throw Problem.badArguments("\"duration\" must not be negative");
     }
