@@ -135,7 +135,7 @@ final class Subscriptions {
   private void subscribe(String id, WatchRequest watch, int windowBytes) {
     HttpCaller reader = caller.get();
     var sink = new Sink(id, watch.detail(), reader, windowBytes);
-    var stream = streams.open(watch.interest(), watch.clusterId(), reader, sink);
+    var stream = streams.open(watch.interest(), watch.clusterId(), watch.start(), reader, sink);
     openingCount.incrementAndGet();
     CompletableFuture<?> responded =
         stream.whenComplete(

@@ -80,9 +80,9 @@ class WatchController implements WatchApi {
                 interest.path(), interest.scope(), interest.since(), false)
             : interest;
     Optional<ZnodeWatchStream> stream =
-        await(streams.open(requested, watch.clusterId(), caller, sink));
+        await(streams.open(requested, watch.clusterId(), null, caller, sink));
     if (stream.isEmpty() && interest.snapshot() && WatchRequest.isReconnect(request)) {
-      stream = await(streams.open(sink.resetToSnapshot(interest), null, caller, sink));
+      stream = await(streams.open(sink.resetToSnapshot(interest), null, null, caller, sink));
     }
     return response(stream.orElseThrow(this::gone), sink, duration, request);
   }

@@ -4,13 +4,26 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.watch.WatchMessages.Detail;
 import io.quorate.server.watch.stream.ZnodeWatchStream;
+import io.quorate.state.State;
 import io.quorate.state.history.EventPosition;
 import jakarta.servlet.http.HttpServletRequest;
 import org.jspecify.annotations.Nullable;
 
-/** The watch parameters of a URL, for server-sent events or a WebSocket. */
+/**
+ * The watch parameters of a URL, for server-sent events or a WebSocket.
+ *
+ * @param start the state after which a watch without {@code since} starts; null for the state in
+ *     which its stream opens
+ */
 record WatchRequest(
-    ZnodeWatchStream.WatchSpec interest, Detail detail, @Nullable String clusterId) {
+    ZnodeWatchStream.WatchSpec interest,
+    Detail detail,
+    @Nullable String clusterId,
+    @Nullable State start) {
+
+  WatchRequest(ZnodeWatchStream.WatchSpec interest, Detail detail, @Nullable String clusterId) {
+    this(interest, detail, clusterId, null);
+  }
 
   static WatchRequest of(HttpServletRequest request, RequestTarget target) {
 

@@ -170,7 +170,9 @@ class WatchSockets {
             throw Problem.badArguments(
                 "\"duration\" applies only to server-sent events; close the WebSocket instead");
           }
-          attributes.put(WATCH_ATTRIBUTE, WatchRequest.of(raw, target));
+          // The client may write as soon as it has the response, before the socket subscribes.
+          attributes.put(
+              WATCH_ATTRIBUTE, RequestThread.await(streams.fixStart(WatchRequest.of(raw, target))));
         }
         String token = raw.getHeader("Quorate-Session");
         if (token != null) {
@@ -238,7 +240,8 @@ class WatchSockets {
                 caller);
         session.getAttributes().put(SOCKET_ATTRIBUTE, socket);
         socket.onOpen((String) session.getAttributes().get(TOKEN_ATTRIBUTE), resources);
-        if (session.getAttributes().get(WATCH_ATTRIBUTE) instanceof WatchRequest watch) {
+        // Removed, so that the socket does not retain the state in which the watch starts.
+        if (session.getAttributes().remove(WATCH_ATTRIBUTE) instanceof WatchRequest watch) {
           socket.subscribe(watch);
         }
       }

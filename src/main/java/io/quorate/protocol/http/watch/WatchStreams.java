@@ -69,11 +69,24 @@ final class WatchStreams implements SmartLifecycle {
     coordinator.stallDetector().addListener(() -> shutdownHooks.forEach(executor::execute));
   }
 
+  /** Fixes the start of a watch whose stream opens later, so that it misses no write meanwhile. */
+  CompletableFuture<WatchRequest> fixStart(WatchRequest watch) {
+    if (watch.interest().since() != null) {
+      return CompletableFuture.completedFuture(watch);
+    }
+    return whenReady(
+        watch.interest(),
+        state ->
+            new WatchRequest(
+                watch.interest(), watch.detail(), watch.clusterId(), watches.dispatchedState()));
+  }
+
   /**
    * Opens a stream, which the caller must run. If the client has seen newer events on another
    * member, waits until this member has caught up.
    *
    * @param clusterId the cluster that {@code since} belongs to, if the client knows it
+   * @param start see {@link WatchRequest#start}
    * @return empty if the history does not reach back to {@code since}, or if no member has reached
    *     it. In the latter case the position belongs to another cluster, such as the source that
    *     this cluster mirrors.
@@ -81,6 +94,7 @@ final class WatchStreams implements SmartLifecycle {
   CompletableFuture<Optional<ZnodeWatchStream>> open(
       WatchSpec interest,
       @Nullable String clusterId,
+      @Nullable State start,
       HttpCaller caller,
       ZnodeWatchStream.Sink sink) {
     EventPosition since = interest.since();
@@ -90,7 +104,6 @@ final class WatchStreams implements SmartLifecycle {
         && !clusterId.equals(clusterId())) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    long minZxid = since == null ? 0 : since.zxid();
     var reader = new ZnodeWatchStream.Reader(caller.presentedIdentities(), caller.client());
     if (!sources
         .clientMemory()
@@ -98,20 +111,29 @@ final class WatchStreams implements SmartLifecycle {
         .hasCapacityFor(ZnodeWatchStream.OVERHEAD_BYTES)) {
       return CompletableFuture.failedFuture(tooManyStreams());
     }
-    Function<State, Optional<ZnodeWatchStream>> openStream =
+    if (start != null) {
+      return CompletableFuture.completedFuture(
+          Optional.of(ZnodeWatchStream.openAt(start, sources, interest, reader, sink)));
+    }
+    return whenReady(
+        interest,
         state ->
-            minZxid <= state.zxid()
+            since == null || since.zxid() <= state.zxid()
                 ? ZnodeWatchStream.open(sources, interest, reader, sink)
-                : Optional.empty();
+                : Optional.empty());
+  }
+
+  /** Calls {@code action} once this member's state is recent enough for {@code interest}. */
+  private <T> CompletableFuture<T> whenReady(WatchSpec interest, Function<State, T> action) {
+    EventPosition since = interest.since();
+    long minZxid = since == null ? 0 : since.zxid();
     // A new snapshot replaces whatever the client has seen, so it is as fresh as a default read.
     boolean needsQuorum =
         since == null ? interest.snapshot() : minZxid > coordinator.state().zxid();
     CompletableFuture<State> ready =
         coordinator.read(needsQuorum ? Consistency.LINEARIZABLE : new Consistency.Session(minZxid));
     // Open on this thread if possible, so that a subsequent ping covers this stream.
-    return ready.isDone()
-        ? ready.thenApply(openStream)
-        : ready.thenApplyAsync(openStream, executor);
+    return ready.isDone() ? ready.thenApply(action) : ready.thenApplyAsync(action, executor);
   }
 
   static Problem tooManyStreams() {

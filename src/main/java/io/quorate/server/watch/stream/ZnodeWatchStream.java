@@ -243,17 +243,7 @@ public final class ZnodeWatchStream {
     State dispatched = sources.watches.dispatchedState();
     EventPosition since = spec.since;
     if (since == null) {
-      InitialSnapshot initial =
-          spec.snapshot ? new InitialSnapshot(ReadView.of(dispatched), 0) : null;
-      return Optional.of(
-          new ZnodeWatchStream(
-              sources,
-              spec,
-              reader,
-              sink,
-              EventPosition.after(dispatched.zxid()),
-              initial,
-              dispatched));
+      return Optional.of(openAt(dispatched, sources, spec, reader, sink));
     }
     if (since.zxid() < dispatched.kept().promotionZxid()) {
       return Optional.empty(); // the position may be one of the former source
@@ -278,6 +268,18 @@ public final class ZnodeWatchStream {
     EventPosition after = withinSnapshot ? EventPosition.after(since.zxid()) : since;
     return Optional.of(
         new ZnodeWatchStream(sources, spec, reader, sink, after, remaining, dispatched));
+  }
+
+  /**
+   * Opens a stream that has no {@code since}.
+   *
+   * @param start a state whose events have been dispatched; all later events follow
+   */
+  public static ZnodeWatchStream openAt(
+      State start, Sources sources, WatchSpec spec, Reader reader, Sink sink) {
+    InitialSnapshot initial = spec.snapshot ? new InitialSnapshot(ReadView.of(start), 0) : null;
+    return new ZnodeWatchStream(
+        sources, spec, reader, sink, EventPosition.after(start.zxid()), initial, start);
   }
 
   private HistoryCursor newCursor(EventPosition after) {
