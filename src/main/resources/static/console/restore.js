@@ -38,7 +38,7 @@ export async function goBack(client, path, at, changedIn, restoresAcls = false) 
     notice(failure.status === 410 ? `${failure.message}. ${BEYOND}` : failure.message, 'bad');
     return;
   }
-  const { changes, at: zxid } = plan;
+  const { changes, skipped, at: zxid } = plan;
   const skipsKeys = plan.keys && !changedIn;
   const isSame = changes.length === 0;
   dialog('Restore subtree', (form, close) => {
@@ -61,8 +61,10 @@ export async function goBack(client, path, at, changedIn, restoresAcls = false) 
     }
     put(form, [
       el('p', {}, changedIn && `The znodes that zxid ${changedIn} changed in `, el('bdi', { class: 'mono strong' }, path), changedIn ? ' ' : ' and its descendants ',
-        isSame ? 'already match their state at zxid ' : 'will be restored to their state at zxid ', el('code', {}, zxid), '.',
+        isSame ? 'already match their state at zxid ' : 'will be restored to their state at zxid ', el('code', {}, zxid), skipped ? ', except as follows.' : '.',
         !isSame && ' The restore is atomic and can be undone by another restore.'),
+      skipped && el('p', { id: 'restore-skipped' }, 'These queues, locks, barriers and groups have changed, but are not restored: ',
+        el('bdi', { class: 'mono' }, skipped.join(', '))),
       skipsKeys && el('p', { id: 'restore-keys' }, 'etcd keys are not restored with znodes. To restore them: ', el('code', {},
         path === '/' ? quorate('restore', '--all-keys', '--at', zxid) : quorate('restore', '--prefix', `${path}/`, '--at', zxid))),
       !isSame && planOf(changes.map((change) => ({ ...change, values: (reveal) => valuesOf(client, change, zxid, reveal) })), TITLES),

@@ -37,6 +37,10 @@ record SubtreeRestore(
   void run(Secrets secrets, boolean yes) {
     JsonNode plan = send(widerAccess.ifSet("/restore"), true).requireSuccess().json();
     preview(plan, secrets);
+    for (JsonNode recipe : plan.path("skipped")) {
+      command.warn(
+          recipe.asString("") + " is a queue, lock, barrier or group, and is not restored");
+    }
     boolean skipsKeys = plan.has("keys") && changedIn == null;
     if (skipsKeys) {
       command.warn(

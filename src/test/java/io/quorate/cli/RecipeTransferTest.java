@@ -111,7 +111,7 @@ class RecipeTransferTest extends RecipeTestBase {
   }
 
   @Test
-  void restoreRevertsChangesOfRecipeState() {
+  void restoreAtTheirPathsRevertsChangesOfQueues() {
     String at = populate();
     set("/shop/locks/unused", "promoted");
     set("/shop/locks/later", "promoted");
@@ -125,9 +125,11 @@ class RecipeTransferTest extends RecipeTestBase {
     set("/shop/idle", "");
     set("/shop/idle", "value");
 
-    runOk("restore", "/shop", "--at", at, "--yes");
+    runOk("restore", "/shop/locks/valued", "--at", at, "--yes");
+    runOk("restore", "/shop/mail", "--at", at, "--yes");
+    assertThat(run("restore", "/shop", "--at", at, "--yes").status()).isZero();
 
-    assertThat(runOk("restore", "/shop", "--at", at, "--yes")).isEmpty();
+    assertThat(run("restore", "/shop", "--at", at, "--yes").out()).isEmpty();
     assertTransferred(server, "/shop");
   }
 

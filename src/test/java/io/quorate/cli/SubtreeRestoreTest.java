@@ -71,6 +71,98 @@ class SubtreeRestoreTest extends RecipeTestBase {
     assertThat(valueOf("/shop/db/url")).isEqualTo("old");
   }
 
+  private static void completeNextItem(String queue) {
+    var item = ok(server.http().post("/queues" + queue + "?take=1", ""));
+    String query =
+        "?item=%s&fence=%s".formatted(item.header("Quorate-Item"), item.header("Quorate-Fence"));
+    ok(server.http().delete("/queues" + queue + query));
+  }
+
+  @Test
+  void rollbackOfSettingsNeitherLosesNorRepeatsJobs() {
+    runOk("put", "/shop/jobs", "completed");
+    set("/shop/jobs/workers", "2");
+    String at = set("/shop/pool", "10");
+    completeNextItem("/shop/jobs");
+    runOk("put", "/shop/jobs", "pending");
+    set("/shop/jobs/workers", "0");
+    set("/shop/new", "bad");
+    runOk("put", "/shop/new/mail", "letter");
+
+    Result result = run("restore", "/shop", "--at", at, "--yes");
+
+    assertThat(result.status()).isZero();
+    assertThat(result.err()).contains("/shop/jobs is a queue", "/shop/new/mail is a queue");
+    assertThat(valueOf("/shop/jobs/workers")).isEqualTo("2");
+    assertThat(valueOf("/shop/new")).isEmpty();
+    assertThat(runOk("take", "/shop/new/mail")).endsWith("letter");
+    assertThat(runOk("take", "/shop/jobs")).endsWith("pending");
+    assertThat(server.http().post("/queues/shop/jobs?take=1", "").status()).isEqualTo(204);
+  }
+
+  @Test
+  void restoreKeepsBarrierRoundsAndLocksButNotTheValueOfALockedZnode() {
+    send("POST", "/barriers/shop/barrier", "{'ttl':'5m','parties':1}");
+    set("/shop/limit", "maxItems=1");
+    String at = set("/shop/config", "good");
+    send("POST", "/barriers/shop/barrier", "{'ttl':'5m','parties':1}");
+    String round = valueOf("/shop/barrier");
+    set("/shop/limit", "maxItems=2");
+    set("/shop/config", "bad");
+    lock("/shop/config");
+    lock("/shop/lock");
+
+    var restored = send("POST", "/restore", "{'path':'/shop','at':'%s'}".formatted(at)).json();
+
+    assertThat(restored.path("skipped")).hasToString("[\"/shop/barrier\",\"/shop/lock\"]");
+    assertThat(valueOf("/shop/barrier")).isEqualTo(round);
+    assertThat(valueOf("/shop/config")).isEqualTo("good");
+    assertThat(valueOf("/shop/limit")).isEqualTo("maxItems=1");
+  }
+
+  @Test
+  void unreadableQueueIsKeptButNotNamed() {
+    String at = set("/shop/pool", "10");
+    String item = runOk("put", "/shop/secret", "x").strip();
+    runOk("acl", "/shop/secret", "world:anyone:cd", "--allow-lockout");
+
+    var restored = send("POST", "/restore", "{'path':'/shop','at':'%s'}".formatted(at));
+
+    assertThat(restored.text()).doesNotContain("secret");
+    assertThat(server.member.coordinator().state().find(ZPath.of("/shop/secret/ready/" + item)))
+        .isNotNull();
+  }
+
+  @Test
+  void itemsReturnWithADeletedQueueButNotWithADrainedOne() {
+    runOk("put", "/shop/drained", "completed");
+    runOk("put", "/shop/deleted", "lost");
+    String at = set("/shop/pool", "10");
+    completeNextItem("/shop/drained");
+    for (String container : List.of("/ready", "/taken", "")) {
+      server.member.submit(new Command.Reap(ZPath.of("/shop/drained" + container)));
+    }
+    assertThat(exists("/shop/drained")).isFalse();
+    runOk("delete", "-r", "/shop/deleted");
+
+    var restored = send("POST", "/restore", "{'path':'/shop','at':'%s'}".formatted(at)).json();
+
+    assertThat(restored.path("skipped")).hasToString("[\"/shop/drained\"]");
+    assertThat(server.http().post("/queues/shop/drained?take=1", "").status()).isEqualTo(204);
+    assertThat(runOk("take", "/shop/deleted")).endsWith("lost");
+  }
+
+  @Test
+  void queueIsRestoredAtItsOwnPath() {
+    runOk("put", "/shop/jobs", "again");
+    String at = set("/shop/pool", "10");
+    completeNextItem("/shop/jobs");
+
+    runOk("restore", "/shop/jobs", "--at", at, "--yes");
+
+    assertThat(runOk("take", "/shop/jobs")).endsWith("again");
+  }
+
   @Test
   void invalidChangedInIsRejected() {
     String at = set("/shop/colour", "blue");

@@ -198,9 +198,17 @@ class RestoreController implements RestoreApi {
           .zxid(state.zxid())
           .json(
               plan.estimatedBytes(),
-              () ->
-                  new RestoreAnswer(
-                      path.toString(), keys, Json.hex(at), planner.get().changes(), gains, null));
+              () -> {
+                RestorePlan listed = planner.get();
+                return new RestoreAnswer(
+                    path.toString(),
+                    keys,
+                    Json.hex(at),
+                    listed.changes(),
+                    skipped(listed),
+                    gains,
+                    null);
+              });
     }
     Transferred restored =
         accessGuard.submit(
@@ -213,7 +221,17 @@ class RestoreController implements RestoreApi {
       return replayResponse(target, result, path, keys, atText);
     }
     return toResponse(
-        result, path, keys, Json.hex(at), plan.changes(), GainSchemas.document(restored.gains()));
+        result,
+        path,
+        keys,
+        Json.hex(at),
+        plan.changes(),
+        skipped(plan),
+        GainSchemas.document(restored.gains()));
+  }
+
+  private static @Nullable List<String> skipped(RestorePlan plan) {
+    return plan.skipped().isEmpty() ? null : plan.skipped();
   }
 
   private RestoreScope changesOf(
@@ -269,7 +287,7 @@ class RestoreController implements RestoreApi {
             : null;
     SubtreeTransaction.requireApplied(result, NOT_APPLIED);
     return toResponse(
-        result, path, keys, at, changes, WiderAccessDecision.of(target).gainsOfReplay());
+        result, path, keys, at, changes, null, WiderAccessDecision.of(target).gainsOfReplay());
   }
 
   private static Response toResponse(
@@ -278,11 +296,12 @@ class RestoreController implements RestoreApi {
       @Nullable String keys,
       @Nullable String at,
       @Nullable List<RestoreChange> changes,
+      @Nullable List<String> skipped,
       @Nullable Gains gains) {
     boolean hasChanged =
         result.outcome() instanceof Outcome.MultiResult multi && !multi.results().isEmpty();
     String zxid = hasChanged ? Json.hex(result.zxid()) : null;
     return Response.of(200, result)
-        .json(new RestoreAnswer(path.toString(), keys, at, changes, gains, zxid));
+        .json(new RestoreAnswer(path.toString(), keys, at, changes, skipped, gains, zxid));
   }
 }

@@ -27,18 +27,24 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The operations that restore a subtree to an earlier state. Ephemeral znodes of that state count
- * as absent. A current one stays, with its ancestors, unless a znode is restored at its path.
+ * as absent. A current one stays, with its ancestors, unless a znode is restored at its path. So do
+ * {@link LiveRecipes}.
  *
  * @param operations changes of lifetime first, then deletes, then creates and updates with parents
  *     before children, then sequence counter updates, then {@link DeferredAcls}
  * @param changes the deletes, creates and updates by path, as listed in the response
+ * @param skipped the live recipes that differ from their earlier state and that the caller may
+ *     read; at most {@link #MAX_CHANGES}
  */
-record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
+record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, List<String> skipped) {
   private static final ZPath SYSTEM_PATH = ZPath.of("/zookeeper");
   static final int MAX_CHANGES = 10_000;
 
@@ -70,6 +76,8 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
     var differences = new ArrayList<Difference>();
     var inUse = new HashSet<ZPath>(); // the ancestors of the znodes that stay
     Set<ZPath> missingAncestors = missingAncestors(target, current, root, scope);
+    var recipes = new LiveRecipes(target, root);
+    var skipped = new TreeSet<ZPath>();
     current
         .tree()
         .diff(
@@ -84,7 +92,9 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
               boolean isOutOfScope =
                   (selected.isEmpty() && !isMissingAncestor)
                       || (after != null && scope.excludesValue(path, after));
-              if (isOutOfScope || (isEphemeral(after) && before == null)) {
+              Optional<ZPath> recipe = isOutOfScope ? Optional.empty() : recipes.ownerOf(path);
+              recipe.ifPresent(skipped::add);
+              if (isOutOfScope || recipe.isPresent() || (isEphemeral(after) && before == null)) {
                 if (after != null) {
                   addAncestors(path, inUse);
                 }
@@ -103,7 +113,9 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
               }
             });
 
-    var plan = new RestorePlan(new ArrayList<>(), new ArrayList<>());
+    var plan =
+        new RestorePlan(
+            new ArrayList<>(), new ArrayList<>(), readablePaths(skipped, current, caller));
     differences.stream()
         .filter(each -> each.replacesRecipeState(current))
         .forEach(each -> plan.operations.add(clear(each.path)));
@@ -112,7 +124,7 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
     for (Difference difference : differences.reversed()) {
       if (deletions.contains(difference.path)) {
         plan.add("delete", new Command.Delete(difference.path, Precondition.NONE));
-      } else if (scope.isSelective() && difference.isNewValue()) {
+      } else if (difference.isNewValue(scope)) {
         plan.add("set", clear(difference.path));
       }
     }
@@ -132,7 +144,15 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
     checkChangeCount(plan.operations.size());
     plan.operations.addAll(sequences.operations());
     return new RestorePlan(
-        DeferredAcls.rewrite(plan.operations, caller.identities()), plan.changes);
+        DeferredAcls.rewrite(plan.operations, caller.identities()), plan.changes, plan.skipped);
+  }
+
+  private static List<String> readablePaths(Set<ZPath> paths, State current, HttpCaller caller) {
+    return paths.stream()
+        .filter(path -> current.isAllowedAt(Acl.READ, caller.identities(), path))
+        .limit(MAX_CHANGES)
+        .map(ZPath::toString)
+        .toList();
   }
 
   private static boolean isEphemeral(@Nullable Znode node) {
@@ -284,8 +304,11 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
           };
     }
 
-    boolean isNewValue() {
-      return before == null && after != null && after.dataLength() > 0;
+    /** Whether a znode that must stay for its descendants has data that is to be discarded. */
+    boolean isNewValue(RestoreScope scope) {
+      return before == null
+          && after != null
+          && (scope.isSelective() ? after.dataLength() > 0 : Content.of(after) == Content.VALUE);
     }
 
     boolean has(ZnodeAttribute attribute) {
@@ -405,10 +428,10 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes) {
     return new AccessChange.OfZnodes(root, operations, origins);
   }
 
-  /** Returns the estimated size in bytes of the list of changes. */
+  /** Returns the estimated size in bytes of the lists in the response. */
   long estimatedBytes() {
-    return operations.stream()
-        .mapToLong(operation -> 30 + operation.path().toString().length())
+    return Stream.concat(operations.stream().map(op -> op.path().toString()), skipped.stream())
+        .mapToLong(path -> 30 + path.length())
         .sum();
   }
 

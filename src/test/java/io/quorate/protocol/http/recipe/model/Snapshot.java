@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The member's state between two steps. It interprets the znodes as the manual does, and shares no
@@ -154,6 +155,15 @@ record Snapshot(
         .filter(line -> line.startsWith(name + "="))
         .map(line -> line.substring(name.length() + 1))
         .findFirst();
+  }
+
+  boolean hasRecipeState(ZPath path) {
+    return Stream.of("maxItems=", "passed=", "given=").anyMatch(data(path)::contains);
+  }
+
+  boolean isQueue(ZPath path) {
+    return setting(path, "maxItems").isPresent()
+        || !select(node -> node.isItemFolder() && node.object().equals(path)).isEmpty();
   }
 
   /** Returns empty if the znode has data that is no number. */

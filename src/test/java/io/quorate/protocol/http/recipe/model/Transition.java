@@ -60,7 +60,34 @@ record Transition(
   }
 
   boolean restored(ZPath path) {
-    return applied(Restore.class, restore -> path.isWithin(restore.path()));
+    return applied(
+        Restore.class, restore -> path.isWithin(restore.path()) && !spares(restore, path));
+  }
+
+  /** Whether the znode belongs to a recipe that exists strictly below the restored path. */
+  private boolean spares(Restore restore, ZPath path) {
+    ZPath object = Snapshot.queueOrSelf(path);
+    if (object.equals(restore.path()) || !object.isWithin(restore.path())) {
+      return false;
+    }
+    Snapshot past = restore.past();
+    boolean isQueue =
+        before.isQueue(object)
+            || (past.isQueue(object) && past.find(object).filter(before::contains).isPresent());
+    if (!path.equals(object)) {
+      // Two snapshots do not show whether a queue that is gone was drained or deleted.
+      boolean mayBeDrained =
+          past.find(object)
+                  .filter(queue -> queue.isContainer() && queue.data().isEmpty())
+                  .isPresent()
+              && after.select(node -> node.isItem() && node.object().equals(object)).isEmpty();
+      return isQueue || mayBeDrained;
+    }
+    if (!before.data(path).isEmpty()) {
+      return before.hasRecipeState(path);
+    }
+    boolean hadValue = !past.data(path).isEmpty() && !past.hasRecipeState(path);
+    return !hadValue && (isQueue || !before.lockNodes(path).isEmpty());
   }
 
   /** Returns the znodes that a copy or a restore must have written, at their new paths. */

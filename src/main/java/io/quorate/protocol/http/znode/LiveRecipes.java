@@ -1,0 +1,154 @@
+package io.quorate.protocol.http.znode;
+
+import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.server.history.ReadView;
+import io.quorate.state.ItemQueue;
+import io.quorate.state.RecipeZnodes;
+import io.quorate.state.RecipeZnodes.Content;
+import io.quorate.state.State;
+import io.quorate.state.WaitQueue;
+import io.quorate.state.history.History;
+import io.quorate.state.history.TreeEvent;
+import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
+import io.quorate.state.tree.ZnodeTree;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The existing queues, locks, barriers and groups strictly below the root of a restore. Rolling one
+ * back would lose or repeat work. A client's values in or below a recipe's znode are not part of
+ * the recipe. The items of a queue that was reaped after its consumers drained it are finished work
+ * too. Not thread-safe.
+ */
+final class LiveRecipes {
+  private final ZnodeTree past;
+  private final long pastZxid;
+  private final State current;
+  private final ZPath root;
+
+  /** Avoids examining a queue again for each of its items. */
+  private final Map<ZPath, Boolean> isQueueByPath = new HashMap<>();
+
+  /** See {@link #findDeletedItems}; null until a restore would recreate an item. */
+  private @Nullable Map<ZPath, Boolean> hadItemsWhenDeleted;
+
+  LiveRecipes(ReadView target, ZPath root) {
+    this.past = target.tree();
+    this.pastZxid = target.zxid();
+    this.current = target.currentState();
+    this.root = root;
+  }
+
+  /** Returns the path of the recipe to which the past or current znode at {@code path} belongs. */
+  Optional<ZPath> ownerOf(ZPath path) {
+    if (!isBelowRoot(path)) {
+      return Optional.empty();
+    }
+    for (ZPath child = path; !child.parent().equals(root); child = child.parent()) {
+      if (ItemQueue.ITEM_FOLDERS.contains(child.name())
+          && isQueueByPath.computeIfAbsent(child.parent(), this::isLiveQueue)) {
+        return Optional.of(child.parent());
+      }
+    }
+    if (ItemQueue.isItem(path) && wasDrained(path.parent().parent())) {
+      return Optional.of(path.parent().parent());
+    }
+    return isRecipeZnode(path) ? Optional.of(path) : Optional.empty();
+  }
+
+  private boolean isRecipeZnode(ZPath path) {
+    Znode node = current.find(path);
+    if (node == null || node.isEphemeral() || hasValue(current.tree(), path, node)) {
+      return false;
+    }
+    if (node.dataLength() > 0) {
+      return true; // queue settings, the last grant or a barrier's round
+    }
+    boolean isInUse = isLiveQueue(path) || !WaitQueue.of(current, path).lockNodes(1).isEmpty();
+    return isInUse && !hasValue(past, path, past.find(path));
+  }
+
+  /** A drained queue loses its item folders, but has not been deleted while its znode remains. */
+  private boolean isLiveQueue(ZPath path) {
+    Znode node = current.find(path);
+    if (node == null) {
+      return false;
+    }
+    return isQueue(current.tree(), path, node)
+        || (past.find(path) instanceof Znode old
+            && old.czxid() == node.czxid()
+            && isQueue(past, path, old));
+  }
+
+  private boolean wasDrained(ZPath queue) {
+    Znode old = past.find(queue);
+    if (!isBelowRoot(queue) || old == null || !old.isReapable() || old.dataLength() > 0) {
+      return false;
+    }
+    if (hadItemsWhenDeleted == null) {
+      hadItemsWhenDeleted = findDeletedItems();
+    }
+    return !hadItemsWhenDeleted.getOrDefault(queue, true);
+  }
+
+  /**
+   * Returns, for each past queue that has been deleted, whether its first deletion included items.
+   * Empty if the history does not reach back that far.
+   */
+  private Map<ZPath, Boolean> findDeletedItems() {
+    var hadItems = new HashMap<ZPath, Boolean>();
+    if (pastZxid < current.history().retainedAfter()) {
+      return hadItems;
+    }
+    try (History.Pin pin = current.history().pin(pastZxid + 1)) {
+      if (pin == null) {
+        throw Problem.gone("the retained history no longer reaches back to " + Json.hex(pastZxid));
+      }
+      for (History.Entries entries = current.history().from(pastZxid + 1); entries.nextOffset(); ) {
+        List<ZPath> deleted =
+            entries.value().events().stream()
+                .filter(event -> event.kind() == TreeEvent.Kind.DELETED)
+                .map(TreeEvent::path)
+                .filter(this::isBelowRoot)
+                .toList();
+        Set<ZPath> queuesOfItems =
+            deleted.stream()
+                .filter(ItemQueue::isItem)
+                .map(item -> item.parent().parent())
+                .collect(Collectors.toSet());
+        for (ZPath path : deleted) {
+          if (past.find(path) instanceof Znode old && isQueue(past, path, old)) {
+            hadItems.putIfAbsent(path, queuesOfItems.contains(path));
+          }
+        }
+      }
+    }
+    return hadItems;
+  }
+
+  private boolean isBelowRoot(ZPath path) {
+    return path.isWithin(root) && !path.equals(root);
+  }
+
+  private static boolean isQueue(ZnodeTree tree, ZPath path, Znode node) {
+    return Content.of(node) == Content.QUEUE_SETTINGS
+        ? RecipeZnodes.hasQueueSettings(tree, path, node)
+        : RecipeZnodes.isQueue(tree, path, node);
+  }
+
+  private static boolean hasValue(ZnodeTree tree, ZPath path, @Nullable Znode node) {
+    return node != null
+        && switch (Content.of(node)) {
+          case VALUE -> true;
+          case QUEUE_SETTINGS -> !RecipeZnodes.hasQueueSettings(tree, path, node);
+          case EMPTY, LAST_GRANT, BARRIER_ROUND -> false;
+        };
+  }
+}
