@@ -5932,7 +5932,8 @@ paths:
       summary: Restore a subtree to an earlier state
       description: "Runs as one transaction with a new zxid, so a restore can itself\
         \ be undone. An ephemeral znode stays, unless another is restored at its path.\
-        \ \"at\" is a zxid or a time within the retained history. With \"dryRun\"\
+        \ Existing queues, locks, barriers and groups below \"path\" stay as they\
+        \ are. \"at\" is a zxid or a time within the retained history. With \"dryRun\"\
         , the changes are listed but not applied. With \"prefix\" instead of \"path\"\
         , equivalent to POST /keys/restore. A restore that gives a client new read\
         \ access fails with 409 WIDERACCESS."
@@ -8566,8 +8567,9 @@ paths:
       tags:
       - cluster
       summary: Stop mirroring
-      description: The mirrored znodes and keys remain and become writable. The source
-        is not contacted. Operators only.
+      description: "The mirrored znodes and keys remain and become writable. The source\
+        \ is not contacted. Zxids and revisions are not raised, so a failover needs\
+        \ a promotion instead. Operators only."
       operationId: endMirror
       responses:
         "204":
@@ -8751,14 +8753,21 @@ paths:
       - cluster
       summary: Promote the standby to an independent cluster
       description: "Waits a few seconds for the source's latest changes, then stops\
-        \ mirroring and accepts writes. Operators only."
+        \ mirroring and accepts writes. Fails with 409 if the standby is still copying.\
+        \ Operators only."
       operationId: promoteMirror
       parameters:
       - name: bump-revision
         in: query
         description: "Advance the revision far beyond the source's, so that every\
-          \ resumed key watch is cancelled as compacted. Use it if writes may have\
-          \ been lost."
+          \ resumed key watch is cancelled as compacted. Default: true if keys are\
+          \ mirrored and missing is not 0."
+        schema:
+          type: boolean
+      - name: force
+        in: query
+        description: "Promote a standby that is still copying, and so has partial\
+          \ data."
         schema:
           type: boolean
       responses:
@@ -12142,6 +12151,13 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/RestoreChange"
+        skipped:
+          type: array
+          description: "The queues, locks, barriers and groups that have changed,\
+            \ but are not restored. Absent if there are none, and in the response\
+            \ to a retry."
+          items:
+            type: string
         gains:
           $ref: "#/components/schemas/ReadGains"
           description: The clients that gain read access. Absent in the response to

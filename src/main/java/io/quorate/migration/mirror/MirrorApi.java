@@ -15,6 +15,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 interface MirrorApi {
   String ADD_POLICIES = "add-policies";
   String BUMP_REVISION = "bump-revision";
+  String FORCE = "force";
 
   @PostMapping("/mirror")
   @Operation(
@@ -72,13 +73,17 @@ interface MirrorApi {
       summary = "Promote the standby to an independent cluster",
       description =
           "Waits a few seconds for the source's latest changes, then stops mirroring and accepts"
-              + " writes. Operators only.")
+              + " writes. Fails with 409 if the standby is still copying. Operators only.")
   @Api.Param(
       name = BUMP_REVISION,
       type = "boolean",
       description =
           "Advance the revision far beyond the source's, so that every resumed key watch is"
-              + " cancelled as compacted. Use it if writes may have been lost.")
+              + " cancelled as compacted. Default: true if keys are mirrored and missing is not 0.")
+  @Api.Param(
+      name = FORCE,
+      type = "boolean",
+      description = "Promote a standby that is still copying, and so has partial data.")
   @Api.Returns(
       description =
           "The standby is promoted. zxid: the source zxid up to which everything was replicated."
@@ -93,6 +98,7 @@ interface MirrorApi {
       summary = "Stop mirroring",
       description =
           "The mirrored znodes and keys remain and become writable. The source is not contacted."
+              + " Zxids and revisions are not raised, so a failover needs a promotion instead."
               + " Operators only.")
   @Api.Returns(status = 204, description = "Mirroring has stopped.")
   Response end(HttpServletRequest request);

@@ -1,5 +1,7 @@
 package io.quorate.migration.mirror;
 
+import io.quorate.migration.mirror.MirrorService.IfCopying;
+import io.quorate.migration.mirror.MirrorService.NextRevision;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.JsonFields;
@@ -119,12 +121,18 @@ class MirrorController implements MirrorApi {
 
   @Override
   public Response promote(HttpServletRequest request) {
-    MirrorService.NextRevision nextRevision =
-        RequestTarget.of(request).flag(BUMP_REVISION)
-            ? MirrorService.NextRevision.BUMPED
-            : MirrorService.NextRevision.CONSECUTIVE;
+    RequestTarget target = RequestTarget.of(request);
+    NextRevision nextRevision = nextRevision(target);
+    IfCopying ifCopying = target.flag(FORCE) ? IfCopying.PROMOTE : IfCopying.REJECT;
     operators.requireForControl(request, "promotes a standby");
-    return respond(200, mirrors.promote(nextRevision));
+    return respond(200, mirrors.promote(nextRevision, ifCopying));
+  }
+
+  private static NextRevision nextRevision(RequestTarget target) {
+    if (target.parameter(BUMP_REVISION) == null) {
+      return NextRevision.BUMPED_AFTER_LOSS;
+    }
+    return target.flag(BUMP_REVISION) ? NextRevision.BUMPED : NextRevision.CONSECUTIVE;
   }
 
   @Override

@@ -63,7 +63,15 @@ final class MirrorService {
   enum NextRevision {
     CONSECUTIVE,
     /** Above every revision that the source may have assigned. */
-    BUMPED
+    BUMPED,
+    /** Bumped, unless the source has confirmed that no write is missing. */
+    BUMPED_AFTER_LOSS
+  }
+
+  /** What a promotion does with a standby that is still copying. */
+  enum IfCopying {
+    REJECT,
+    PROMOTE
   }
 
   MirrorService(QuorateServer server, Source.Connector sources, Waiter waiter) {
@@ -288,7 +296,7 @@ final class MirrorService {
     submit(removal(coordinator.state(), List.of(new KeyStep.AbortLoad())));
   }
 
-  PromotedMirror promote(NextRevision nextRevision) {
+  PromotedMirror promote(NextRevision nextRevision, IfCopying ifCopying) {
     State before = linearizableState();
     Mirror mirror = requireMirror(before);
     if (nextRevision == NextRevision.BUMPED && !mirror.hasKeys()) {
@@ -303,23 +311,47 @@ final class MirrorService {
     if (Mirror.id(state) != Mirror.id(before)) {
       throw concurrentChange();
     }
-    Command removal = removal(state, finalKeySteps(state, nextRevision));
+    if (!mirror.isFollowing() && ifCopying == IfCopying.REJECT) {
+      throw conflict(
+          "the standby is still copying, so its data is partial; wait until GET /mirror reports"
+              + " the phase \"following\", or add force=true to promote it as it is");
+    }
+    OptionalLong targetZxid = isComplete ? sourceZxid : OptionalLong.empty();
+    boolean mayHaveLoss = missing(mirror, status, targetZxid).orElse(-1) != 0;
+    boolean bumps =
+        switch (nextRevision) {
+          case CONSECUTIVE -> false;
+          case BUMPED -> true;
+          case BUMPED_AFTER_LOSS -> mirror.hasKeys() && mayHaveLoss;
+        };
+    Command removal = removal(state, List.of(bumps ? bump(state) : new KeyStep.AbortLoad()));
     WriteResult result =
         submit(promotion(removal, Math.max(replicatedZxid(mirror, status), sourceZxid.orElse(0))));
     Mirror last = removedMirror(result); // replication has continued until then
     long replicatedZxid = replicatedZxid(last, status);
     MirrorStatus document = statusDocument(last, result.state(), status);
-    long missing = Math.max(0, sourceZxid.orElse(0) - replicatedZxid);
-    boolean hidesMissingGrants = missing == 0 && restrictionsZxid(status) < sourceZxid.orElse(0);
-    boolean isLossKnown =
-        isComplete && last.isFollowing() && !last.hasAccessChanged() && !hidesMissingGrants;
+    OptionalLong missing = missing(last, status, targetZxid);
     return new PromotedMirror(
         Json.hex(replicatedZxid),
         document.phase(),
         last.keys() == Mirror.KeyPhase.COPYING ? "incomplete" : document.keys(),
         document.revision(),
         document.keysReason(),
-        isLossKnown ? missing : null);
+        missing.isPresent() ? missing.getAsLong() : null);
+  }
+
+  /**
+   * Counts the source's zxids that were not replicated; empty if the loss is unknown.
+   *
+   * @param targetZxid the zxid at which the standby would have everything; empty if unknown
+   */
+  private static OptionalLong missing(Mirror mirror, JsonNode status, OptionalLong targetZxid) {
+    if (targetZxid.isEmpty() || !mirror.isFollowing() || mirror.hasAccessChanged()) {
+      return OptionalLong.empty();
+    }
+    long missing = Math.max(0, targetZxid.getAsLong() - replicatedZxid(mirror, status));
+    boolean hidesMissingGrants = missing == 0 && restrictionsZxid(status) < targetZxid.getAsLong();
+    return hidesMissingGrants ? OptionalLong.empty() : OptionalLong.of(missing);
   }
 
   /**
@@ -382,15 +414,10 @@ final class MirrorService {
   }
 
   /** A bump also drops the history. */
-  private List<KeyStep> finalKeySteps(State state, NextRevision nextRevision) {
-    return List.of(
-        switch (nextRevision) {
-          case CONSECUTIVE -> new KeyStep.AbortLoad();
-          case BUMPED ->
-              new KeyStep.Loaded(
-                  NewClusterDirectory.revisionAfterLoss(state.keys().revision(), clock.wallMs()),
-                  OptionalLong.empty());
-        });
+  private KeyStep bump(State state) {
+    return new KeyStep.Loaded(
+        NewClusterDirectory.revisionAfterLoss(state.keys().revision(), clock.wallMs()),
+        OptionalLong.empty());
   }
 
   /** Raises the zxid above the source's. */

@@ -265,12 +265,12 @@ class MirrorKeysHttpTest {
 
   @Test
   @Tag("campaign")
-  void promotionReportsMissingKeyWrites() {
+  void promotionWithoutBumpReportsMissingKeyWrites() {
     startMirrorAndAwaitFollowing();
     stopLeading();
     submit(source, put("late", "1", 0));
 
-    JsonNode promoted = standby.http().post("/mirror/promote", "").json();
+    JsonNode promoted = standby.http().post("/mirror/promote?bump-revision=false", "").json();
 
     assertThat(promoted.path("missing").asInt()).as(promoted.toString()).isPositive();
     assertThat(promoted.path("revision").asLong()).isOne();
@@ -278,7 +278,7 @@ class MirrorKeysHttpTest {
 
   @Test
   @Tag("campaign")
-  void promotionDuringKeyReloadReportsIncompleteKeys() {
+  void promotionDuringKeyReloadNeedsForceAndReportsIncompleteKeys() {
     submit(source, put("a", "1", 0));
     startMirrorAndAwaitFollowing();
     stopLeading();
@@ -287,21 +287,24 @@ class MirrorKeysHttpTest {
     reload.add(new KeyStep.Load(KeyRange.ALL, List.of()), 0);
     standby.member.coordinator().submit(Submission.of(Author.CLUSTER, reload.toCommand())).join();
 
-    JsonNode promoted = standby.http().post("/mirror/promote", "").json();
+    JsonNode rejected = standby.http().post("/mirror/promote", "").json();
+    JsonNode promoted = standby.http().post("/mirror/promote?force=true", "").json();
 
+    assertThat(rejected.path("code").asString()).isEqualTo("CONFLICT");
+    assertThat(rejected.path("detail").asString()).contains("force=true");
     assertThat(promoted.path("keys").asString()).as(promoted.toString()).isEqualTo("incomplete");
     assertThat(promoted.path("missing").isNull()).isTrue();
   }
 
   @Test
   @Tag("campaign")
-  void bumpedRevisionExceedsLostRevisions() {
+  void plainPromotionExceedsLostRevisions() {
     submit(source, put("a", "1", 0));
     startMirrorAndAwaitFollowing();
     stopLeading();
     submit(source, put("a", "lost", 0));
 
-    JsonNode promoted = standby.http().post("/mirror/promote?bump-revision=true", "").json();
+    JsonNode promoted = standby.http().post("/mirror/promote", "").json();
 
     assertThat(promoted.path("revision").asLong()).isEqualTo(keys(standby).revision());
     assertThat(keys(standby).compactRevision()).isGreaterThan(keys(source).revision() + 1_000_000);

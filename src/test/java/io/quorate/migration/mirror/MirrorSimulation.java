@@ -7,6 +7,7 @@ import io.quorate.consensus.microraft.SimCluster;
 import io.quorate.member.RestoredStates;
 import io.quorate.migration.mirror.MirrorSchemas.MirrorStatus;
 import io.quorate.migration.mirror.MirrorSchemas.PromotedMirror;
+import io.quorate.migration.mirror.MirrorService.IfCopying;
 import io.quorate.migration.mirror.MirrorService.NextRevision;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.server.IndeterminateException;
@@ -379,17 +380,19 @@ final class MirrorSimulation {
     }
     link.setUp(!oneIn(5));
     NextRevision nextRevision =
-        mirror().hasKeys() ? pick(NextRevision.values()) : NextRevision.CONSECUTIVE;
+        mirror().hasKeys() ? pick(NextRevision.values()) : NextRevision.BUMPED_AFTER_LOSS;
     await(
         "the standby is promoted",
         () -> {
           State before = history.latest();
+          IfCopying ifCopying = pick(IfCopying.values());
+          model.beginPromotion();
           PromotedMirror response =
-              call("promote", mirrors -> mirrors.promote(nextRevision), !isPlanned);
+              call("promote", mirrors -> mirrors.promote(nextRevision, ifCopying), !isPlanned);
           if (response == null) {
             standby.heal();
           } else {
-            model.checkPromotion(response, nextRevision, history, before);
+            model.checkPromotion(response, nextRevision, ifCopying, history, before);
           }
           return model.isPromoted();
         });

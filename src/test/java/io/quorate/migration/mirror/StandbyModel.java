@@ -73,6 +73,9 @@ final class StandbyModel implements SimCluster.Listener {
   private @Nullable State promoted;
   private @Nullable Mirror mirror;
 
+  /** Whether the mirror has been following at any time since {@link #beginPromotion}. */
+  private boolean wasPromotable;
+
   StandbyModel(Trace trace, Set<MirrorSimulation.Branch> reached, ZPath path, ZPath into) {
     this.trace = trace;
     this.reached = reached;
@@ -164,6 +167,7 @@ final class StandbyModel implements SimCluster.Listener {
       keysAddedAfterZxid = current.purgeZxid();
     }
     mirror = current;
+    wasPromotable |= current.isFollowing();
     if (!state.policies().isEmpty()) {
       reached.add(MirrorSimulation.Branch.POLICY_MIRRORED);
     }
@@ -260,6 +264,10 @@ final class StandbyModel implements SimCluster.Listener {
     return !((path.isRoot() || into.isRoot()) && (relativePath + "/").startsWith("/zookeeper/"));
   }
 
+  void beginPromotion() {
+    wasPromotable = mirror != null && mirror.isFollowing();
+  }
+
   /**
    * Checks the response to a promotion.
    *
@@ -269,17 +277,31 @@ final class StandbyModel implements SimCluster.Listener {
   void checkPromotion(
       PromotedMirror response,
       MirrorService.NextRevision nextRevision,
+      MirrorService.IfCopying ifCopying,
       SourceHistory source,
       State before) {
     State standby = Objects.requireNonNull(promoted);
-    boolean isBumped = nextRevision == MirrorService.NextRevision.BUMPED;
     Long missing = response.missing();
+    assertThat(wasPromotable || ifCopying == MirrorService.IfCopying.PROMOTE)
+        .as("a standby that is copying is promoted only by force")
+        .isTrue();
     if (!response.phase().equals("following")) {
       reached.add(MirrorSimulation.Branch.PROMOTED_WHILE_COPYING);
       assertThat(missing).as("missing of a partial copy").isNull();
       return;
     }
     long zxid = Long.decode(response.zxid());
+    boolean mayHaveLoss = missing == null || missing > 0;
+    // A write that arrives during the promotion can make a bump unnecessary after all.
+    boolean hasJumped =
+        candidates.stream()
+            .allMatch(each -> standby.keys().revision() > each.latest().keys().revision());
+    boolean isBumped =
+        switch (nextRevision) {
+          case CONSECUTIVE -> false;
+          case BUMPED -> true;
+          case BUMPED_AFTER_LOSS -> hasKeys() && (mayHaveLoss || hasJumped);
+        };
     requireEqualAt(zxid, standby, isBumped ? Set.of(REVISION) : Set.of());
     // A cluster that the standby never followed may have been restored with a faster clock.
     for (SourceHistory followed : candidates) {

@@ -114,7 +114,7 @@ class StandbyTest {
     MirrorService mirrors = serviceOvertakenByKeys();
 
     if (promotes) {
-      mirrors.promote(MirrorService.NextRevision.CONSECUTIVE);
+      mirrors.promote(MirrorService.NextRevision.CONSECUTIVE, MirrorService.IfCopying.REJECT);
     } else {
       mirrors.stop();
     }
