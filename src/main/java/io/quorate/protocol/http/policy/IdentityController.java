@@ -5,6 +5,7 @@ import io.quorate.protocol.http.access.OperatorAuthorizer;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
+import io.quorate.protocol.http.exchange.ProxyHeaders;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.StateReader;
@@ -55,7 +56,7 @@ class IdentityController implements IdentityApi {
                 new Identified(
                     publishedIdentities(caller), operatorAuthorizer.isOperator(request)));
     // The client libraries take any warning here to mean that they must not publish that address.
-    return request.getHeader("Forwarded") == null && request.getHeader("X-Forwarded-For") == null
+    return !ProxyHeaders.isProxied(request)
         ? response
         : response.header(
             "Quorate-Warning",

@@ -1,0 +1,24 @@
+package io.quorate.protocol.http.exchange;
+
+import jakarta.servlet.http.HttpServletRequest;
+import java.util.List;
+
+/** Recognizes a request whose remote address is that of an HTTP proxy. */
+public final class ProxyHeaders {
+  private static final List<String> NAMES =
+      List.of(
+          "Forwarded",
+          "Via",
+          "X-Forwarded-For",
+          "X-Forwarded-Host",
+          "X-Forwarded-Prefix",
+          "X-Forwarded-Proto",
+          "X-Real-IP");
+
+  private ProxyHeaders() {}
+
+  /** Any client can send or omit these headers, so the result must not grant anything. */
+  public static boolean isProxied(HttpServletRequest request) {
+    return NAMES.stream().anyMatch(name -> request.getHeader(name) != null);
+  }
+}
