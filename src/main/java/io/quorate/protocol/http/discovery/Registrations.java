@@ -13,6 +13,7 @@ import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
+import io.quorate.protocol.http.exchange.ProxyHeaders;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
@@ -129,6 +130,14 @@ final class Registrations {
           && (!hasAddress || other.host().equals(instance.host()));
     }
 
+    void requireOwnAddress() {
+      if (!hasAddress && ProxyHeaders.isProxied(request)) {
+        throw Problem.badArguments(
+            "this request came through a proxy, whose address would be published; send the"
+                + " instance's own \"address\"");
+      }
+    }
+
     @Nullable String requestedAcl() {
       return RequestTarget.of(request).parameter("acl");
     }
@@ -164,6 +173,7 @@ final class Registrations {
     var fields = JsonRecords.read(body, ServiceSchemas.FailureRequest.class);
     // Without a time, a repeated report equals the stored one.
     Registration registration = parse(request, path, fields.instance(), 0, Precondition.NONE);
+    registration.requireOwnAddress();
     WriteOptions requested = submitter.writeOptions(request, RequestTarget.of(request), body);
     if (requested.session() == 0) {
       throw Problems.invalidSessionToken(
@@ -304,6 +314,7 @@ final class Registrations {
       return edit(registration, edited.get(), options, state)
           .map(result -> new Registered(result, edited.get()));
     }
+    registration.requireOwnAddress(); // an edit keeps the current address
     requireNotFailing(registration, options, state);
     boolean enabled =
         new DrainStateMachine(state, path).registersAsEnabled(registration.registrant());
@@ -458,14 +469,6 @@ final class Registrations {
             "The ACL of the service's znode may hide this instance from other clients and DNS; let"
                 + " them read that znode too.");
       }
-    }
-    HttpServletRequest request = registration.request;
-    boolean isProxied =
-        request.getHeader("Forwarded") != null || request.getHeader("X-Forwarded-For") != null;
-    if (isProxied && !registration.hasAddress) {
-      warnings.add(
-          "This request came through a proxy, whose address is the default; send the instance's"
-              + " own address.");
     }
     return warnings;
   }

@@ -446,13 +446,25 @@ class InstanceLifecycleHttpTest extends WebServerTestBase {
   }
 
   @Test
-  void proxiedRegistrationWithoutAnAddressGetsAWarning() {
-    RawHttpClient proxied = http().with("X-Forwarded-For", "10.0.0.7");
+  void proxyAddressIsNeverPublished() {
+    for (String header : List.of("Forwarded", "X-Forwarded-For", "X-Forwarded-Prefix", "Via")) {
+      RawHttpClient proxied = http().with(header, "/proxy");
 
-    assertThat(send(201, proxied, "PUT /services/proxy/a", "{'port':80}").header("Quorate-Warning"))
-        .contains("address");
-    assertThat(send(200, proxied, "PUT /services/proxy/a", INSTANCE).has("Quorate-Warning"))
-        .isFalse();
+      assertThat(send(400, proxied, "PUT /services/proxy/a", "{'port':80}").text())
+          .contains("proxy", "address");
+      send(400, proxied, "PUT /services/proxy/a", "{'port':80,'ttl':'1m'}");
+      send(400, proxied, "PUT /services/proxy/a/failure", "{'instance':{'port':80}}");
+    }
+    send(404, http(), "GET /znodes/services/proxy/a", "");
+  }
+
+  @Test
+  void proxiedEditKeepsTheAddress() {
+    RawHttpClient proxied = http().with("X-Forwarded-For", "10.0.0.7");
+    send(201, proxied, "PUT /services/edited/a", "{'address':'10.0.0.7','port':80,'ttl':'1m'}");
+
+    assertThat(send(200, proxied, "PUT /services/edited/a", "{'port':80}").text())
+        .contains("10.0.0.7");
   }
 
   @Test
