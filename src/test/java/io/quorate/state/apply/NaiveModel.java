@@ -947,10 +947,30 @@ final class NaiveModel {
         }
       }
       if (acl.size() > 1) {
+        acl.replaceAll(
+            entry ->
+                acl.stream().anyMatch(other -> isMaskedFor(entry, other, child))
+                    ? new Acl.Entry(entry.perms() & ~16, entry.scheme(), entry.id())
+                    : entry);
         return new Acl(acl);
       }
     }
     return Acl.OPEN;
+  }
+
+  /** Whether {@code other} has a password hash that {@code viewer} cannot see in {@code child}. */
+  private static boolean isMaskedFor(Acl.Entry viewer, Acl.Entry other, List<Acl.Entry> child) {
+    boolean isAdmin =
+        child.stream()
+            .filter(each -> (each.perms() & 16) != 0)
+            .anyMatch(each -> each.scheme().equals("world") || hasSameIdentity(each, viewer));
+    return other.scheme().equals("digest")
+        && !hasSameIdentity(viewer, other)
+        && !(isAdmin && child.stream().anyMatch(each -> hasSameIdentity(each, other)));
+  }
+
+  private static boolean hasSameIdentity(Acl.Entry first, Acl.Entry second) {
+    return first.scheme().equals(second.scheme()) && first.id().equals(second.id());
   }
 
   private void checkPrecondition(String path, Precondition precondition, boolean acl) {

@@ -306,6 +306,26 @@ class WiderAccessHttpTest extends ZnodeTestBase {
   }
 
   @Test
+  void newParentRevealsNoPasswordHash() {
+    String create =
+        "{'then':[{'create':'/crm/dsn','parents':true,'acl':%s}]}"
+            .formatted(aclJson(ALICE + "=all", BOB + "=write", BOB + "=read"));
+    ok(send(alice(), "POST /txn", create));
+    ok(copy(bob(), "/crm/dsn", "/crm-copy/dsn", "false"));
+    ok(send(alice(), "PUT /znodes/crm/dsn?view=acl", aclJson(ALICE + "=all", ANYONE + "=read")));
+    ok(copy(bob(), "/crm/dsn", "/crm-public/dsn", "false"));
+
+    for (String folder : List.of("/znodes/crm", "/znodes/crm-copy", "/znodes/crm-public")) {
+      assertThat(ok(bob().get(folder + "?view=acl")).text())
+          .doesNotContain(WebServer.digest("alice:pw"));
+    }
+    assertThat(ok(alice().get("/znodes/crm-public?view=acl")).text())
+        .doesNotContain(WebServer.digest("bob:pw"));
+    ok(bob().delete("/znodes/crm-public/dsn"));
+    ok(send(alice(), "PUT /znodes/crm?view=acl", aclJson(ALICE + "=all")));
+  }
+
+  @Test
   void policyThatPublishesDeletedValuesIsRejected() {
     policy("/vault", ALICE + "=all");
     String oldValue = "/znodes/vault/password?at=" + put("/vault/password");
