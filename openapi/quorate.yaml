@@ -133,8 +133,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
             Quorate-Version:
               $ref: "#/components/headers/Quorate-Version"
             Last-Modified:
@@ -159,8 +157,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
             Quorate-Version:
               $ref: "#/components/headers/Quorate-Version"
             Last-Modified:
@@ -689,8 +685,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
             Quorate-Version:
               $ref: "#/components/headers/Quorate-Version"
             Last-Modified:
@@ -710,8 +704,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
             Quorate-Version:
               $ref: "#/components/headers/Quorate-Version"
             Last-Modified:
@@ -941,8 +933,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
             Quorate-Version:
               $ref: "#/components/headers/Quorate-Version"
             Last-Modified:
@@ -970,8 +960,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
             Quorate-Version:
               $ref: "#/components/headers/Quorate-Version"
             Last-Modified:
@@ -1284,8 +1272,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
             Link:
               $ref: "#/components/headers/Link"
           content:
@@ -1316,8 +1302,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
             Link:
               $ref: "#/components/headers/Link"
         "400":
@@ -1434,8 +1418,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
             Link:
               $ref: "#/components/headers/Link"
           content:
@@ -1477,8 +1459,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
             Link:
               $ref: "#/components/headers/Link"
         "400":
@@ -1573,8 +1553,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -1611,8 +1589,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -1700,8 +1676,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -1734,8 +1708,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -1839,8 +1811,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -1894,8 +1864,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -1984,8 +1952,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -2013,8 +1979,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -2329,8 +2293,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -2350,8 +2312,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -2496,8 +2456,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -2855,8 +2813,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -3023,8 +2979,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -3218,8 +3172,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -3252,8 +3204,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -3512,8 +3462,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -3546,8 +3494,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -3749,8 +3695,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -3780,8 +3724,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -4233,8 +4175,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -4268,8 +4208,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -4346,8 +4284,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -4375,8 +4311,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -4456,8 +4390,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -4486,8 +4418,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -4581,8 +4511,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -4616,8 +4544,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -4703,8 +4629,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -4732,8 +4656,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -4910,8 +4832,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -4941,8 +4861,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -5075,8 +4993,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
             Idempotency-Replayed:
               $ref: "#/components/headers/Idempotency-Replayed"
             Quorate-Item:
@@ -5206,8 +5122,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -5286,8 +5200,6 @@ paths:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
             Idempotency-Replayed:
               $ref: "#/components/headers/Idempotency-Replayed"
           content:
@@ -5386,8 +5298,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -5410,8 +5320,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -5790,8 +5698,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -6089,8 +5995,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -6188,8 +6092,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
             Quorate-Truncated:
               $ref: "#/components/headers/Quorate-Truncated"
           content:
@@ -6291,8 +6193,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -6387,8 +6287,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -6482,8 +6380,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -6616,8 +6512,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -6694,8 +6588,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -7032,8 +6924,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -7288,8 +7178,6 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -7378,8 +7266,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
           content:
             application/json:
               schema:
@@ -7412,8 +7298,6 @@ paths:
               $ref: "#/components/headers/ETag"
             Preference-Applied:
               $ref: "#/components/headers/Preference-Applied"
-            Quorate-Warning:
-              $ref: "#/components/headers/Quorate-Warning"
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -13281,8 +13165,8 @@ components:
         format: int32
         example: 3
     Quorate-Warning:
-      description: "A probable mistake and its remedy, such as a duration without\
-        \ a unit, an unreachable address or wider read access."
+      description: "A probable mistake and its remedy, such as an unreachable address\
+        \ or wider read access."
       schema:
         type: string
         example: "This request came through a proxy, whose address is the default;\

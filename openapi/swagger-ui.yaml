@@ -52,7 +52,7 @@ info:
     | `Quorate-Status` | The real 4xx status of an error that was sent with status 200 because the request had Quorate-Status: 200. |
     | `Quorate-Truncated` | true if the result has more rows than the CSV contains. |
     | `Quorate-Version` | Data version of the znode. |
-    | `Quorate-Warning` | A probable mistake and its remedy, such as a duration without a unit, an unreachable address or wider read access. |
+    | `Quorate-Warning` | A probable mistake and its remedy, such as an unreachable address or wider read access. |
     | `Quorate-Znodes` | With format=etcd: present if the cluster has znodes, which the export does not include. |
     | `Quorate-Zxid` | The zxid of the state that the response reflects. |
     | `Retry-After` | Seconds to wait before retrying. Sent with 429 and 503. |
@@ -10005,8 +10005,8 @@ components:
         format: int32
         example: 3
     Quorate-Warning:
-      description: "A probable mistake and its remedy, such as a duration without\
-        \ a unit, an unreachable address or wider read access."
+      description: "A probable mistake and its remedy, such as an unreachable address\
+        \ or wider read access."
       schema:
         type: string
         example: "This request came through a proxy, whose address is the default;\

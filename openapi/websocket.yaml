@@ -118,7 +118,7 @@ channels:
             owner: {type: string, description: "Name of the holder, shown to other clients."}
             mode: {type: string, enum: [exclusive, shared, write]}
             permits: {type: integer, description: "Number of permits. More than 1 makes the lock a semaphore."}
-            every: {type: [string, integer], description: "Grants the lock at most once in this period. A duration such as 30s, or milliseconds."}
+            every: {type: string, description: "Grants the lock at most once in this period. A duration with a unit, such as 30s."}
             warnings: {$ref: "#/components/schemas/Warnings"}
       group:
         summary: "Joins a group and its leader election. Requires a session. Response: leads or leader, on every leader change."
@@ -152,7 +152,7 @@ channels:
             data: {type: string, description: "The data, if it is valid UTF-8."}
             dataBase64: {type: string, description: "The data in Base64; replaces the data field."}
             priority: {type: integer, description: "From 0 (highest) to 9. Defaults to 5."}
-            delay: {type: [string, integer], description: "Delay before the item can be taken. A duration such as 30s, or milliseconds."}
+            delay: {type: string, description: "Delay before the item can be taken. A duration with a unit, such as 30s."}
             warnings: {$ref: "#/components/schemas/Warnings"}
       take:
         summary: "Takes an item from a queue under a lease, waiting if necessary. Response: item."
@@ -163,7 +163,7 @@ channels:
             op: {type: string, const: take}
             id: {$ref: "#/components/schemas/Id"}
             path: {type: string, description: Path of the znode.}
-            lease: {type: [string, integer], description: "Length of the lease. A duration such as 30s, or milliseconds."}
+            lease: {type: string, description: "Length of the lease. A duration with a unit, such as 30s."}
             warnings: {$ref: "#/components/schemas/Warnings"}
       doneRequest:
         summary: "Acknowledges a leased item, which deletes it. Response: done."
@@ -337,7 +337,6 @@ channels:
           properties:
             op: {type: string, const: held}
             id: {$ref: "#/components/schemas/Id"}
-            warning: {$ref: "#/components/schemas/Warning"}
             path: {type: string, description: Path of the znode.}
             place: {type: string, description: Name of the lock node.}
             fence: {type: string, description: "Fencing token, such as 0x2a."}
@@ -383,7 +382,6 @@ channels:
           properties:
             op: {type: string, const: added}
             id: {$ref: "#/components/schemas/Id"}
-            warning: {$ref: "#/components/schemas/Warning"}
             item: {type: string}
       item:
         summary: "An item was leased to this client."
@@ -393,7 +391,6 @@ channels:
           properties:
             op: {type: string, const: item}
             id: {$ref: "#/components/schemas/Id"}
-            warning: {$ref: "#/components/schemas/Warning"}
             item: {type: string}
             fence: {type: string, description: "Fencing token, such as 0x2a."}
             attempt: {type: integer, description: "Delivery count: how many times the item has been taken."}
@@ -480,5 +477,4 @@ components:
     bearer: {type: http, scheme: bearer}
   schemas:
     Id: {type: string, description: "Request ID, chosen by the client. Every frame that belongs to the request echoes it. It can be reused once the request's last frame has arrived.", maxLength: 200}
-    Warnings: {type: boolean, description: "Has no effect: a response has the field warning whenever one applies."}
-    Warning: {type: string, description: "The text of HTTP's Quorate-Warning, as for a duration below 1000 without a unit."}
+    Warnings: {type: boolean, description: "Has no effect."}

@@ -90,6 +90,10 @@ function parseLine(line, root) {
   } else if (attributes.secret) {
     throw new Error('has a masked secret instead of its value');
   }
+  // In a file, a TTL from 1000 up needs no unit, and is in milliseconds.
+  if (/^0*[1-9]\d{3,}$/.test(attributes.ttl)) {
+    attributes.ttl = `${attributes.ttl}ms`;
+  }
   const relative = path.replace(/^\/|\/$/g, '');
   return { ...attributes, bytes, path: relative === '' ? root : join(root, relative) };
 }

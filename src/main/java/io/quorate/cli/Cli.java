@@ -8,6 +8,7 @@ import io.quorate.cli.client.Printer.OutputFormat;
 import io.quorate.cli.client.ProcessArguments;
 import io.quorate.cli.login.LoginStore;
 import io.quorate.client.QuorateException;
+import io.quorate.config.BooleanText;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;
@@ -218,6 +219,7 @@ public final class Cli {
         throw new CommandLine.ParameterException(command, "a value begins with a dash");
       }
     }
+    requireValidFlags(parsed);
     int status = new CommandLine.RunLast().execute(parsed);
     Cli cli = parsed.commandSpec().commandLine().getCommand();
     return cli.printer
@@ -229,6 +231,29 @@ public final class Cli {
               return status == EXIT_OK ? CliException.EXIT_OUTCOME_UNKNOWN : status;
             })
         .orElse(status);
+  }
+
+  /**
+   * picocli reads an empty value as false before any converter sees it, so {@code --dry-run=$UNSET}
+   * would write.
+   */
+  private static void requireValidFlags(CommandLine.ParseResult parsed) {
+    for (String argument : parsed.originalArgs()) {
+      if (argument.equals("--")) {
+        break;
+      }
+      String[] pair = argument.split("=", 2);
+      CommandLine.Model.OptionSpec option = parsed.matchedOption(pair[0]);
+      boolean isFlag = option != null && option.typeInfo().isBoolean() && argument.startsWith("-");
+      if (isFlag && pair.length == 2 && BooleanText.parse(pair[1]).isEmpty()) {
+        throw new CommandLine.ParameterException(
+            parsed.commandSpec().commandLine(),
+            "%s must be true or false, not \"%s\"".formatted(pair[0], pair[1]));
+      }
+    }
+    if (parsed.hasSubcommand()) {
+      requireValidFlags(parsed.subcommand());
+    }
   }
 
   /** Returns a hint if a value such as {@code -Xmx1g} was parsed as an option. */

@@ -35,6 +35,7 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.StringNode;
 
 /**
  * The input of {@code import}: a JSON Lines file written by {@code export}, by hand or by another
@@ -315,8 +316,13 @@ final class ExportFile implements Closeable {
   private DesiredState desiredState(int lineNumber, JsonNode line, String znode) {
     ObjectNode origin = CliJson.MAPPER.createObjectNode();
     ORIGIN_FIELDS.stream().filter(line::has).forEach(name -> origin.set(name, line.get(name)));
-    return new DesiredState(
-        data(lineNumber, line), RemoteZnode.attributes(line), origin, !hasAclAtOrAbove(znode));
+    Map<String, JsonNode> attributes = RemoteZnode.attributes(line);
+    // In a file, a TTL from 1000 up needs no unit, and is in milliseconds.
+    String ttl = line.path("ttl").asString("");
+    if (ttl.matches("0*[1-9]\\d{3,}")) {
+      attributes.put("ttl", StringNode.valueOf(ttl + "ms"));
+    }
+    return new DesiredState(data(lineNumber, line), attributes, origin, !hasAclAtOrAbove(znode));
   }
 
   /** An export omits open ACLs, so below a line with an ACL, a line without one is open. */

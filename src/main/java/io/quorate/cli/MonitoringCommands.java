@@ -33,10 +33,11 @@ final class MonitoringCommands {
   static final class Top extends CliCommand {
     @Option(
         names = "--every",
-        defaultValue = "2",
-        paramLabel = "SECONDS",
-        description = "Refresh interval in seconds (default: 2).")
-    int intervalSeconds;
+        defaultValue = "2s",
+        paramLabel = "DURATION",
+        converter = TimeOption.class,
+        description = "Refresh interval (default: 2s).")
+    String interval;
 
     @Option(
         names = "--once",
@@ -82,7 +83,7 @@ final class MonitoringCommands {
           show(activities, isLive);
         }
         if (isLive) {
-          TimeUnit.SECONDS.sleep(intervalSeconds);
+          TimeUnit.MILLISECONDS.sleep(TimeOption.millis(interval));
         }
       } while (isLive);
       return Cli.EXIT_OK;

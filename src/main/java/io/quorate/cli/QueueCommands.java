@@ -93,6 +93,7 @@ final class QueueCommands {
     @Option(
         names = "--delay",
         paramLabel = "DURATION",
+        converter = TimeOption.class,
         description = "Delay before the item can be taken, for example 10m.")
     @Nullable String delay;
 
@@ -173,9 +174,11 @@ final class QueueCommands {
 
     @Option(
         names = "--wait",
-        paramLabel = "SECONDS",
-        description = "Wait up to this long for an item (default: 0).")
-    int waitSeconds;
+        defaultValue = "0",
+        paramLabel = "DURATION",
+        converter = TimeOption.class,
+        description = "Wait up to this long for an item, for example 30s (default: 0).")
+    String wait;
 
     @Mixin HoldingOption holding = new HoldingOption();
 
@@ -190,7 +193,7 @@ final class QueueCommands {
             quorate
                 .queue(queue)
                 .lending(Duration.ofMillis(TimeOption.millis(lease)))
-                .take(Duration.ofSeconds(waitSeconds))
+                .take(Duration.ofMillis(TimeOption.millis(wait)))
                 .orElseThrow(() -> CliException.failed(path + " has no item to take"));
       }
       if (cli.isJson()) {

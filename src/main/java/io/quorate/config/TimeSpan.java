@@ -13,7 +13,38 @@ public final class TimeSpan {
   private static final Pattern PART =
       Pattern.compile("\\s*(\\d{1,18}(?:\\.\\d{1,9})?)\\s*([a-zµ]+)\\s*");
 
+  /** Keeps the sum of a duration and a time from overflowing. */
+  private static final Duration MAX_ARGUMENT = Duration.ofDays(100 * 365);
+
   private TimeSpan() {}
+
+  /**
+   * Parses a duration of an HTTP request, a WebSocket frame or a CLI option. Only 0 needs no unit:
+   * other systems read a bare number as seconds or as milliseconds, so either guess loses data.
+   *
+   * @throws IllegalArgumentException with the remedy, as a message that follows the argument's name
+   */
+  public static Duration parseArgument(String text) {
+    String trimmed = text.trim();
+    if (trimmed.equals("0")) {
+      return Duration.ZERO;
+    }
+    if (trimmed.matches("\\d+(\\.\\d+)?")) {
+      throw new IllegalArgumentException(
+          "needs a unit: %1$ss or %1$sms, not \"%1$s\"".formatted(trimmed));
+    }
+    Duration duration;
+    try {
+      duration = parse(text);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "must be a duration such as 30s, 12h or PT30S, not \"" + text + "\"", e);
+    }
+    if (duration.isNegative() || duration.compareTo(MAX_ARGUMENT) > 0) {
+      throw new IllegalArgumentException("must be from 0 to 100 years, not \"" + text + "\"");
+    }
+    return duration;
+  }
 
   /**
    * @param text a duration; ISO 8601 such as {@code PT30S} is also accepted

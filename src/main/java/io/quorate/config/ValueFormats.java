@@ -27,7 +27,7 @@ final class ValueFormats {
 
   private static final Pattern UNITLESS_NUMBER = Pattern.compile("\\d{1,18}");
 
-  /** Smallest number without a unit that is accepted as milliseconds, as in API requests. */
+  /** Smallest number without a unit that is accepted as milliseconds. */
   private static final long MIN_UNITLESS_MS = 1_000;
 
   /** Matches a path that starts with something only a shell would expand. */

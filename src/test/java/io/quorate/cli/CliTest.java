@@ -159,7 +159,7 @@ public class CliTest extends CliTestBase {
   void queueItemIsPutTakenAndAcknowledged() {
     String name = runOk("put", "/mail", "hello").strip();
 
-    List<String> taken = runOk("take", "/mail", "--lease=1m", "--wait=5").lines().toList();
+    List<String> taken = runOk("take", "/mail", "--lease=1m", "--wait=5s").lines().toList();
     Result none = run("take", "/mail");
 
     assertThat(taken).hasSize(2).last().isEqualTo("hello");

@@ -40,6 +40,20 @@ class ExportFileTest {
     return values;
   }
 
+  @Test
+  void ttlWithoutAUnitIsMilliseconds() throws IOException {
+    var ttls = new LinkedHashMap<String, Object>();
+
+    try (ExportFile file =
+        open("{\"path\":\"\",\"data\":\"\",\"ttl\":\"60000\"}", StandardCharsets.UTF_8)) {
+      file.forEach(
+          (znode, entry) ->
+              entry.attributes().forEach((name, value) -> ttls.put(name, value.asString())));
+    }
+
+    assertThat(ttls).containsEntry("ttl", "60000ms");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -19,7 +19,7 @@ class TimeOptionTest {
     "12 hours, 43200000ms",
     "1w, 604800000ms",
     "PT30S, 30000ms",
-    "60000, 60000"
+    "0, 0ms"
   })
   void commonDurationFormatsAreAccepted(String input, String expected) {
     assertThat(option.convert(input)).isEqualTo(expected);
@@ -27,10 +27,10 @@ class TimeOptionTest {
 
   /** Parsed as 24 ms, a period of {@code 24} would run a nightly job on every machine. */
   @ParameterizedTest
-  @ValueSource(strings = {"24", "60", "0", "", "daily", "12h or so", "-5s"})
+  @ValueSource(strings = {"24", "3600", "1.5", "PT-5S", "", "daily", "12h or so", "-5s"})
   void durationWithoutUnitIsRejected(String input) {
     assertThatThrownBy(() -> option.convert(input))
         .isInstanceOf(TypeConversionException.class)
-        .hasMessageContaining("is not a duration with a unit, such as 30s, 12h or 1d");
+        .hasMessageMatching("it (needs a unit|must be).*");
   }
 }

@@ -36,6 +36,28 @@ class UsageErrorsTest extends CliTestBase {
   }
 
   @Test
+  void flagNeedsTrueOrFalseAfterEqualsSign() {
+    runOk("create", "/flagged/child", "kept", "--parents=True");
+
+    Result empty = run("delete", "/flagged/child", "--recursive=");
+
+    assertThat(empty.status()).isEqualTo(1);
+    assertThat(empty.err()).contains("--recursive", "must be true or false");
+    assertThat(run("delete", "/flagged", "--recursive=FALSE").status()).isEqualTo(1);
+    assertThat(runOk("get", "/flagged/child")).isEqualTo("kept");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"create /a x --ttl", "put /a x --delay", "take /a --wait", "top --once --every"})
+  void durationOptionNeedsAUnit(String command) {
+    Result rejected = run((command + " 3600").split(" "));
+
+    assertThat(rejected.status()).isEqualTo(1);
+    assertThat(rejected.err()).contains("needs a unit: 3600s or 3600ms");
+  }
+
+  @Test
   void putOnValueSuggestsSet() {
     runOk("set", "/shop", "old");
 

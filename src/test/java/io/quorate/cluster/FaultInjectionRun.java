@@ -873,7 +873,7 @@ final class FaultInjectionRun implements AutoCloseable {
             1 + rng.nextInt(size),
             "POST",
             "/sessions",
-            "{\"timeout\":" + SESSION_TIMEOUT_MS + "}",
+            "{\"timeout\":\"" + SESSION_TIMEOUT_MS + "ms\"}",
             Map.of("Content-Type", "application/json"));
     if (opened.statusCode() != 201) {
       sleep(100);

@@ -120,7 +120,7 @@ final class RecipeLoad {
             randomMember(rng),
             "POST",
             "/locks/faults/lock",
-            "{\"owner\":\"" + owner + "\",\"ttl\":" + SESSION_MS + "}",
+            "{\"owner\":\"" + owner + "\",\"ttl\":\"" + SESSION_MS + "ms\"}",
             Map.of("Content-Type", "application/json", "Prefer", "wait=3"));
     if (response.statusCode() != 201 && response.statusCode() != 202) {
       sleep(50);

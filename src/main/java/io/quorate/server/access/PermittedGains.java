@@ -1,5 +1,6 @@
 package io.quorate.server.access;
 
+import io.quorate.config.BooleanText;
 import io.quorate.server.access.GainReport.Gain;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
@@ -27,13 +28,13 @@ public record PermittedGains(boolean permitsAll, List<Identity> identities) {
    * @throws IllegalArgumentException if it is none of them
    */
   public static PermittedGains parse(String text) {
-    return switch (text) {
-      case "true" -> new PermittedGains(true, List.of());
-      case "false" -> NONE;
-      default ->
-          new PermittedGains(
-              false, SEPARATOR.splitAsStream(text).map(PermittedGains::parseIdentity).toList());
-    };
+    return BooleanText.parse(text)
+        .map(permitsAll -> new PermittedGains(permitsAll, List.of()))
+        .orElseGet(
+            () ->
+                new PermittedGains(
+                    false,
+                    SEPARATOR.splitAsStream(text).map(PermittedGains::parseIdentity).toList()));
   }
 
   private static Identity parseIdentity(String text) {

@@ -178,8 +178,7 @@ class DeclaredRequestsTest extends WebServerTestBase {
               JsonNode schema = parameter.path("schema");
               boolean isTyped =
                   schema.has("enum") || !schema.path("type").asString().equals("string");
-              // allow-lockout is looked up only for a change that locks the caller out.
-              if (isTyped && !nameOf(parameter).equals("allow-lockout")) {
+              if (isTyped) {
                 RawResponse response = operation.sendWith(nameOf(parameter), "bogus");
 
                 softly

@@ -472,7 +472,7 @@ class FleetTest {
   @Test
   void halfClosedWaitersGetTheirResponsesAndKeepTheirSessions() throws IOException {
     grant("/halved", "read", "write", "create", "delete");
-    String body = "{\"ttl\":60}";
+    String body = "{\"ttl\":\"60ms\"}";
     var holder = new Connection("127.0.0.1");
     RawResponse held = holder.call("POST /locks/halved", "", body);
     List<Connection> waiters = openWaits("POST /locks/halved", body, 70);
@@ -484,7 +484,6 @@ class FleetTest {
     await().until(() -> server.bean(RecipeService.class).waitingCount() == 0);
     for (Connection waiter : waiters) {
       RawResponse queued = waiter.receive();
-      assertThat(queued.header("Quorate-Warning")).contains("60s or 60ms");
       closeSession(holder, queued, 202);
     }
     closeSession(holder, held, 201);

@@ -16,7 +16,6 @@ import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
-import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.server.NotAppliedException;
@@ -68,7 +67,6 @@ class ClusterController implements ClusterApi {
 
   @Override
   public Response cluster(HttpServletRequest request) {
-    RequestTarget.of(request).flag("last-known"); // validates the parameter, which has no effect
     return clusterResponse(cluster.view(), 200);
   }
 

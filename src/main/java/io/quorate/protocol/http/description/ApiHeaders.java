@@ -50,7 +50,7 @@ final class ApiHeaders {
     defineString("Location", "URI of the created resource.", "/znodes/app/config");
     defineString(
         "Quorate-Warning",
-        "A probable mistake and its remedy, such as a duration without a unit, an unreachable address or wider read access.",
+        "A probable mistake and its remedy, such as an unreachable address or wider read access.",
         "This request came through a proxy, whose address is the default; send the instance's own address.");
     defineString("Quorate-Item", "Name of the queue item.", "5-0000000000000014");
     defineString(
@@ -134,9 +134,6 @@ final class ApiHeaders {
     }
     if (ApiErrors.hasParameter(operation, "Prefer")) {
       add(response, "Preference-Applied");
-    }
-    if (ApiErrors.hasParameter(operation, "lease", "delay", "Quorate-Max-Staleness")) {
-      add(response, "Quorate-Warning");
     }
     if (ApiErrors.hasParameter(operation, "Idempotency-Key")) {
       add(response, "Idempotency-Replayed");

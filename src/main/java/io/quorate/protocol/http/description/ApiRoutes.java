@@ -113,7 +113,9 @@ public final class ApiRoutes {
     for (Api.Param param : params(method)) {
       if (param.in() == ParameterIn.QUERY) {
         parameters.put(
-            param.name(), new Route.Parameter(List.of(param.oneOf()), param.min(), param.max()));
+            param.name(),
+            new Route.Parameter(
+                param.type().equals("boolean"), List.of(param.oneOf()), param.min(), param.max()));
       }
     }
     for (Api.Variant selector : variants) {
@@ -122,7 +124,7 @@ public final class ApiRoutes {
               .filter(variant -> variant.name().equals(selector.name()))
               .map(Api.Variant::value)
               .toList();
-      parameters.putIfAbsent(selector.name(), new Route.Parameter(values, 0, 0));
+      parameters.putIfAbsent(selector.name(), new Route.Parameter(false, values, 0, 0));
     }
     return parameters;
   }

@@ -111,7 +111,6 @@ class ServiceController implements ServiceApi {
 
   private Response health(HttpServletRequest request, ZPath path) {
     Predicate<ServiceInstance> filter = metadataFilter(request);
-    RequestTarget.of(request).flag(MAINTENANCE); // validates the parameter, which has no effect
     return listing(
         request,
         path,
@@ -121,7 +120,6 @@ class ServiceController implements ServiceApi {
 
   @Override
   public Response listHealth(HttpServletRequest request) {
-    RequestTarget.of(request).flag(MAINTENANCE); // validates the parameter, which has no effect
     return listing(
         request,
         base,

@@ -21,7 +21,6 @@ public final class ContentTypes {
 
   /** Rejects with 415 a body whose Content-Type is neither JSON nor a form type. */
   public static void requireJson(HttpServletRequest request) {
-    requireUncompressed(request);
     String type = request.getContentType();
     if (type != null
         && !type.toLowerCase(Locale.ROOT).startsWith("application/json")
@@ -32,18 +31,29 @@ public final class ContentTypes {
   }
 
   /**
-   * Rejects a compressed body with 415. Call this only for bodies that the server parses; znode
-   * data is stored as received.
+   * Rejects a multipart or compressed body with 415. The server decodes neither, so it would store
+   * the envelope as the value.
    *
    * <p>Source: RFC 9110 §8.4 and §12.5.3.
    */
-  public static void requireUncompressed(HttpServletRequest request) {
+  public static void requireUnencoded(HttpServletRequest request) {
+    String type = request.getContentType();
+    if (type != null && isMultipart(type)) {
+      throw new Problem(
+          415,
+          "MARSHALLINGERROR",
+          "a multipart body is not supported; send the content itself as the body, as with curl"
+              + " --data-binary @FILE");
+    }
     String coding = request.getHeader("Content-Encoding");
     if (coding != null && !coding.isBlank() && !coding.trim().equalsIgnoreCase("identity")) {
       throw new Problem(
               415,
               "MARSHALLINGERROR",
-              "Content-Encoding " + coding + " is not supported; send the body uncompressed")
+              "Content-Encoding "
+                  + coding
+                  + " is not supported; send the body uncompressed, or omit the header to store the"
+                  + " compressed bytes as the value")
           .header("Accept-Encoding", "identity");
     }
   }
@@ -85,8 +95,12 @@ public final class ContentTypes {
 
   /** Whether {@code type} is a form type, which curl sends with every body by default. */
   public static boolean isForm(String type) {
-    String lower = type.toLowerCase(Locale.ROOT);
-    return lower.startsWith("application/x-www-form-urlencoded") || lower.startsWith("multipart/");
+    return type.toLowerCase(Locale.ROOT).startsWith("application/x-www-form-urlencoded")
+        || isMultipart(type);
+  }
+
+  private static boolean isMultipart(String type) {
+    return type.toLowerCase(Locale.ROOT).startsWith("multipart/");
   }
 
   /**

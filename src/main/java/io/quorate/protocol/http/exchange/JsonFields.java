@@ -134,9 +134,7 @@ public final class JsonFields {
     return value.longValue();
   }
 
-  /**
-   * Reads a duration of at least 1 ms, given as a string such as {@code "15s"} or as milliseconds.
-   */
+  /** Reads a duration of at least 1 ms, such as {@code "15s"}. */
   public static Optional<Duration> duration(JsonNode object, String name) {
     return anyDuration(object, name).map(duration -> requirePositive(name, duration));
   }
@@ -153,15 +151,10 @@ public final class JsonFields {
     if (value.isMissingNode() || value.isNull()) {
       return Optional.empty();
     }
-    // A huge number stands for the longest duration that the request allows.
-    String text =
-        value.isIntegralNumber() && value.canConvertToLong()
-            ? Long.toString(Math.min(value.asLong(), RequestTarget.MAX_DURATION.toMillis()))
-            : value.asString("");
-    return Optional.of(RequestTarget.duration(name, text));
+    return Optional.of(RequestTarget.duration(name, value.asString("")));
   }
 
-  public static Duration requirePositive(String name, Duration duration) {
+  private static Duration requirePositive(String name, Duration duration) {
     if (duration.toMillis() < 1) {
       throw Problem.badArguments("\"" + name + "\" must be at least 1 ms");
     }

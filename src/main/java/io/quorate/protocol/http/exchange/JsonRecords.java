@@ -53,7 +53,7 @@ public final class JsonRecords {
     String[] value();
   }
 
-  /** Lets a client send a string field, such as a size or a duration, as an integer. */
+  /** Passes an integer to the parser of a string field, such as a size, as text. */
   @Target(ElementType.RECORD_COMPONENT)
   @Retention(RetentionPolicy.RUNTIME)
   public @interface OrInteger {}

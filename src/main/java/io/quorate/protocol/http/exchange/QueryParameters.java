@@ -41,6 +41,13 @@ public final class QueryParameters {
             .toList();
   }
 
+  /** Whether the query has the parameter without an equals sign, as in {@code ?recursive}. */
+  static boolean isBare(@Nullable String query, String name) {
+    return query != null
+        && Arrays.stream(query.split("&"))
+            .anyMatch(part -> part.indexOf('=') < 0 && RequestTarget.decode(part).equals(name));
+  }
+
   /** Returns the decoded parameters in query order. */
   public static Map<String, String> parse(@Nullable String query) {
     Map<String, String> parameters = new LinkedHashMap<>();

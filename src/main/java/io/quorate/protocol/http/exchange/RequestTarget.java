@@ -2,6 +2,7 @@ package io.quorate.protocol.http.exchange;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.config.BooleanText;
 import io.quorate.config.TimeSpan;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.ZPath;
@@ -15,9 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.convert.DurationStyle;
 
 /**
  * The path and query parameters of a request, decoded from the raw URI exactly once, as UTF-8. In
@@ -25,11 +24,6 @@ import org.springframework.boot.convert.DurationStyle;
  * query. The servlet API's parameter methods are avoided because they would parse form bodies.
  */
 public final class RequestTarget {
-  static final Duration MAX_DURATION = Duration.ofDays(100 * 365);
-
-  /** A number from 1 to 999, which as a duration is more likely meant in seconds than in ms. */
-  private static final Pattern SMALL_NUMBER = Pattern.compile("\\+?0*[1-9]\\d{0,2}");
-
   private static final String ATTRIBUTE = RequestTarget.class.getName();
 
   private final String path;
@@ -232,16 +226,11 @@ public final class RequestTarget {
     return value;
   }
 
-  /** Returns a boolean parameter. A name without a value means true. */
+  /** Returns a parameter that is declared as a boolean. A name without a value means true. */
   public boolean flag(String name) {
     String value = parameters.get(name);
-    if (value == null || value.equals("false")) {
-      return false;
-    }
-    if (value.isEmpty() || value.equals("true")) {
-      return true;
-    }
-    throw Problem.badArguments("\"" + name + "\" must be true or false, not \"" + value + "\"");
+    // The route has rejected every other text, and an empty value after an equals sign.
+    return value != null && (value.isEmpty() || BooleanText.parse(value).orElseThrow());
   }
 
   /** Returns an integer parameter, which must be in its declared range. */
@@ -293,46 +282,12 @@ public final class RequestTarget {
         "\"" + name + "\" must be a zxid such as 0x1f, not \"" + value + "\"");
   }
 
-  /**
-   * Parses a duration such as {@code 30s}, {@code 1h30m} or ISO-8601 {@code PT30S}. A number
-   * without a unit is in milliseconds, and causes a warning if it is below 1000.
-   */
+  /** See {@link TimeSpan#parseArgument}. */
   public static Duration duration(String name, String value) {
     try {
-      Duration duration = parseDuration(value);
-      if (duration.abs().compareTo(MAX_DURATION) <= 0) {
-        if (SMALL_NUMBER.matcher(value).matches()) {
-          RequestWarnings.add(
-              "The duration %1$s has no unit, and was read as %2$s ms; send %2$ss or %2$sms."
-                  .formatted('"' + name + '"', duration.toMillis()));
-        }
-        return duration;
-      }
-    } catch (IllegalArgumentException | ArithmeticException e) {
-      // Reported below.
-    }
-    throw Problem.badArguments(
-        "\"" + name + "\" must be a duration such as 30s or PT30S, not \"" + value + "\"");
-  }
-
-  /**
-   * Parses a duration that is rarely below 1 s. A unitless number below 1000 is rejected: a user
-   * who meant seconds or hours would otherwise lose a znode immediately, or run a nightly job on
-   * every machine.
-   */
-  public static Duration coarseDuration(String name, String value) {
-    if (SMALL_NUMBER.matcher(value).matches() && !value.startsWith("+")) {
-      throw Problem.badArguments(
-          "\"%1$s\" needs a unit: %2$ss or %2$sms, not \"%2$s\"".formatted(name, value));
-    }
-    return duration(name, value);
-  }
-
-  private static Duration parseDuration(String value) {
-    try {
-      return DurationStyle.detectAndParse(value);
-    } catch (IllegalArgumentException compound) {
-      return TimeSpan.parse(value);
+      return TimeSpan.parseArgument(value);
+    } catch (IllegalArgumentException e) {
+      throw Problem.badArguments("\"" + name + "\" " + e.getMessage());
     }
   }
 

@@ -1,13 +1,12 @@
 package io.quorate.protocol.http.exchange;
 
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the {@code Quorate-Warning} of a request from parsers that do not know the request.
- * Bound to the request's thread from {@link #open} to {@link #close}.
+ * Collects the {@code Quorate-Warning} of a request from code that does not know the request. Bound
+ * to the request's thread from {@link #open} to {@link #close}.
  */
 public final class RequestWarnings {
   private static final String HEADER = "Quorate-Warning";
@@ -27,18 +26,12 @@ public final class RequestWarnings {
     return warnings;
   }
 
-  /** Has no effect outside an HTTP request and the parser of a WebSocket request. */
+  /** Has no effect outside an HTTP request. */
   public static void add(String sentence) {
     RequestWarnings warnings = CURRENT.get();
     if (warnings != null && warnings.sentences.size() < MAX_WARNINGS) {
       warnings.sentences.add(sentence);
     }
-  }
-
-  /** Returns the warnings so far, for a request that continues on another thread. */
-  public static List<String> current() {
-    RequestWarnings warnings = CURRENT.get();
-    return warnings == null ? List.of() : List.copyOf(warnings.sentences);
   }
 
   public void close() {

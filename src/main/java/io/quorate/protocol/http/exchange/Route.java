@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.exchange;
 
+import io.quorate.config.BooleanText;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,7 @@ public record Route(
    *
    * @param oneOf empty if the parameter is not an enumeration
    */
-  public record Parameter(List<String> oneOf, int min, int max) {}
+  public record Parameter(boolean isBoolean, List<String> oneOf, int min, int max) {}
 
   /**
    * An operation that a query parameter selects.
@@ -55,6 +56,7 @@ public record Route(
         throw unknownParameter(name, selected);
       }
     }
+    query.forEach((name, value) -> selected.validateValue(request, name, value));
     for (String header : selected.unsupportedHeaders) {
       if (request.getHeader(header) != null) {
         throw Problem.badArguments(
@@ -64,6 +66,25 @@ public record Route(
       }
     }
     return selected;
+  }
+
+  /**
+   * An empty value usually comes from an unset variable in a script. It must neither switch an
+   * option on nor select the whole tree.
+   */
+  private void validateValue(HttpServletRequest request, String name, String value) {
+    Parameter declared = parameters.get(name);
+    if (declared == null) {
+      return;
+    }
+    if (name.equals("path") && value.isEmpty()) {
+      throw Problem.badArguments("\"path\" is empty; the root is path=/");
+    }
+    if (declared.isBoolean
+        && BooleanText.parse(value).isEmpty()
+        && !QueryParameters.isBare(request.getQueryString(), name)) {
+      throw Problem.badArguments("\"" + name + "\" must be true or false, not \"" + value + "\"");
+    }
   }
 
   /** Whether a parameter or field is named dryRun, in any spelling. It must never be ignored. */

@@ -26,7 +26,7 @@ public final class BodyReader {
   }
 
   /**
-   * Reads the entire body, unmodified.
+   * Reads the entire body, unmodified. A multipart or compressed body is rejected with 415.
    *
    * @param limit the maximum size in bytes; a larger body is rejected with 413
    */
@@ -34,6 +34,9 @@ public final class BodyReader {
     String client = HttpCaller.client(request);
     byte[] body = requestBody.read(request, client, limit);
     admissionControl.chargeBytes(client, body.length);
+    if (body.length > 0) {
+      ContentTypes.requireUnencoded(request);
+    }
     return body;
   }
 
@@ -55,7 +58,6 @@ public final class BodyReader {
 
   /** Parses a JSON body. */
   public JsonNode json(HttpServletRequest request, byte[] body) {
-    ContentTypes.requireUncompressed(request);
     requestBody.reserveForJson(request, HttpCaller.client(request), body);
     return Json.parse(body);
   }

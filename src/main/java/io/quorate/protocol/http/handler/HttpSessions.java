@@ -4,7 +4,9 @@ import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.connection.VirtualThreadExecutor;
 import io.quorate.protocol.http.exchange.HttpCaller;
+import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.server.Coordinator;
 import io.quorate.server.IndeterminateException;
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.server.session.SessionService;
@@ -27,12 +29,17 @@ import org.springframework.stereotype.Component;
  */
 @Component
 public final class HttpSessions {
+  private final Coordinator coordinator;
   private final SessionService sessions;
   private final VirtualThreadExecutor executor;
   private final int maxTimeoutMs;
 
   HttpSessions(
-      SessionService sessions, VirtualThreadExecutor executor, MemberConfiguration configuration) {
+      Coordinator coordinator,
+      SessionService sessions,
+      VirtualThreadExecutor executor,
+      MemberConfiguration configuration) {
+    this.coordinator = coordinator;
     this.sessions = sessions;
     this.executor = executor;
     this.maxTimeoutMs = milliseconds(configuration.http().maxSessionTimeout());
@@ -43,7 +50,21 @@ public final class HttpSessions {
   }
 
   /**
-   * Opens a session.
+   * Rejects a {@code ttl} that its session would not get. Its client may send no heartbeat, and
+   * would lose its lock or registration early.
+   */
+  public void requireGrantable(Duration ttl) {
+    int maxMs = Math.max(maxTimeoutMs, coordinator.state().settings().maxSessionTimeoutMs());
+    if (ttl.toMillis() > maxMs) {
+      throw Problem.badArguments(
+          ("\"ttl\" must be at most %dms; send a shorter one and renew the session with heartbeats,"
+                  + " or raise quorate.max-http-session")
+              .formatted(maxMs));
+    }
+  }
+
+  /**
+   * Opens a session, whose timeout the cluster may lengthen or shorten.
    *
    * @param idempotencyKey a retry with this key gets the same session, as long as it is alive. Keys
    *     must be random, because a client that guesses another's key could use its session.
@@ -65,10 +86,11 @@ public final class HttpSessions {
   public Response withNewSession(
       HttpServletRequest request,
       CommandSubmitter.WriteOptions options,
-      Duration timeout,
+      Duration ttl,
       Function<SessionService.SessionHandle, Response> write) {
+    requireGrantable(ttl);
     SessionService.SessionHandle session =
-        RequestThread.await(open(options.caller(), timeout, options.idempotencyKey()));
+        RequestThread.await(open(options.caller(), ttl, options.idempotencyKey()));
     sessions.diagnostics().recordContact(session.id(), "http", request.getRemoteAddr());
     try {
       return write.apply(session);

@@ -57,7 +57,6 @@ public final class Responder {
     try {
       if (ParkedRequest.progressOf(request) instanceof Continuation continuation) {
         continuation.caller().cacheIn(request);
-        continuation.warnings().forEach(RequestWarnings::add);
         response = continuation.handler().handle(request);
       } else {
         admit(request, route);

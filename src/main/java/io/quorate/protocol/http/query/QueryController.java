@@ -124,7 +124,6 @@ class QueryController implements QueryApi {
    * begins with a brace.
    */
   private Query parseQuery(HttpServletRequest request) {
-    ContentTypes.requireUncompressed(request);
     byte[] body = bodyReader.read(request, MAX_BODY_BYTES);
     String text = new String(body, StandardCharsets.UTF_8).strip();
     if (!text.startsWith("{")) {

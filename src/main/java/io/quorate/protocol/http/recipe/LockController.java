@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNullElse;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
-import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -87,11 +86,10 @@ class LockController implements LockApi {
     LockNode.Mode lockType = parseLockType(lock);
     // Without an owner, a repeated request keeps the owner of its existing lock node.
     Bytes owner = lock.owner() == null ? null : Bytes.utf8(lock.owner());
-    if (lock.every() == null) {
+    Duration period = lock.every();
+    if (period == null) {
       return new Command.Enter(path, lockType, owner, null, waitPolicy);
     }
-    Duration period =
-        JsonFields.requirePositive("every", RequestTarget.coarseDuration("every", lock.every()));
     if (!lockType.equals(LockNode.Mode.LOCK)) {
       throw Problem.badArguments("\"every\" requires an exclusive lock with a single permit");
     }

@@ -152,6 +152,7 @@ final class LockRequests {
           "locks, groups and barriers require a session: send {\"ttl\":\"15s\"} as the body to open"
               + " one, or send an existing session's token in the Quorate-Session header");
     }
+    httpSessions.requireGrantable(ttl.get());
     // With an idempotency key, the session may already exist and must be attached before the
     // command is submitted.
     Optional<SessionService.PendingOpen> opening =

@@ -131,7 +131,7 @@ class QueueController implements QueueApi {
   private static long durationMs(RequestTarget target, String name, String defaultValue) {
     String value = target.parameter(name);
     Duration duration = RequestTarget.duration(name, value == null ? defaultValue : value);
-    if (duration.isNegative() || duration.toMillis() > Lifetime.MAX_TTL_MS) {
+    if (duration.toMillis() > Lifetime.MAX_TTL_MS) {
       throw Problem.badArguments(
           "\"" + name + "\" must be from 0 to " + Lifetime.MAX_TTL_MS + " ms");
     }

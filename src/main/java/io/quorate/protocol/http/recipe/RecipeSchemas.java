@@ -6,7 +6,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.description.ApiSchemas;
 import io.quorate.protocol.http.description.ApiSchemas.OpenedSession;
-import io.quorate.protocol.http.exchange.JsonRecords.OrInteger;
 import io.quorate.state.LockNode;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.time.Duration;
@@ -58,9 +57,9 @@ final class RecipeSchemas {
               description =
                   "Grants the lock at most once per this period; further requests in the period are"
                       + " rejected with DONE.",
-              example = "12h")
-          @OrInteger
-          @Nullable String every) {}
+              example = "12h",
+              implementation = String.class)
+          @Nullable Duration every) {}
 
   @Api.Sample(
       name = "held",

@@ -7,7 +7,6 @@ import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.connection.ParkedRequest;
 import io.quorate.protocol.http.connection.RequestParking;
 import io.quorate.protocol.http.exchange.HttpCaller;
-import io.quorate.protocol.http.exchange.RequestWarnings;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.Continuation;
 import io.quorate.security.auth.ClientName;
@@ -72,9 +71,7 @@ final class RecipeWaits {
           result.isDone()
               ? null
               : parking.tryPark(
-                  request,
-                  recipes.waitingCount(),
-                  new Continuation(caller, RequestWarnings.current(), rest::apply));
+                  request, recipes.waitingCount(), new Continuation(caller, rest::apply));
       if (parked != null) {
         result.whenComplete((value, failure) -> parked.wake());
         parked.whenAbandoned(() -> wait.cancellation().complete(null));

@@ -5,7 +5,6 @@ import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
-import io.quorate.protocol.http.exchange.RequestWarnings;
 import io.quorate.protocol.http.handler.SocketResource;
 import io.quorate.server.Coordinator;
 import io.quorate.server.SubmitOptions;
@@ -19,7 +18,6 @@ import io.quorate.state.Submission;
 import io.quorate.state.tree.ZPath;
 import java.util.Collection;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -114,9 +112,6 @@ final class SocketRequests {
     /** The cause of the request's error frame, if its command has failed without a result. */
     final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
-    /** The warnings about the request's fields. */
-    volatile List<String> warnings = List.of();
-
     /** The session in which the request runs; 0 before it starts, or without a session. */
     volatile long session;
 
@@ -191,22 +186,15 @@ final class SocketRequests {
     return request;
   }
 
-  /**
-   * Parses the fields of a request, and unregisters the request if the message is invalid. Keeps
-   * the parser's warnings for the response.
-   */
+  /** Parses the fields of a request, and unregisters the request if the message is invalid. */
   <T> T parse(Request request, JsonNode message, Supplier<T> parser) {
-    RequestWarnings warnings = RequestWarnings.open();
     try {
       T parsed = parser.get();
       JsonFields.flag(message, "warnings", true); // validates the field, which has no effect
-      request.warnings = RequestWarnings.current();
       return parsed;
     } catch (RuntimeException e) {
       finish(request);
       throw e;
-    } finally {
-      warnings.close();
     }
   }
 
@@ -255,10 +243,6 @@ final class SocketRequests {
     message.put("id", request.id);
     message.put("op", op);
     fields.accept(message);
-    if (!request.warnings.isEmpty()) {
-      message.put("warning", String.join(" ", request.warnings));
-      request.warnings = List.of(); // a later frame, such as lost, does not repeat them
-    }
     return message;
   }
 

@@ -306,8 +306,9 @@ final class TransactionReader {
               + mode
               + "\"");
     }
-    String ttl = requireNonNullElse(op.ttl(), "");
-    return ZnodeWrites.lifetime(mode, ttl.isEmpty() ? null : ZnodeWrites.parseTtl(ttl), session);
+    String ttl = op.ttl();
+    return ZnodeWrites.lifetime(
+        mode, ttl == null ? null : RequestTarget.duration("ttl", ttl), session);
   }
 
   private static Precondition precondition(@Nullable JsonNode version, @Nullable String etag) {

@@ -71,7 +71,6 @@ final class ZnodeWrites {
 
   /** Creates or replaces a znode, or replaces its ACL. */
   Response put(HttpServletRequest request, RequestTarget target) {
-    rejectEmptyPath(target);
     if (target.choice("view", "data").equals("acl")) {
       return putAcl(request, target);
     }
@@ -193,7 +192,6 @@ final class ZnodeWrites {
   }
 
   Response delete(HttpServletRequest request, RequestTarget target) {
-    rejectEmptyPath(target);
     ZPath path = target.znode();
     Precondition precondition = ConditionalHeaders.writePrecondition(request, target);
     boolean recursive = target.flag("recursive");
@@ -202,16 +200,6 @@ final class ZnodeWrites {
     Command delete =
         recursive ? new Command.DeleteTree(path, expected) : new Command.Delete(path, expected);
     return Response.of(204, submitter.submit(request, target, body, delete));
-  }
-
-  /**
-   * Rejects an empty {@code path}, so that an unset variable in a script cannot replace or delete
-   * the root.
-   */
-  private static void rejectEmptyPath(RequestTarget target) {
-    if ("".equals(target.parameter("path"))) {
-      throw Problem.badArguments("\"path\" is empty; the root is path=/");
-    }
   }
 
   /** Options for a znode that the request creates. */
@@ -227,16 +215,12 @@ final class ZnodeWrites {
     var createOptions =
         new CreateOptions(
             target.choice("mode", "persistent"),
-            ttl == null ? null : parseTtl(ttl),
+            ttl == null ? null : RequestTarget.duration("ttl", ttl),
             defaultAcls.parents(target.flag("parents"), caller),
             defaultAcls.of(target.parameter("acl"), caller));
     // Validate the options before the body is read; any non-zero session ID works for this.
     createOptions.lifetime(1);
     return createOptions;
-  }
-
-  static Duration parseTtl(String value) {
-    return RequestTarget.coarseDuration("ttl", value);
   }
 
   static final List<String> MODES = List.of("persistent", "ephemeral", "container");

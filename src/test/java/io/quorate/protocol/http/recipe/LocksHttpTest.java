@@ -450,6 +450,20 @@ class LocksHttpTest extends RecipeTestBase {
   }
 
   @Test
+  void ttlAboveTheMaximumIsRejected() {
+    List<RawResponse> responses =
+        List.of(
+            http().post("/locks/too-long", "{\"ttl\":\"2h\"}"),
+            http().post("/groups/too-long", "{\"ttl\":\"2h\"}"),
+            http().post("/barriers/too-long", "{\"parties\":2,\"ttl\":\"2h\"}"),
+            http().put("/services/too-long/1", "{\"port\":80,\"ttl\":\"2h\"}"));
+
+    for (RawResponse response : responses) {
+      assertThat(expect(400, response).text()).contains("must be at most 3600000ms");
+    }
+  }
+
+  @Test
   void httpSessionTimeoutIsCappedAtOneHour() {
     RawResponse hour = expect(201, http().post("/locks/long", "{\"ttl\":\"1h\"}"));
     RawResponse threeHours = expect(201, http().post("/sessions", "{\"timeout\":\"3h\"}"));

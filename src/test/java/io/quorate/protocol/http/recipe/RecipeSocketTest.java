@@ -243,22 +243,16 @@ class RecipeSocketTest extends WebServerTestBase {
   }
 
   @Test
-  void durationWithoutAUnitGetsTheWarningOfHttp() {
-    String leaseWarning =
-        server.http().post("/queues/s/none?take=1&lease=30", "").header("Quorate-Warning");
+  void durationWithoutAUnitIsRejected() {
     try (var client = new Client("20s")) {
-      client.sendText("{'op':'put','id':'p','path':'/s/later','delay':30,'warnings':true}");
-      assertThat(client.next().path("warning").asString()).contains("\"delay\" has no unit");
-      client.sendText("{'op':'put','id':'p','path':'/s/later','delay':30}");
-      assertThat(client.next().path("warning").asString()).contains("\"delay\" has no unit");
-      client.sendText("{'op':'put','id':'p','path':'/s/short','delay':'0s','warnings':true}");
+      client.sendText("{'op':'put','id':'p','path':'/s/later','delay':600}");
+      assertThat(client.next().toString()).contains("needs a unit: 600s or 600ms");
+      client.sendText("{'op':'put','id':'p','path':'/s/short','delay':0,'warnings':true}");
       assertThat(client.next().propertyNames()).containsExactly("id", "op", "item");
-
-      client.sendText("{'op':'take','id':'t','path':'/s/short','lease':30}");
-
-      assertThat(client.next().path("warning").asString())
-          .contains("30 ms")
-          .isEqualTo(leaseWarning);
+      client.sendText("{'op':'take','id':'t','path':'/s/short','lease':'30'}");
+      assertThat(client.next().toString()).contains("needs a unit: 30s or 30ms");
+      client.sendText("{'op':'lock','id':'l','path':'/s/hourly','every':3600}");
+      assertThat(client.next().toString()).contains("needs a unit: 3600s or 3600ms");
     }
   }
 

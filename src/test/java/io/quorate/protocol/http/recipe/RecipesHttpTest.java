@@ -11,8 +11,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests groups, queues, counters and barriers over HTTP. */
@@ -323,27 +321,6 @@ class RecipesHttpTest extends RecipeTestBase {
       var leader = http().get(group).json().path("leader");
       assertThat(leader.path("id").asString()).isEqualTo("a");
       assertThat(leader.path("data").asString("")).isEqualTo(data);
-    }
-  }
-
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      textBlock =
-          """
-      /sessions                            | {"timeout":N}
-      /locks/units/lock-N                  | {"ttl":N}
-      /groups/units/group                  | {"ttl":"N"}
-      /barriers/units/barrier              | {"ttl":N,"parties":1}
-      /queues/units/queue?delay=N          | item
-      /queues/units/queue?take=1&lease=N   | ''
-      """)
-  void smallDurationWithoutUnitCausesAWarning(String target, String body) {
-    for (String number : new String[] {"1", "999", "1000"}) {
-      RawResponse response = http().post(target.replace("N", number), body.replace("N", number));
-
-      assertThat(response.status()).as(response.toString()).isBetween(200, 204);
-      assertThat(response.has("Quorate-Warning")).isEqualTo(!number.equals("1000"));
     }
   }
 }

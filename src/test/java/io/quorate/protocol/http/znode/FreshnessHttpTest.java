@@ -148,10 +148,10 @@ class FreshnessHttpTest extends ZnodeTestBase {
 
   /** A client that means seconds would lose its znode after 30 ms. */
   @Test
-  void unitlessDurationIsMillisecondsUnlessTooShort() {
+  void unitlessDurationIsRejected() {
     String target = uniqueTarget();
 
-    assertThat(http().put(uniqueTarget() + "?ttl=60000", "x").status()).isEqualTo(201);
+    assertThat(http().put(uniqueTarget() + "?ttl=60000", "x").status()).isEqualTo(400);
     RawResponse rejected = http().put(target + "?ttl=30", "x");
     RawResponse broken =
         http().with("Content-Type", "application/json").post("/txn", "{\n\"then\": [{\"create\"");

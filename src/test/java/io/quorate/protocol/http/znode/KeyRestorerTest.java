@@ -263,6 +263,7 @@ class KeyRestorerTest extends WebServerTestBase {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "{'at':'0x1'}",
         "{'path':null,'at':'0x1'}",
         "{'path':'','at':'0x1'}",
         "{'prefix':null,'at':'0x1'}",
@@ -291,7 +292,8 @@ class KeyRestorerTest extends WebServerTestBase {
     put("/both/a", "1");
     String body = "{%s'at':'%s','dryRun':true}";
 
-    assertThat(restore(body, "", at).json().path("keys").asString()).isEqualTo("not restored");
+    assertThat(restore(body, "\"path\":\"/\",", at).json().path("keys").asString())
+        .isEqualTo("not restored");
     assertThat(restore(body, "\"path\":\"/both\",", at).json().has("keys")).isTrue();
     assertThat(restore(body, "\"path\":\"/plain\",", at).json().has("keys")).isFalse();
   }

@@ -136,8 +136,7 @@ class ZnodeHttpTest extends ZnodeTestBase {
   @ValueSource(
       strings = {
         "application/x-www-form-urlencoded",
-        "application/x-www-form-urlencoded; charset=UTF-8",
-        "multipart/form-data; boundary=x"
+        "application/x-www-form-urlencoded; charset=UTF-8"
       })
   void formBodyIsStoredAsOpaqueBytes(String type) {
     String target = uniqueTarget();
@@ -244,10 +243,6 @@ class ZnodeHttpTest extends ZnodeTestBase {
 
     RawResponse response = http().get(target);
 
-    if (target.equals("/znodes?path=")) {
-      assertThat(response.status()).isEqualTo(200);
-      return;
-    }
     assertThat(response.status()).as(response.toString()).isEqualTo(400);
     assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
     assertThat(response.code()).isEqualTo("BADARGUMENTS");
@@ -325,19 +320,6 @@ class ZnodeHttpTest extends ZnodeTestBase {
   }
 
   // Views
-
-  @Test
-  void compressedDataIsStoredUnchanged() {
-    String target = uniqueTarget();
-    byte[] compressed = {31, -117, 8, 0};
-
-    RawResponse stored = http().with("Content-Encoding", "gzip").send("PUT", target, compressed);
-    RawResponse acl = http().with("Content-Encoding", "gzip").put(target + "?view=acl", "[]");
-
-    assertThat(stored.status()).isEqualTo(201);
-    assertThat(http().get(target).body()).isEqualTo(compressed);
-    assertThat(acl.status()).isEqualTo(415);
-  }
 
   @Test
   void malformedRequestIsRejectedWithReason() {

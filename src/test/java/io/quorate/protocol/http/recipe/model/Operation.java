@@ -92,7 +92,7 @@ sealed interface Operation {
 
     @Override
     public String frame() {
-      return "'op':'put','warnings':true,'data':'%s'".formatted(data)
+      return "'op':'put','data':'%s'".formatted(data)
           + (delay.equals("0s") ? "" : ",'delay':'" + delay + "'");
     }
   }
@@ -105,7 +105,7 @@ sealed interface Operation {
 
     @Override
     public String frame() {
-      return "'op':'take','warnings':true,'lease':'%s'".formatted(lease);
+      return "'op':'take','lease':'%s'".formatted(lease);
     }
   }
 

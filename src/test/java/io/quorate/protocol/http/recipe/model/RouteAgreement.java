@@ -26,14 +26,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
-/** Every route agrees on permissions, holders, listings and durations. */
+/** Every route agrees on permissions, holders and listings. */
 final class RouteAgreement implements Invariant {
-  private static final Pattern UNITLESS_DURATION = Pattern.compile("('ttl':|lease=|delay=)60\\b");
-
   /** The data that the members of groups have last sent, by fencing token. */
   private final Map<Long, String> memberData = new HashMap<>();
 
@@ -137,19 +134,11 @@ final class RouteAgreement implements Invariant {
   }
 
   private static void checkWarning(Call call) {
-    String warning =
-        call.options.webSocket()
-            ? call.json().path("warning").asString("")
-            : call.headers.getOrDefault("Quorate-Warning", "");
-    boolean lacksUnit = UNITLESS_DURATION.matcher(call.http()).find();
-    expect(
-        lacksUnit == warning.contains("has no unit"),
-        "a short duration gets a warning if it has no unit",
-        call);
+    String warning = call.headers.getOrDefault("Quorate-Warning", "");
     boolean mayWidenAccess = call.operation instanceof Copy || call.operation instanceof Restore;
     expect(
-        warning.isEmpty() || lacksUnit || mayWidenAccess,
-        "only a copy or a restore gets another warning",
+        warning.isEmpty() || mayWidenAccess,
+        "only a copy or a restore gets a warning",
         call,
         warning);
   }

@@ -226,8 +226,8 @@ final class Traffic {
 
   private void useQueue() {
     switch (random.nextInt(4)) {
-      case 0, 1 -> send(new Enqueue(path, value, oneOf("0s", "0s", "0s", "0s", "3s", "60")));
-      case 2 -> send(new Take(path, oneOf(1, 2), oneOf("3s", "3s", "3s", "60")));
+      case 0, 1 -> send(new Enqueue(path, value, oneOf("0s", "0s", "0s", "0s", "3s", "60ms")));
+      case 2 -> send(new Take(path, oneOf(1, 2), oneOf("3s", "3s", "3s", "60ms")));
       default ->
           withAny(
               recentState().select(node -> node.isIn("taken")),
@@ -269,7 +269,7 @@ final class Traffic {
   }
 
   private void sendOverHttp(Operation operation, boolean waits) {
-    String ttl = operation instanceof Entry ? oneOf("", "", "", "'5s'", "'5s'", "60") : "";
+    String ttl = operation instanceof Entry ? oneOf("", "", "", "'5s'", "'5s'", "'60ms'") : "";
     // A periodic lock waits without a lock node, so a key would have nothing to recover.
     boolean canHaveKey =
         !(operation instanceof Acquire lock && lock.isPeriodic() && waits)
