@@ -2,11 +2,13 @@ package io.quorate.cli;
 
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliException;
+import io.quorate.cli.client.ConnectionSettings;
 import io.quorate.cli.client.ControlCharacters;
 import io.quorate.cli.client.Printer;
 import java.io.Console;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,13 +40,25 @@ abstract class CliCommand implements Callable<Integer> {
   }
 
   CliClient newClient() {
-    Map<String, String> writeHeaders = Map.of();
-    for (CommandSpec mixin : spec.mixins().values()) {
-      if (mixin.userObject() instanceof HoldingOption holding) {
-        writeHeaders = holding.headers();
-      }
-    }
-    return new CliClient(cli.authenticatedSettings(), writeHeaders, this::warnOnce);
+    ConnectionSettings settings = cli.authenticatedSettings();
+    Map<String, String> writeHeaders =
+        holdingOption()
+            .map(holding -> holding.headers(() -> new CliClient(settings).clusterId()))
+            .orElse(Map.of());
+    return new CliClient(settings, writeHeaders, this::warnOnce);
+  }
+
+  private Optional<HoldingOption> holdingOption() {
+    return spec.mixins().values().stream()
+        .map(CommandSpec::userObject)
+        .filter(HoldingOption.class::isInstance)
+        .map(HoldingOption.class::cast)
+        .findFirst();
+  }
+
+  /** Adds to an error of this command the remedy that only its options know. */
+  String withRemedy(String error) {
+    return holdingOption().map(holding -> holding.withRemedy(error)).orElse(error);
   }
 
   Printer printer() {

@@ -2,7 +2,9 @@ package io.quorate.cli;
 
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliException;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -11,25 +13,56 @@ import picocli.CommandLine.Option;
  * write of the command.
  */
 final class HoldingOption {
+  private static final String HEADER = "Quorate-Holding";
+  private static final String NONE = "none";
+
   @Option(
       names = "--holding",
       paramLabel = "PATH@FENCE",
-      description = "Write only while this fencing token holds the lock, as in QUORATE_HOLDING.")
+      description =
+          "Write only while this fencing token holds the lock, or none to write unfenced (default:"
+              + " the locks of the quorate lock or lead around this command).")
   @Nullable String value;
 
-  Map<String, String> headers() {
+  /** Whether the writes are fenced by default, and not by the option. */
+  private boolean isInherited;
+
+  /**
+   * @param clusterId requests the ID of the cluster that the command writes to
+   */
+  Map<String, String> headers(Supplier<String> clusterId) {
     if (value == null) {
+      EnclosingLocks locks = EnclosingLocks.ofThisProcess();
+      List<String> holdings =
+          locks.entries().isEmpty() ? List.of() : locks.holdingsIn(clusterId.get());
+      isInherited = !holdings.isEmpty();
+      return isInherited ? Map.of(HEADER, String.join(", ", holdings)) : Map.of();
+    }
+    if (value.equals(NONE)) {
       return Map.of();
     }
     if (!value.matches("/.+@(0x\\p{XDigit}+|\\d+)")) {
       throw CliException.failed(
-          "--holding must be a lock path and a fencing token, such as /report@0x2a, not \"%s\""
+          "--holding must be a lock path and a fencing token, such as /report@0x2a, or none, not \"%s\""
               .formatted(value));
     }
     int at = value.lastIndexOf('@');
     // QUORATE_HOLDING is percent-encoded already, and a typed path is not.
     String path =
         CliClient.target("", value.substring(0, at)).replaceAll("%25(\\p{XDigit}{2})", "%$1");
-    return Map.of("Quorate-Holding", path + value.substring(at));
+    return Map.of(HEADER, path + value.substring(at));
+  }
+
+  boolean namesLock() {
+    return value != null && !value.equals(NONE);
+  }
+
+  /** Adds the remedy to the error of a write that a lock around this command has rejected. */
+  String withRemedy(String error) {
+    return isInherited && error.contains("stale fencing token")
+        ? error
+            + ". The quorate lock or lead around this command no longer holds its lock; a process"
+            + " that may outlive it needs --holding none"
+        : error;
   }
 }

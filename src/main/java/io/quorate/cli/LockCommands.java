@@ -1,6 +1,5 @@
 package io.quorate.cli;
 
-import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.ControlCharacters;
@@ -30,6 +29,7 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParseResult;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
@@ -49,7 +49,8 @@ final class LockCommands {
         parameterConsumer = RemainingArguments.class,
         description =
             "Command and arguments. Its environment has QUORATE_FENCE (the fencing token) and"
-                + " QUORATE_HOLDING (the value for the Quorate-Holding header).")
+                + " QUORATE_HOLDING (the value for the Quorate-Holding header). The writes of quorate"
+                + " commands in it are fenced.")
     List<String> command = List.of();
 
     @Option(
@@ -66,16 +67,30 @@ final class LockCommands {
     int run(String ttl, Function<Quorate, Optional<Holding>> acquirer) {
       ProcessArguments.requireWrappable(command);
       Duration timeout = duration(ttl);
+      String clusterId = client().clusterId(); // also fails fast if no member is reachable
       Quorate quorate =
           client()
-              .connection(Request.of("GET", "/znodes?view=stat"))
+              .connection()
               .owner(owner())
               .session(timeout)
               .timeToStop(timeout) // the client caps this at 1/3 of the session timeout
               .connectLater();
-      try (var process = new SupervisedProcess(quorate, TimeOption.millis(grace))) {
+      try (var process = new SupervisedProcess(quorate, clusterId, TimeOption.millis(grace))) {
         return process.run(acquirer, command);
       }
+    }
+
+    /** Whether to print the status. With an option, a missing command is a mistake. */
+    boolean isStatusRequest() {
+      ParseResult parsed = spec.commandLine().getParseResult();
+      boolean expectsCommand =
+          parsed.originalArgs().contains("--")
+              || parsed.matchedOptions().stream().anyMatch(option -> !option.inherited());
+      if (command.isEmpty() && expectsCommand) {
+        throw CliException.failed(
+            "COMMAND is missing; to print the status, pass only PATH, without options or --");
+      }
+      return command.isEmpty();
     }
 
     /** Returns the name that other clients see, by default {@code host:pid}. */
@@ -178,7 +193,7 @@ final class LockCommands {
 
     @Override
     public Integer call() {
-      if (command.isEmpty()) {
+      if (isStatusRequest()) {
         LockStatus.printLock(this, path);
         return Cli.EXIT_OK;
       }
@@ -288,7 +303,7 @@ final class LockCommands {
 
     @Override
     public Integer call() {
-      if (command.isEmpty()) {
+      if (isStatusRequest()) {
         LockStatus.printGroup(this, path);
         return Cli.EXIT_OK;
       }

@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -257,7 +258,7 @@ final class OperatorCommands {
         throw CliException.failed(
             "--to and --bump-revision apply only to a new cluster; add --quorate.data-dir");
       }
-      if (directory != null && (changedIn != null || holding.value != null)) {
+      if (directory != null && (changedIn != null || holding.namesLock())) {
         throw CliException.failed(
             "--changed-in and --holding apply only to a running cluster; remove them or --quorate.data-dir");
       }
@@ -437,6 +438,17 @@ final class OperatorCommands {
 
     @Override
     public Integer call() {
+      long actionCount =
+          Stream.of(data != null, from != null, shouldFinish, shouldAbandon)
+              .filter(isGiven -> isGiven)
+              .count();
+      if (actionCount > 1) {
+        throw CliException.failed(
+            "DIR, --from, --finish and --abandon are mutually exclusive; run migrate once for each");
+      }
+      if (data == null && directory != null) {
+        throw CliException.failed("--quorate.data-dir requires DIR, the dataDir of ZooKeeper");
+      }
       if (data == null) {
         return migrateLive();
       }

@@ -36,6 +36,7 @@ final class SupervisedProcess implements AutoCloseable {
   private static final long KILL_DELAY_MS = 2_000;
 
   private final Quorate quorate;
+  private final String clusterId;
   private final long graceMs;
   private final Thread shutdownHook = new Thread(this::onShutdown, "quorate-leave");
 
@@ -49,7 +50,8 @@ final class SupervisedProcess implements AutoCloseable {
    * @param quorate the client, which is closed together with this object
    * @param graceMs at shutdown, how long only the child has been signalled
    */
-  SupervisedProcess(Quorate quorate, long graceMs) {
+  SupervisedProcess(Quorate quorate, String clusterId, long graceMs) {
+    this.clusterId = clusterId;
     this.graceMs = graceMs;
     this.quorate = quorate;
     Runtime.getRuntime().addShutdownHook(shutdownHook);
@@ -90,11 +92,19 @@ final class SupervisedProcess implements AutoCloseable {
     String fencingToken = "0x" + Long.toHexString(holding.fence());
     // The value of the header Quorate-Holding, with the same hexadecimal token as QUORATE_FENCE.
     String header = CliClient.target("", holding.path()) + "@" + fencingToken;
+    Map<String, String> variables =
+        Map.of(
+            "QUORATE_FENCE",
+            fencingToken,
+            "QUORATE_HOLDING",
+            header,
+            EnclosingLocks.VARIABLE,
+            EnclosingLocks.ofThisProcess().with(clusterId, header).format());
     try {
       ProcessTree tree;
       Optional<Loss> loss;
       try (var signals = new SignalForwarder(this::root, Signals.TERM, /* stopsOnHangup= */ true)) {
-        tree = start(command, Map.of("QUORATE_FENCE", fencingToken, "QUORATE_HOLDING", header));
+        tree = start(command, variables);
         loss = awaitRoot(tree, holding);
         if (loss.isPresent() || signals.isInterrupted()) {
           tree.terminate(this::killDeadlineMs);

@@ -2,10 +2,14 @@ package io.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -56,6 +60,62 @@ class HoldingOptionTest extends RecipeTestBase {
     assertThat(rejected.err()).contains("stale fencing token");
     assertThat(rejected.status()).isOne();
     assertThat(accepted.status()).as(accepted.err()).isZero();
+  }
+
+  @Test
+  void writeIsFencedByEveryEnclosingLock() throws Exception {
+    String script =
+        """
+        "$@" set /shop holder --parents
+        echo "$QUORATE_LOCKS" > "$0"
+        """;
+    Path variable = dir.resolve("locks");
+    var line = new ArrayList<>(List.of("lock", "/team/outer", "--mode=shared", "--"));
+    line.addAll(cli("lead", "/team/inner", "--", "sh", "-c", script, variable.toString()));
+    line.addAll(cli());
+    try (var wrapper = new CliProcess(dir, url(), line.toArray(String[]::new))) {
+      assertThat(wrapper.awaitExit()).as(wrapper.output()).isZero();
+    }
+    String locks = Files.readString(variable).strip();
+    String clusterId = server.http().get("/znodes").header("Quorate-Cluster");
+    assertThat(valueOf("/shop")).isEqualTo("holder");
+    assertThat(locks).matches("%1$s/team/outer@0x\\w+ %1$s/team/inner@0x\\w+".formatted(clusterId));
+
+    String outerLost = locks.split(" ")[0] + " " + clusterId + "/team/a@" + lock("/team/a").fence();
+    assertThat(setUnder(outerLost, "late")).contains("stale fencing token", "--holding none");
+    assertThat(valueOf("/shop")).isEqualTo("holder");
+    assertThat(setUnder(locks, "unfenced", "--holding=none")).isEmpty();
+    assertThat(valueOf("/shop")).isEqualTo("unfenced");
+  }
+
+  private static List<String> cli(String... arguments) {
+    var line = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
+    line.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
+    line.addAll(List.of("-cp", System.getProperty("java.class.path"), CliTest.class.getName()));
+    line.addAll(List.of(arguments));
+    return line;
+  }
+
+  /** Runs {@code set} like a process that has outlived its wrappers, and returns its output. */
+  private static String setUnder(String locks, String... arguments) throws Exception {
+    List<String> line = cli("set", "--server=" + url(), "/shop");
+    line.addAll(List.of(arguments));
+    var builder = new ProcessBuilder(line).redirectErrorStream(true);
+    builder.environment().put(EnclosingLocks.VARIABLE, locks);
+    Process process = builder.start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as(output).isEqualTo(output.isEmpty() ? 0 : 1);
+    return output;
+  }
+
+  @Test
+  void onlyTheLocksOfTheSameClusterApply() {
+    var locks =
+        EnclosingLocks.parse("").with("a", "/x@0x1").with("ab", "/y@0x2").with("", "/z@0x3");
+
+    assertThat(EnclosingLocks.parse(locks.format()).holdingsIn("a"))
+        .containsExactly("/x@0x1", "/z@0x3");
+    assertThat(locks.holdingsIn("")).hasSize(3);
   }
 
   @ParameterizedTest

@@ -4,6 +4,7 @@ import io.quorate.state.Command;
 import io.quorate.state.Precondition;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -15,6 +16,10 @@ import java.util.regex.Pattern;
  * <p>Source: RFC 9110 §8.8.3 and §13.
  */
 public final class ConditionalHeaders {
+  /** A comma between a fencing token and a path. Any other comma is part of a path. */
+  private static final Pattern HOLDING_SEPARATOR =
+      Pattern.compile("(?<=@(?:0x)?\\p{XDigit}{1,19}), *(?=/)");
+
   private static final Pattern QUOTED = Pattern.compile("(?:W/)?\"(.*)\"");
   private static final Pattern CODING_SUFFIX = Pattern.compile("--?(gzip|br|zstd|deflate)$");
 
@@ -103,32 +108,32 @@ public final class ConditionalHeaders {
   }
 
   /**
-   * Parses each {@code Quorate-Holding: /path@0x2a} header, a lock path and a fencing token, into a
-   * condition.
+   * Parses each {@code Quorate-Holding: /path@0x2a} header, a lock path and a fencing token or a
+   * comma-separated list of them, into conditions.
    */
   public static List<Command.Condition> fencingConditions(HttpServletRequest request) {
     if (request.getHeader("Quorate-Holding") == null) {
       return List.of();
     }
     var conditions = new ArrayList<Command.Condition>();
-    request
-        .getHeaders("Quorate-Holding")
-        .asIterator()
-        .forEachRemaining(
-            field -> {
-              int at = field.lastIndexOf('@');
-              if (at < 1) {
-                throw Problem.badArguments(
-                    "Quorate-Holding must be a lock path and a fencing token, such as"
-                        + " /report@0x2a");
-              }
-              conditions.add(
-                  new Command.Condition(
-                      RequestTarget.path(RequestTarget.decode(field.substring(0, at).trim())),
-                      new Precondition.Holding(
-                          RequestTarget.zxid("Quorate-Holding", field.substring(at + 1).trim()))));
-            });
+    for (String field : Collections.list(request.getHeaders("Quorate-Holding"))) {
+      HOLDING_SEPARATOR
+          .splitAsStream(field)
+          .forEach(lock -> conditions.add(fencingCondition(lock)));
+    }
     return conditions;
+  }
+
+  private static Command.Condition fencingCondition(String holding) {
+    int at = holding.lastIndexOf('@');
+    if (at < 1) {
+      throw Problem.badArguments(
+          "Quorate-Holding must be a lock path and a fencing token, such as /report@0x2a");
+    }
+    return new Command.Condition(
+        RequestTarget.path(RequestTarget.decode(holding.substring(0, at).trim())),
+        new Precondition.Holding(
+            RequestTarget.zxid("Quorate-Holding", holding.substring(at + 1).trim())));
   }
 
   /**
