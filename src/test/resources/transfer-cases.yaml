@@ -3,7 +3,7 @@
 # before   znodes below a new root: a value, or the fields of a create in POST /txn
 # apply    files by name; `delete` is --delete
 # import   the file, in `encoding`, after a line of 800 KB for each path in `filler`; `keep` is --keep
-# export   the expected file
+# export   the expected file. If it is `incomplete`, the CLI writes it only to standard output, and exits with 1
 # warning  text that both must show
 # error    likewise, if both must fail
 # after    all znodes below the root: a value, or some fields of view=tree. Without it, nothing may change
@@ -13,10 +13,22 @@
   apply: {a: '2', db/url: db1}
   after: {a: {data: '2', contentType: text/csv}, db: old, db/url: db1, other: x}
 - name: apply keeps the znodes of hidden and ignored files
-  before: {.env: old, .git: '', .git/other: x, .gone: x, a~: old, unused: x}
+  before: {.env: old, .git: '', .git/other: x, a~: old, unused: x}
   apply: {.env: new, .git/HEAD: new, a~: new, a: '1'}
   delete: true
+  warning: skipped hidden files
   after: {.env: old, .git: '', .git/other: x, a~: old, a: '1'}
+- name: apply keeps hidden znodes that have no file
+  before: {.env: old, db: '', db/.ssh: '', db/.ssh/key: k, db/url: gone}
+  apply: {a: '1'}
+  delete: true
+  warning: keeps hidden znodes
+  after: {.env: old, db: '', db/.ssh: '', db/.ssh/key: k, a: '1'}
+- name: apply marks empty folders
+  before: {unmarked: '', file: old, marked: &folder {data: '', contentType: inode/directory}}
+  apply: {new/.gitkeep: '', unmarked/.gitkeep: '', file/.gitkeep: '', marked/.gitkeep: '', a: '1'}
+  delete: true
+  after: {new: *folder, unmarked: *folder, file: *folder, marked: *folder, a: '1'}
 - name: apply empties a file that has become a folder
   before: {db: old}
   apply: {db/url: db1}
@@ -33,11 +45,10 @@
   apply: {barrier: ''}
   delete: true
   warning: queues, locks, barriers and ephemeral znodes at or below
-- name: apply warns of a value that will expire
+- name: apply rejects a value that will expire
   before: {a: {data: '1', ttl: 1h}}
   apply: {a: '2'}
-  warning: stays a TTL znode, but is persistent
-  after: {a: '2'}
+  error: stays a TTL znode, but is persistent
 - name: apply rejects a folder without files
   before: {a: '1'}
   apply: {.keep: ''}
@@ -103,11 +114,14 @@
   filler: [a, b, c]
   import: '{"path":"/z","ttl":"never"}'
   error: line 4
-- name: import warns of a lifetime that it cannot change
+- name: import warns of the lifetime of a folder
+  before: {a: ''}
+  import: '{"path":"/a","data":"","mode":"container"}'
+  warning: stays persistent, but is a container
+- name: import rejects a value whose lifetime it cannot change
   before: {a: old}
   import: '{"path":"/a","data":"new","mode":"container"}'
-  warning: stays persistent, but is a container
-  after: {a: new}
+  error: stays persistent, but is a container
 - name: import rejects a secret without a rule
   import: '{"path":"/a","data":"1","secret":true}'
   error: secret value
@@ -175,3 +189,4 @@
     {"path":"","data":"","sequence":1}
     {"path":"/a","data":""}
   warning: omitted 1 ACL
+  incomplete: true

@@ -8,7 +8,10 @@ import { join, nameOf, parentOf } from './paths.js';
 /** Names of temporary and metadata files that editors and operating systems create. */
 const JUNK_FILE = new RegExp(`^(${[
   '.*~', '~\\$.*', '#.*#', '.*\\.sw[op]', '.*___jb_(tmp|old)___', '(eh)?thumbs\\.db', 'desktop\\.ini', 'icon\\r', '__MACOSX', '\\$RECYCLE\\.BIN',
-  'System Volume Information', 'lost\\+found', '@eaDir'].join('|')})$`, 'i');
+  'System Volume Information', 'lost\\+found', '@eaDir', '\\.DS_Store', '\\._.*', '\\.#.*'].join('|')})$`, 'i');
+
+/** The bookkeeping of Git, of `quorate pull` and of a Kubernetes volume. */
+const RESERVED_FILE = /^(\.git.*|\.quorate|\.\..*)$/;
 
 /** Returns the files of a `webkitdirectory` input. Browsers omit empty folders from it. */
 export function selectedFiles(input) {
@@ -48,7 +51,7 @@ export async function droppedFiles(transfer) {
   return found;
 }
 
-function isHidden(name) {
+export function isHidden(name) {
   return name.startsWith('.');
 }
 
@@ -62,8 +65,8 @@ function isIncluded(name) {
  * @param found `{names, file}` for each entry below the selected folder; `file` is null for a folder
  * @param root znode path that corresponds to the selected folder
  * @param existingPaths paths of existing znodes, whose Unicode normalization is preserved
- * @return `{files, skipped, ignored}`: a map from path to file (null for a folder), parents first, the set of hidden and
- *     ignored paths, and the ignored paths alone
+ * @return `{files, skipped, ignored, hidden}`: a map from path to file (null for a folder), parents first, the set of hidden and
+ *     ignored paths, the ignored paths alone, and the hidden ones, without reserved names that have no znode
  */
 export function asZnodes(found, root, existingPaths) {
   const spellings = new Map();
@@ -104,7 +107,9 @@ export function asZnodes(found, root, existingPaths) {
       skipped.add(childPath(register(names.slice(0, ignoredAt)), names[ignoredAt]));
     }
   }
-  return { files, skipped, ignored: [...skipped].filter((path) => !isHidden(nameOf(path))) };
+  const isJunk = (path) => JUNK_FILE.test(nameOf(path));
+  const isNamed = (path) => !RESERVED_FILE.test(nameOf(path)) || spellings.has(path.normalize('NFC'));
+  return { files, skipped, ignored: [...skipped].filter(isJunk), hidden: [...skipped].filter((path) => !isJunk(path) && isNamed(path)) };
 }
 
 /** Orders paths so that parents precede their children. */

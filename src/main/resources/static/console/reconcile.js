@@ -5,6 +5,9 @@ import { isRecipeMarker } from './in-use.js';
 import { toBase64 } from './value.js';
 import { hasValue, readSubtree } from './walk.js';
 
+/** The content type that distinguishes an empty folder from an empty value. */
+export const FOLDER_TYPE = 'inode/directory';
+
 /**
  * @typedef {{path: string, code?: string, data?: string, contentType?: string, mode?: string, ttl?: string, sequence?: number,
  *   stat?: {mzxid: number, ephemeralOwner: number | string, dataLength: number}}} Znode `code` is set if it is unreadable
@@ -34,7 +37,7 @@ export async function currentSubtree(client, root) {
  * @param {import('./client.js').Client} client
  * @param {DesiredState} desired
  * @param {Znode | undefined} current
- * @param {string[]} warnings receives a difference in lifetime, which an existing znode keeps
+ * @param {string[]} warnings receives a difference in lifetime, which an existing znode keeps; with a value, that is an error
  * @return {Promise<import('./transaction.js').Operation | null>}
  */
 export async function reconcile(client, desired, current, warnings) {
@@ -51,10 +54,14 @@ export async function reconcile(client, desired, current, warnings) {
   const hasMarker = isRecipeMarker(requireReadable(current).contentType);
   const becomesPersistent = hasMarker && current.mode === 'container' && bytes.length > 0;
   if (!becomesPersistent && lifetimeOf(current) !== lifetimeOf(desired)) {
-    warnings.push(`${path} stays ${lifetimeOf(current)}, but is ${lifetimeOf(desired)} in the source. Delete it first to change its lifetime.`);
+    const difference = `${path} stays ${lifetimeOf(current)}, but is ${lifetimeOf(desired)} in the source. Delete it first to change its lifetime`;
+    if (bytes.length > 0) {
+      throw new Error(`${difference}, or remove it from the source. Nothing was changed.`);
+    }
+    warnings.push(`${difference}.`);
   }
   const currentType = hasMarker ? undefined : current.contentType;
-  const contentType = desired.contentType ?? currentType;
+  const contentType = desired.contentType ?? (currentType === FOLDER_TYPE ? undefined : currentType);
   const isUnchanged = (contentType === currentType || isRecipeMarker(contentType)) && await hasValue(client, current, bytes);
   return isUnchanged ? null : { set: path, contentType, origin, ...asData(bytes) };
 }

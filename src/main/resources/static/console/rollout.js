@@ -2,11 +2,11 @@
 
 import { asCommands, quorate } from './commands.js';
 import { button, dialog, el, notice, put } from './dom.js';
-import { asZnodes, droppedFiles, selectedFiles } from './directory.js';
+import { asZnodes, droppedFiles, isHidden, selectedFiles } from './directory.js';
 import { hasRecipeState, isInUse, pathsInUse } from './in-use.js';
-import { lineage, parentOf, tidy, toHash } from './paths.js';
+import { lineage, nameOf, parentOf, tidy, toHash } from './paths.js';
 import { MAX_SHOWN, planOf, warningLines } from './planned.js';
-import { currentSubtree, reconcile, requireReadable } from './reconcile.js';
+import { currentSubtree, FOLDER_TYPE, reconcile, requireReadable } from './reconcile.js';
 import { before, errorMessage, goBack, valueAt } from './restore.js';
 import { MASKED, secretPaths } from './secrets.js';
 import { commit, dryRun, guarded } from './transaction.js';
@@ -135,16 +135,20 @@ export function rollOut(client, root) {
  */
 async function compare(client, route, found, root, isDeleting) {
   const existing = await currentSubtree(client, root);
-  const { files, skipped, ignored } = asZnodes(found, root, existing.keys());
+  const { files, skipped, ignored, hidden } = asZnodes(found, root, existing.keys());
+  const parents = new Set([root, ...[...files.keys()].map(parentOf)]);
+  const folderType = (path) => (files.get(path) === null && !parents.has(path) ? FOLDER_TYPE : undefined);
   const changes = [];
-  const warnings = [];
+  const warnings = hidden.length === 0 ? [] : [`Skipped hidden files: ${hidden.join(', ')}. “quorate apply --hidden” includes them, except .git*.`];
   let size = 0;
   for (const [path, file] of files) {
     const current = existing.get(path);
     const bytes = await bytesIn(file, path);
     // An empty file, which pull writes for a barrier's znode, does not clear a recipe's state.
     const keepsValue = !file || (bytes.length === 0 && current && hasRecipeState(current));
-    const operation = await reconcile(client, { path, bytes: keepsValue ? null : bytes, inheritsAcl: true }, current, warnings);
+    const contentType = folderType(path);
+    const operation = contentType && current && looksLikeEmptyFile(current) ? { set: path, contentType, data: '' }
+      : await reconcile(client, { path, bytes: keepsValue ? null : bytes, contentType, inheritsAcl: true }, current, warnings);
     if (!operation) {
       continue;
     }
@@ -155,11 +159,15 @@ async function compare(client, route, found, root, isDeleting) {
     changes.push({ change: current ? 'set' : 'create', path, values: [current ? bytesOf(current) : null, bytes], bytes, current, operation });
   }
   if (isDeleting) {
-    changes.push(...deletions(files, skipped, existing, root, warnings));
+    changes.push(...deletions({ files, skipped, folderType }, existing, root, warnings));
   }
   await maskSecrets(client, changes.slice(0, MAX_SHOWN));
   const operations = changes.map(({ operation }) => operation);
   return { changes, transaction: guarded(operations, existing), ignored, warnings, rejection: await dryRun(client, route, operations) };
+}
+
+function looksLikeEmptyFile(node) {
+  return node.stat?.dataLength === 0 && !node.sequence && !isInUse(node) && node.contentType !== FOLDER_TYPE;
 }
 
 /** Puts the values of the changes to secret znodes, existing or new, behind a Reveal button. */
@@ -187,13 +195,19 @@ async function bytesIn(file, path) {
 
 /**
  * Returns the changes that empty the files that have become folders, and delete the znodes that have no file, children first.
- * `/zookeeper` is kept because every client needs it.
+ * `/zookeeper` is kept because every client needs it, and hidden znodes because no file could have written them.
  */
-function deletions(files, skipped, existing, root, warnings) {
+function deletions({ files, skipped, folderType }, existing, root, warnings) {
   const nodes = [...existing.values()];
   const inUse = pathsInUse(nodes);
   const formerFiles = nodes.filter((node) => node.path !== root && files.get(node.path) === null && node.stat?.dataLength > 0 && !isInUse(node));
-  const unmatched = nodes.filter(({ path }) => !files.has(path) && !lineage(path).some((ancestor) => skipped.has(ancestor)));
+  const withoutFile = nodes.filter(({ path }) => !files.has(path) && !lineage(path).some((ancestor) => skipped.has(ancestor)));
+  const hidden = new Set(withoutFile.map(({ path }) => path).filter((path) => isHidden(nameOf(path))));
+  const ancestorsOfHidden = new Set([...hidden].flatMap((path) => lineage(path)));
+  const unmatched = withoutFile.filter(({ path }) => !ancestorsOfHidden.has(path) && !lineage(path).some((ancestor) => hidden.has(ancestor)));
+  if (hidden.size > 0) {
+    warnings.push(`Deleting keeps hidden znodes: ${[...hidden].join(', ')}.`);
+  }
   const others = unmatched.filter(({ path }) => !inUse.has(path) && !/^\/zookeeper(\/|$)/.test(path));
   if (others.length + formerFiles.length > 0 && ![...files.values()].some(Boolean)) {
     // Guards against an unmounted volume or a failed checkout.
@@ -204,7 +218,8 @@ function deletions(files, skipped, existing, root, warnings) {
   const bytes = new Uint8Array();
   return [
     ...formerFiles.map((current) => (
-      { change: 'set', path: current.path, values: [bytesOf(current), bytes], bytes, current, operation: { set: current.path, data: '' } })),
+      { change: 'set', path: current.path, values: [bytesOf(current), bytes], bytes, current,
+        operation: { set: current.path, contentType: folderType(current.path), data: '' } })),
     ...others.reverse().map((current) => (
       { change: 'delete', path: current.path, values: [bytesOf(requireReadable(current)), null], current, operation: { delete: current.path } }))];
 }

@@ -6,7 +6,7 @@ import io.quorate.security.tls.CertificateChainAndKey;
 import io.quorate.security.tls.Pem;
 import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -108,28 +108,36 @@ final class CertificateCommands extends CliCommand {
   }
 
   /**
-   * Writes the private key, then the certificate. A member that reloads the files in between
-   * detects the mismatch and reads them again.
+   * Replaces the private key, then the certificate, once both are on disk. A member that reloads
+   * the files in between detects the mismatch and reads them again.
    */
   private void write(CertificateChainAndKey credentials, String subject) throws IOException {
     String name = subject.replace(':', '_').replace("*", "any");
     Path certificate = directory.resolve(name + ".crt");
     Path key = directory.resolve(name + ".key");
-    writeKey(key, Pem.encodeEcKey(credentials));
-    Files.writeString(certificate, Pem.encodeCertificate(credentials));
+    var newKey = new OutputFile(key);
+    var newCertificate = new OutputFile(certificate);
+    try {
+      try (FileChannel out = newKey.createPart()) {
+        Channels.newOutputStream(out)
+            .write(Pem.encodeEcKey(credentials).getBytes(StandardCharsets.US_ASCII));
+        out.force(true);
+      }
+      // Not createPart, because a certificate is public.
+      Files.writeString(
+          newCertificate.part(),
+          Pem.encodeCertificate(credentials),
+          StandardOpenOption.CREATE,
+          StandardOpenOption.TRUNCATE_EXISTING,
+          StandardOpenOption.SYNC);
+      newKey.commit();
+      newCertificate.commit();
+    } finally {
+      newKey.discard();
+      newCertificate.discard();
+    }
     print(
         Map.of("certificate", certificate.toString(), "key", key.toString()),
         certificate + " and " + key);
-  }
-
-  private static void writeKey(Path file, String text) throws IOException {
-    Files.deleteIfExists(file);
-    try (FileChannel out =
-        OwnerOnlyFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII));
-      while (bytes.hasRemaining()) {
-        out.write(bytes);
-      }
-    }
   }
 }

@@ -3,6 +3,7 @@ package io.quorate.cli;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.ControlCharacters;
+import io.quorate.state.tree.FolderType;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.ZPath;
 import io.quorate.storage.files.TextFile;
@@ -104,7 +105,7 @@ final class ConsulExport {
       }
       for (String folder : folders) {
         if (!entryByPath.containsKey(folder)) {
-          write(Map.of("path", folder), out);
+          write(Map.of("path", folder, "contentType", FolderType.CONTENT_TYPE), out);
         }
       }
     } catch (JacksonIOException e) {

@@ -8,7 +8,7 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code doctor} command: prints the results of {@link Doctor}. Exits with status 1 if there is
- * a finding.
+ * a finding, or a check was skipped.
  */
 @Command(
     name = "doctor",
@@ -31,7 +31,7 @@ final class DoctorCommand extends CliCommand implements Doctor.Listener {
           Map.of("findings", 0, "skipped", skipped),
           "no problems found" + (skipped == 0 ? "" : ", but some checks were skipped"));
     }
-    return findings == 0 ? Cli.EXIT_OK : CliException.EXIT_FAILED;
+    return findings == 0 && skipped == 0 ? Cli.EXIT_OK : CliException.EXIT_FAILED;
   }
 
   @Override

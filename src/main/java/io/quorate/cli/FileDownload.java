@@ -3,17 +3,13 @@ package io.quorate.cli;
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.Printer;
-import io.quorate.storage.files.AtomicFiles;
-import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 
 /**
@@ -26,8 +22,7 @@ final class FileDownload {
 
   private static final int BUFFER_BYTES = 1 << 20;
 
-  private final Path file;
-  private final Path partFile;
+  private final OutputFile output;
 
   /** Checks a downloaded file and returns what it learned about it. */
   @FunctionalInterface
@@ -36,14 +31,13 @@ final class FileDownload {
   }
 
   FileDownload(Path file) {
-    this.file = file;
-    partFile = file.resolveSibling(file.getFileName() + ".part");
+    output = new OutputFile(file);
   }
 
   /** Fails now if the file cannot be created, for a request that has side effects. */
   void requireWritable() throws IOException {
-    createPartFile().close();
-    Files.delete(partFile);
+    output.createPart().close();
+    output.discard();
   }
 
   <T> T save(CliClient.Response download, Printer printer, Verifier<T> verifier)
@@ -51,7 +45,7 @@ final class FileDownload {
     String sizeHeader = download.header("Quorate-Backup-Bytes");
     long size = sizeHeader.isEmpty() ? 0 : Long.parseLong(sizeHeader);
     try (InputStream in = download.raw().stream();
-        FileChannel channel = createPartFile();
+        FileChannel channel = output.createPart();
         OutputStream out = Channels.newOutputStream(channel)) {
       var buffer = new byte[BUFFER_BYTES];
       long copied = 0;
@@ -64,26 +58,14 @@ final class FileDownload {
       }
       channel.force(true);
     }
-    T result = verifier.verify(partFile);
-    try {
-      AtomicFiles.rename(partFile, file);
-    } catch (IOException e) {
-      // Some network file systems rename the file but cannot sync its directory.
-      if (!Files.notExists(partFile) || e instanceof NoSuchFileException) {
-        throw e;
-      }
-    }
+    T result = verifier.verify(output.part());
+    output.commit();
     return result;
   }
 
   /** Describes a failure of {@link #save}, and names the partial file if one remains. */
   String describe(IOException failure) {
     return CliException.reason(failure)
-        + (Files.exists(partFile) ? "; " + partFile + " can be deleted" : "");
-  }
-
-  private FileChannel createPartFile() throws IOException {
-    Files.deleteIfExists(partFile);
-    return OwnerOnlyFiles.open(partFile, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        + (Files.exists(output.part()) ? "; " + output.part() + " can be deleted" : "");
   }
 }

@@ -140,19 +140,21 @@ final class LoginCommands {
     @Override
     public Integer call() {
       List<Grant> grants = LoginStore.ofUser().remove(cli.connectionSettings().servers());
+      boolean isRevoked = true;
       for (Grant grant : grants) {
         try {
           if (grant.refreshToken() != null) {
             Provider.discover(grant.issuer(), grant.clientId()).revoke(grant.refreshToken());
           }
         } catch (CliException e) {
+          isRevoked = false;
           warn("the refresh token is deleted here, but was not revoked: " + e.getMessage());
         }
       }
       print(
           Map.of("signedOut", !grants.isEmpty()),
           grants.isEmpty() ? "not signed in to this server" : "signed out");
-      return Cli.EXIT_OK;
+      return isRevoked ? Cli.EXIT_OK : CliException.EXIT_FAILED;
     }
   }
 }

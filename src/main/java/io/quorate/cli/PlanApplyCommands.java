@@ -43,6 +43,12 @@ final class PlanApplyCommands {
         description = "Delete znodes that have no corresponding file, and the values of folders.")
     boolean delete;
 
+    @Option(
+        names = "--hidden",
+        description =
+            "Include hidden files and znodes such as .env, except .git*, .quorate and ..*.")
+    boolean includesHidden;
+
     /** Prints the differences and returns the transaction that reconciles them. */
     TransactionBuilder compare() {
       var changes = new TransactionBuilder(route(), null, znode -> znode);
@@ -53,20 +59,47 @@ final class PlanApplyCommands {
               directory,
               RemoteZnode.normalizePath(path),
               current,
-              (znode, data) -> reconcileFile(changes, znode, data, current.find(znode)));
+              includesHidden,
+              (znode, data, isEmptyFolder) -> {
+                if (isEmptyFolder) {
+                  reconcileEmptyFolder(changes, znode, current.find(znode));
+                } else {
+                  reconcileFile(changes, znode, data, current.find(znode));
+                }
+              });
       if (delete) {
         deleteUnmatched(changes, current, files);
       }
       printSummary();
       List<String> ignored = files.ignored();
       if (!ignored.isEmpty()) {
-        System.err.printf(
-            "quorate: ignored %d editor and OS files: %s%s%n",
-            ignored.size(),
-            ignored.stream().limit(MAX_LISTED_FILES).collect(Collectors.joining(", ")),
-            ignored.size() > MAX_LISTED_FILES ? " …" : "");
+        warn(
+            "ignored %d editor and OS files: %s%s"
+                .formatted(
+                    ignored.size(),
+                    ignored.stream().limit(MAX_LISTED_FILES).collect(Collectors.joining(", ")),
+                    ignored.size() > MAX_LISTED_FILES ? " …" : ""));
+      }
+      if (!files.hidden().isEmpty()) {
+        warn(
+            "skipped hidden files: "
+                + String.join(", ", files.hidden())
+                + (includesHidden ? "" : "; --hidden includes them, except .git*"));
       }
       return changes;
+    }
+
+    /** Also marks an existing znode that {@code pull} would take for an empty file. */
+    private void reconcileEmptyFolder(
+        TransactionBuilder changes, String znode, @Nullable CurrentZnode current) {
+      if (current == null) {
+        reconcile(changes, znode, DesiredState.ofEmptyFolder(), null);
+        return;
+      }
+      boolean isEmptyValue = current.isReadable() && current.size() == 0 && current.sequence() == 0;
+      if (isEmptyValue && !current.isInUse() && !RemoteZnode.isFolderType(current.contentType())) {
+        set(changes, current, new byte[0], FOLDER_TYPE, null);
+      }
     }
 
     /** An empty file, which pull writes for a barrier's znode, does not clear a recipe's state. */
@@ -107,8 +140,18 @@ final class PlanApplyCommands {
             "%s has no files, so everything under %s would be deleted; use quorate delete --recursive if that is intended"
                 .formatted(directory, path));
       }
-      formerFiles.forEach(znode -> set(changes, znode, new byte[0], null, null));
+      for (CurrentZnode znode : formerFiles) {
+        set(
+            changes,
+            znode,
+            new byte[0],
+            files.isEmptySubdirectory(znode.path()) ? FOLDER_TYPE : null,
+            null);
+      }
       unmatched.reversed().forEach(znode -> delete(changes, znode));
+      if (!files.hiddenWithoutFile().isEmpty()) {
+        warn("--delete keeps hidden znodes: " + String.join(", ", files.hiddenWithoutFile()));
+      }
       warnAboutKept(
           inUse.stream()
               .filter(znode -> current.find(znode) != null && !files.covers(znode))

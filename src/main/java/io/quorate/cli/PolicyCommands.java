@@ -8,6 +8,7 @@ import io.quorate.cli.client.RemoteZnode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -83,6 +84,16 @@ final class PolicyCommands extends CliCommand {
     if (isChange() && (path == null || hasOtherAction())) {
       throw CliException.failed(
           "--add and --revoke must follow PATH, without other grants, --remove or --who");
+    }
+    if (path == null && hasOtherAction()) {
+      throw CliException.failed("--remove and --who need PATH");
+    }
+    long actionCount =
+        Stream.of(shouldRemove, principal != null, !grants.isEmpty())
+            .filter(isGiven -> isGiven)
+            .count();
+    if (actionCount > 1) {
+      throw CliException.failed("grants, --remove and --who are mutually exclusive");
     }
     if (path == null) {
       list();

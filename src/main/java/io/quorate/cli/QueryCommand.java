@@ -2,6 +2,7 @@ package io.quorate.cli;
 
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
+import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.Printer;
 import io.quorate.cli.client.Secrets;
 import java.util.ArrayList;
@@ -19,7 +20,10 @@ import tools.jackson.databind.JsonNode;
 /** The {@code query} command: runs a SQL query and prints the rows. */
 @Command(
     name = "query",
-    description = {"Run a SQL query.", "With -o raw, the output is CSV."},
+    description = {
+      "Run a SQL query.",
+      "With -o raw, the output is CSV. The exit status is 1 if the result is truncated."
+    },
     footer = {
       "Example:",
       "quorate query \"SELECT path, size FROM znodes ORDER BY size DESC LIMIT 10\""
@@ -44,7 +48,7 @@ final class QueryCommand extends CliCommand {
     if (cli.output == Printer.OutputFormat.RAW) {
       CliClient.Response response = send("text/csv");
       printer().bytes(response.body());
-      warnIfTruncated(response.header("Quorate-Truncated").equals("true"));
+      failIfTruncated(response.header("Quorate-Truncated").equals("true"));
       return Cli.EXIT_OK;
     }
     JsonNode response = send(null).json();
@@ -57,7 +61,7 @@ final class QueryCommand extends CliCommand {
       response.path("rows").forEach(row -> rows.add(cells(names, row)));
       printer().table(names.stream().map(name -> name.toUpperCase(Locale.ROOT)).toList(), rows);
     }
-    warnIfTruncated(response.path("truncated").asBoolean(false));
+    failIfTruncated(response.path("truncated").asBoolean(false));
     return Cli.EXIT_OK;
   }
 
@@ -94,10 +98,10 @@ final class QueryCommand extends CliCommand {
     return cells;
   }
 
-  private static void warnIfTruncated(boolean truncated) {
+  private static void failIfTruncated(boolean truncated) {
     if (truncated) {
-      System.err.println(
-          "quorate: the result is truncated; add a WHERE condition, or page with LIMIT and OFFSET");
+      throw CliException.failed(
+          "the result is truncated; add a WHERE condition, or page with LIMIT and OFFSET");
     }
   }
 }

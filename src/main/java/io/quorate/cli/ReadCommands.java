@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -140,27 +141,37 @@ final class ReadCommands {
 
     @Mixin RevealOption reveal = new RevealOption();
 
+    private int unreadableCount;
+
     @Override
     public Integer call() {
       if (depth < 0) {
         throw CliException.failed("--depth must be 0 or greater");
       }
-      if (cli.isJson()) {
-        SubtreeReader.walk(
-            client(), path, depth, SubtreeReader.Detail.VALUES, reveal.secrets(), this::showJson);
-        return Cli.EXIT_OK;
-      }
       var nodes = new ArrayList<RemoteZnode>();
+      Consumer<RemoteZnode> output = cli.isJson() ? this::showJson : nodes::add;
       SubtreeReader.walk(
-          client(), path, depth, SubtreeReader.Detail.VALUES, reveal.secrets(), nodes::add);
+          client(),
+          path,
+          depth,
+          SubtreeReader.Detail.VALUES,
+          reveal.secrets(),
+          output.andThen(node -> unreadableCount += node.isReadable() ? 0 : 1));
       draw(nodes);
+      if (unreadableCount > 0) {
+        throw CliException.failed(
+            "the tree is incomplete: read permission denied for %d znodes"
+                .formatted(unreadableCount));
+      }
       return Cli.EXIT_OK;
     }
 
     private void showJson(RemoteZnode node) {
       var document = new LinkedHashMap<String, Object>();
       document.put("path", node.path());
-      if (node.isMasked()) {
+      if (!node.isReadable()) {
+        document.put("code", "NOAUTH");
+      } else if (node.isMasked()) {
         document.put("secret", true);
       } else {
         RemoteZnode.withData(document, node.data());

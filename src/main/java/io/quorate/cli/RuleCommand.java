@@ -44,7 +44,7 @@ import tools.jackson.databind.node.ObjectNode;
       "quorate rule /config/flags --match '**/*.json' --format json --keep-versions 20",
       "quorate rule --prefix app/credentials/ --secret",
       "quorate rule /tenants/shop --max-bytes 100MB --max-count 10000",
-      "quorate rule /config/shop/application.yml --validate new.yml --require-rule"
+      "quorate rule /config/shop/application.yml --validate new.yml"
     })
 final class RuleCommand extends CliCommand {
   private static final int MAX_ATTEMPTS = 20;
@@ -121,7 +121,8 @@ final class RuleCommand extends CliCommand {
 
   @Option(
       names = "--dry-run",
-      description = "Set nothing, and exit with status 1 if an existing value violates the rules.")
+      description =
+          "Set nothing, and exit with status 1 if an existing value violates the rules or cannot be checked.")
   boolean isDryRun;
 
   @Option(
@@ -138,8 +139,14 @@ final class RuleCommand extends CliCommand {
 
   @Option(
       names = "--require-rule",
-      description = "With --validate, exit with status 1 if no format or schema applies there.")
+      description =
+          "With --validate, exit with status 1 if no format or schema applies there (default).")
   boolean isRuleRequired;
+
+  @Option(
+      names = "--no-require-rule",
+      description = "With --validate, accept any value where no format or schema applies.")
+  boolean isRuleOptional;
 
   @Mixin HoldingOption holding = new HoldingOption();
 
@@ -192,8 +199,10 @@ final class RuleCommand extends CliCommand {
       error = "a quota covers the whole path or prefix; omit --match";
     } else if (isDryRun && !hasFields && rulesFile == null) {
       error = "--dry-run needs the fields of a rule, or --file";
-    } else if (isRuleRequired && valueFile == null) {
-      error = "--require-rule needs --validate";
+    } else if ((isRuleRequired || isRuleOptional) && valueFile == null) {
+      error = (isRuleRequired ? "--require-rule" : "--no-require-rule") + " needs --validate";
+    } else if (isRuleRequired && isRuleOptional) {
+      error = "--require-rule and --no-require-rule are mutually exclusive";
     } else if (isSecret && isNotSecret) {
       error = "--secret and --no-secret are mutually exclusive";
     }
@@ -306,18 +315,19 @@ final class RuleCommand extends CliCommand {
     show(List.of(response));
     JsonNode existing = response.path("existing");
     int invalidCount = existing.path("invalidCount").asInt(0);
+    int unreadable = existing.path("unreadable").asInt(0);
+    boolean isComplete = existing.path("complete").asBoolean(true);
     for (JsonNode keyword : response.path("ignoredKeywords")) {
       warn("unknown schema keyword has no effect: " + keyword.asString(""));
     }
     if (!cli.isJson()) {
       PlanValidation.printInvalid(this, existing);
-      int unreadable = existing.path("unreadable").asInt(0);
       printer()
           .line(
               "existing values: %d checked, %d invalid"
                       .formatted(existing.path("checked").asInt(0), invalidCount)
                   + (unreadable > 0 ? ", " + unreadable + " not readable" : "")
-                  + (existing.path("complete").asBoolean(true) ? "" : "; stopped at the limit"));
+                  + (isComplete ? "" : "; stopped at the limit"));
     }
     boolean isOverQuota =
         QuotaReport.of(List.of(response)).stream().anyMatch(quota -> quota.used() > quota.limit());
@@ -326,6 +336,11 @@ final class RuleCommand extends CliCommand {
     }
     if (isDryRun && (invalidCount > 0 || isOverQuota)) {
       throw CliException.failed("existing values violate the rules; nothing was changed");
+    }
+    if (isDryRun && (unreadable > 0 || !isComplete)) {
+      throw CliException.failed(
+          "not all existing values were checked; "
+              + (isComplete ? "use credentials that can read them" : "check smaller subtrees"));
     }
   }
 
@@ -336,7 +351,7 @@ final class RuleCommand extends CliCommand {
             .json();
     boolean isValid = result.path("valid").asBoolean(false);
     boolean hasRule = !result.path("rules").isEmpty();
-    boolean lacksRequiredRule = isRuleRequired && !hasRule;
+    boolean lacksRequiredRule = !isRuleOptional && !hasRule;
     if (cli.isJson()) {
       printer().json(result);
     } else if (!isValid) {

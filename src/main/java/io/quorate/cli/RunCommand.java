@@ -108,7 +108,7 @@ final class RunCommand extends CliCommand {
     if (snapshot.isEmpty() && !variables.isEmpty()) {
       throw CliException.failed(path + " is empty, so the command keeps its variables");
     }
-    variables = EnvironmentMapping.variables(snapshot, allowed, this::warnOnce);
+    variables = EnvironmentMapping.variables(snapshot, allowed);
   }
 
   private int supervise(ApplicationProcess application, SubtreeFollower follower)

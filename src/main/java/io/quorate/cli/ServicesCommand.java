@@ -55,6 +55,12 @@ final class ServicesCommand extends CliCommand {
     } else {
       printInstances(document);
     }
+    int unreadable = document.path("unreadable").asInt(0);
+    if (name != null && unreadable > 0) {
+      throw CliException.failed(
+          "skipped %d malformed, secret or denied znodes under %s"
+              .formatted(unreadable, document.path("path").asString("")));
+    }
     return Cli.EXIT_OK;
   }
 
@@ -122,12 +128,6 @@ final class ServicesCommand extends CliCommand {
                 .valueStream()
                 .map(instance -> instanceRow(instance).subList(0, headings.size()))
                 .toList());
-    int unreadable = document.path("unreadable").asInt(0);
-    if (unreadable > 0) {
-      warn(
-          "skipped %d malformed, secret or denied znodes under %s"
-              .formatted(unreadable, document.path("path").asString("")));
-    }
   }
 
   /** Rejects a service name or instance ID that would address another resource. */

@@ -14,6 +14,10 @@ import io.quorate.storage.files.OwnerOnlyFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,7 +26,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -134,7 +137,8 @@ final class SubtreeCommands {
         index = "1",
         arity = "0..1",
         paramLabel = "FILE",
-        description = "Output file, or - for standard output.")
+        description =
+            "Output file, which only a complete export replaces, or - for standard output.")
     String file = "";
 
     @Mixin EtcdExportOptions etcd = new EtcdExportOptions();
@@ -143,7 +147,7 @@ final class SubtreeCommands {
     private final List<RemoteZnode> pending = new ArrayList<>();
 
     private long pendingBytes;
-    private @Nullable OutputStream out;
+    private OutputStream out = OutputStream.nullOutputStream();
     private int count;
     private int maskedAclCount;
     private int unreadableCount;
@@ -156,35 +160,72 @@ final class SubtreeCommands {
       path = RemoteZnode.normalizePath(path);
       EtcdKeySupport.warnIfKeysSkipped(this, path, "exported", "\"quorate backup\" includes them");
       try {
-        SubtreeReader.walk(
-            client(),
-            path,
-            SubtreeReader.UNLIMITED_DEPTH,
-            SubtreeReader.Detail.ALL,
-            Secrets.REVEALED,
-            this::add);
-        writePending();
-      } catch (CliException e) {
-        throw count == 0
-            ? e
-            : new CliException(e.exitStatus(), file + " is incomplete: " + e.getMessage());
-      } finally {
-        close();
-      }
-      if (maskedAclCount > 0) {
-        warn(
-            "omitted %d ACLs because their digests are masked without the admin permission"
-                .formatted(maskedAclCount));
-      }
-      if (unreadableCount > 0) {
-        throw CliException.failed(
-            "%d znodes and their descendants are missing from %s: read permission denied"
-                .formatted(unreadableCount, file));
+        if (file.equals("-")) {
+          exportToStream(printer().stream());
+        } else {
+          exportToFile(ProcessArguments.path(file));
+        }
+      } catch (IOException e) {
+        throw writeError(e);
       }
       if (printer().isInteractive()) {
         System.err.println(count + " znodes");
       }
       return Cli.EXIT_OK;
+    }
+
+    private void exportToFile(Path target) throws IOException {
+      boolean exists = Files.exists(target);
+      if (exists && !Files.isRegularFile(target)) { // a pipe or a device
+        exportToStream(OwnerOnlyFiles.overwrite(target));
+        return;
+      }
+      var output = new OutputFile(exists ? target.toRealPath() : target);
+      try {
+        try (FileChannel channel = output.createPart()) {
+          export(Channels.newOutputStream(channel));
+          channel.force(true);
+        }
+        output.commit();
+      } catch (CliException e) {
+        throw new CliException(e.exitStatus(), e.getMessage() + "; " + file + " was not changed");
+      } finally {
+        output.discard();
+      }
+    }
+
+    private void exportToStream(OutputStream stream) throws IOException {
+      try (stream) {
+        export(stream);
+      } catch (CliException e) {
+        throw count == 0
+            ? e
+            : new CliException(e.exitStatus(), "the export is incomplete: " + e.getMessage());
+      }
+    }
+
+    private void export(OutputStream destination) throws IOException {
+      out = new BufferedOutputStream(destination, BUFFER_BYTES);
+      SubtreeReader.walk(
+          client(),
+          path,
+          SubtreeReader.UNLIMITED_DEPTH,
+          SubtreeReader.Detail.ALL,
+          Secrets.REVEALED,
+          this::add);
+      writePending();
+      out.flush();
+      String remedy = " (an export to - writes the rest)";
+      if (unreadableCount > 0) {
+        throw CliException.failed(
+            "%d znodes and their descendants are missing: read permission denied%s"
+                .formatted(unreadableCount, remedy));
+      }
+      if (maskedAclCount > 0) {
+        throw CliException.failed(
+            "omitted %d ACLs because their digests are masked without the admin permission%s"
+                .formatted(maskedAclCount, remedy));
+      }
     }
 
     private void add(RemoteZnode node) {
@@ -216,32 +257,12 @@ final class SubtreeCommands {
         count++;
       } else if (!node.isEphemeral()) {
         try {
-          // Opened on the first znode, so that a rejected request does not truncate an earlier
-          // export.
-          out =
-              out != null
-                  ? out
-                  : new BufferedOutputStream(
-                      file.equals("-")
-                          ? printer().stream()
-                          : OwnerOnlyFiles.overwrite(ProcessArguments.path(file)),
-                      BUFFER_BYTES);
           out.write(CliJson.MAPPER.writeValueAsBytes(toRecord(node, secrets)));
           out.write('\n');
           count++;
         } catch (IOException e) {
           throw writeError(e);
         }
-      }
-    }
-
-    private void close() {
-      try {
-        if (out != null) {
-          out.close();
-        }
-      } catch (IOException e) {
-        throw writeError(e);
       }
     }
 
@@ -314,9 +335,9 @@ final class SubtreeCommands {
     public Integer call() {
       try (ExportFile exportFile = ExportFile.open(file, RemoteZnode.normalizePath(path))) {
         if (exportFile.flaggedKeyCount() > 0) {
-          warn(
-              "znodes cannot store Consul flags; keys imported without their flags: "
-                  + exportFile.flaggedKeyCount());
+          throw CliException.failed(
+              "znodes cannot store Consul flags; keys with flags: %d. To drop the flags, filter the export with jq 'map(.flags = 0)'"
+                  .formatted(exportFile.flaggedKeyCount()));
         }
         CurrentSubtree current =
             CurrentSubtree.read(client(), path, reveal.secrets(), exportFile::contains);

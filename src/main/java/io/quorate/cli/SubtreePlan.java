@@ -8,6 +8,7 @@ import io.quorate.cli.client.Secrets;
 import io.quorate.cli.subtree.CurrentSubtree.CurrentZnode;
 import io.quorate.cli.subtree.TransactionBuilder;
 import io.quorate.cli.subtree.ValueDiff;
+import io.quorate.state.tree.FolderType;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.StringNode;
 
 /**
  * Base class of the commands that reconcile a subtree with a desired state. Prints each difference
@@ -25,6 +27,8 @@ import tools.jackson.databind.JsonNode;
 abstract class SubtreePlan extends CliCommand {
   /** Maximum number of changes to list. Further changes are only counted. */
   private static final int MAX_LISTED_CHANGES = 1_000;
+
+  static final JsonNode FOLDER_TYPE = StringNode.valueOf(FolderType.CONTENT_TYPE);
 
   @Mixin RevealOption reveal = new RevealOption();
 
@@ -76,6 +80,10 @@ abstract class SubtreePlan extends CliCommand {
       return new DesiredState(data, Map.of(), null, true);
     }
 
+    static DesiredState ofEmptyFolder() {
+      return new DesiredState(null, Map.of("contentType", FOLDER_TYPE), null, true);
+    }
+
     DesiredState withAcl(JsonNode acl) {
       var changed = new LinkedHashMap<>(attributes);
       changed.put("acl", acl);
@@ -118,9 +126,12 @@ abstract class SubtreePlan extends CliCommand {
       changes.create(znode, bytes, desired.createFields());
     } else if (!keepsExisting && desired.data != null) {
       if (!current.isRecipeContainer() || bytes.length == 0) {
-        compareLifetimes(desired, current);
+        compareLifetimes(desired, current, bytes.length > 0);
       }
-      JsonNode contentType = desired.attributes.getOrDefault("contentType", current.contentType());
+      // A value replaces an empty folder, and does not inherit its content type.
+      JsonNode keptType =
+          RemoteZnode.isFolderType(current.contentType()) ? null : current.contentType();
+      JsonNode contentType = desired.attributes.getOrDefault("contentType", keptType);
       if (!requireReadable(current).hasData(client(), bytes)
           || (!Objects.equals(contentType, current.contentType())
               && !RemoteZnode.isRecipeMarker(contentType))) {
@@ -129,16 +140,20 @@ abstract class SubtreePlan extends CliCommand {
     }
   }
 
-  /** An existing znode keeps its lifetime, so the value may vanish although the plan succeeds. */
-  private void compareLifetimes(DesiredState desired, CurrentZnode current) {
+  /** An existing znode keeps its lifetime, so a value would vanish, or never expire. */
+  private void compareLifetimes(DesiredState desired, CurrentZnode current, boolean hasValue) {
     String lifetime = RemoteZnode.lifetimeOf(desired.attributes);
-    if (!isPrinted
-        && current.isReadable()
-        && !lifetime.equals(current.lifetime())
-        && ++keptLifetimes <= MAX_LISTED_CHANGES) {
-      warn(
-          "%s stays %s, but is %s in the source; delete it first to change its lifetime"
-              .formatted(current.path(), current.lifetime(), lifetime));
+    if (isPrinted || !current.isReadable() || lifetime.equals(current.lifetime())) {
+      return;
+    }
+    String difference =
+        "%s stays %s, but is %s in the source; delete it first to change its lifetime"
+            .formatted(current.path(), current.lifetime(), lifetime);
+    if (hasValue) {
+      throw CliException.failed(difference + ", or remove it from the source. Nothing was changed");
+    }
+    if (++keptLifetimes <= MAX_LISTED_CHANGES) {
+      warn(difference);
     }
   }
 

@@ -3,6 +3,7 @@ package io.quorate.cli;
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
+import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.ControlCharacters;
 import io.quorate.config.HashedPassword;
 import io.quorate.storage.files.TextFile;
@@ -188,7 +189,10 @@ final class WriteCommands {
 
   @Command(
       name = "txn",
-      description = "Apply a transaction atomically and print its results.",
+      description = {
+        "Apply a transaction atomically and print its results.",
+        "The exit status is 1 if a condition is false and there is no else branch."
+      },
       footer = "Example: {\"then\":[{\"set\":\"/a\",\"data\":\"1\"},{\"delete\":\"/b\"}]}")
   static final class Txn extends CliCommand {
     @Parameters(
@@ -202,11 +206,18 @@ final class WriteCommands {
 
     @Override
     public Integer call() {
+      byte[] body = document.equals("-") ? readStdinAsUtf8() : readValue(document);
       Request request =
           Request.of("POST", widerAccess.ifSet("/txn"))
               .header("Content-Type", "application/json")
-              .body(document.equals("-") ? readStdinAsUtf8() : readValue(document));
-      printer().json(client().send(request).json());
+              .body(body);
+      JsonNode result = client().send(request).json();
+      printer().json(result);
+      boolean isConditionFalse = !result.path("succeeded").asBoolean(false);
+      if (isConditionFalse && !CliJson.MAPPER.readTree(body).hasNonNull("else")) {
+        throw CliException.failed(
+            "a condition is false, so nothing was changed; add \"else\":[] if that is no error");
+      }
       return Cli.EXIT_OK;
     }
 

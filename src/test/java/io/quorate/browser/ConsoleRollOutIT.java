@@ -44,7 +44,8 @@ class ConsoleRollOutIT extends ConsoleTestBase {
     assertThat(browser.text(PLAN))
         .contains("/roll/tint “pale” → “dark”", "/roll/limits/rate “10”")
         .contains("2 editor or system files ignored: /roll/Thumbs.db, /roll/tint~")
-        .doesNotContain(".git", ".hidden", "caf");
+        .contains("Skipped hidden files: /roll/.hidden.")
+        .doesNotContain("/roll/.git", "caf");
     browser.click("#roll-delete");
     browser.await(PLAN + ".includes('1 to change, 1 to delete')");
     captureAndCheckLayout("roll-out");

@@ -30,7 +30,7 @@ class ConsulExportTest extends CliTestBase {
           {'key': 'app', 'flags': 0, 'value': 'dG9w'},
           {'key': 'app/', 'flags': 0, 'value': ''},
           {'key': 'app/db/', 'flags': 0, 'value': ''},
-          {'key': 'app/db/größe', 'flags': 42, 'value': 'MTA='},
+          {'key': 'app/db/größe', 'flags': 0, 'value': 'MTA='},
           {'key': 'empty/', 'flags': 0, 'value': ''},
           {'key': 'no/folder', 'flags': 0, 'value': '/wA='}
         ]
@@ -39,7 +39,7 @@ class ConsulExportTest extends CliTestBase {
     Result result = runImport(dir, export, Charset.forName(charset));
 
     assertThat(result.status()).as(result.err()).isZero();
-    assertThat(result.err()).contains("cannot store Consul flags", ": 1");
+    assertThat(runOk("get", "/shop/empty", "-o", "json")).contains("inode/directory");
     assertThat(runOk("get", "/shop/app")).isEqualTo("top");
     assertThat(runOk("get", "/shop/app/db/größe")).isEqualTo("10");
     assertThat(runOk("ls", "/shop")).isEqualTo("app\nempty\nno\n");

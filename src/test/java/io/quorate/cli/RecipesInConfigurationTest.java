@@ -34,7 +34,7 @@ class RecipesInConfigurationTest extends RecipeTestBase {
   }
 
   private static Map<String, String> variables(SubtreeFollower follower) {
-    return EnvironmentMapping.variables(follower.read(), Set.of(), warning -> {});
+    return EnvironmentMapping.variables(follower.read(), Set.of());
   }
 
   @Test

@@ -73,10 +73,10 @@ class RuleCommandTest extends CliTestBase {
     assertThat(runOk("rule", "/shop/a.yml", "--validate", good, "--require-rule"))
         .isEqualTo("valid\n");
     for (String target : List.of("/shpo/a.yml", "/shop/a.yaml", "/shop/password", "--prefix=x")) {
-      assertThat(runOk("rule", target, "--validate", good))
+      assertThat(runOk("rule", target, "--validate", good, "--no-require-rule"))
           .isEqualTo("no format or schema applies\n");
       for (String output : List.of("--output=table", "--output=json")) {
-        Result result = run("rule", target, "--validate", good, "--require-rule", output);
+        Result result = run("rule", target, "--validate", good, output);
         assertThat(result.status()).as(target).isEqualTo(1);
         assertThat(result.err()).contains("no format or schema applies to ");
       }

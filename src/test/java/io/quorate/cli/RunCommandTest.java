@@ -7,6 +7,7 @@ import io.quorate.testing.Requires;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,8 +26,6 @@ class RunCommandTest extends CliTestBase {
     set("db/url", "$(exit 1) `x` 'a'\nb\n");
     set("pool.max-size", "");
     set("password", "hunter2");
-    set("ld/preload", "/nonexistent.so");
-    set("path", "/nonexistent");
     set("java-opts", "-Xmx1g");
     runOk("rule", "/shop/password", "--secret");
     Path copy = dir.resolve("environment");
@@ -44,8 +43,21 @@ class RunCommandTest extends CliTestBase {
     assertThat(Files.readString(copy).split("\0"))
         .contains("DB_URL=$(exit 1) `x` 'a'\nb\n", "POOL_MAX_SIZE=", "PASSWORD=hunter2")
         .contains("JAVA_OPTS=-Xmx1g", "PATH=" + System.getenv("PATH"))
-        .doesNotContain("DB=", "LD_PRELOAD=/nonexistent.so");
-    assertThat(result.err()).contains("--allow PATH", "--allow LD_PRELOAD").hasLineCount(2);
+        .doesNotContain("DB=");
+    assertThat(result.err()).isEmpty();
+  }
+
+  @Test
+  void protectedVariablePreventsTheStart() {
+    Path started = dir.resolve("started");
+    for (String name : List.of("ld/preload", "path")) {
+      set(name, "/nonexistent");
+
+      assertThat(runFailing("run", "/shop", "--", "touch", started.toString()))
+          .contains("--allow " + name.toUpperCase(Locale.ROOT).replace('/', '_'));
+      runOk("delete", "/shop/" + name);
+    }
+    assertThat(started).doesNotExist();
   }
 
   @Test

@@ -40,7 +40,7 @@ class SubtreeCommandsTest extends CliTestBase {
     Files.writeString(dir.resolve("colour"), "green");
     Files.createDirectory(dir.resolve("limits"));
     Files.writeString(dir.resolve("limits/rate"), "10");
-    Files.writeString(dir.resolve(".hidden"), "x");
+    Files.writeString(dir.resolve(".gitignore"), "x");
     runOk("set", "/shop/colour", "blue", "--parents");
     runOk("set", "/shop/old", "x");
 

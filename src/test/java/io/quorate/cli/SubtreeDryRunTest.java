@@ -28,12 +28,13 @@ class SubtreeDryRunTest extends CliTestBase {
   }
 
   @Test
-  void planWarnsOfAValueThatWillExpire() throws IOException {
+  void planRejectsAValueThatWillExpire() throws IOException {
     server.http().put("/znodes/expiring/colour?parents=true&ttl=1h", "blue");
     Files.writeString(directory.resolve("colour"), "blue");
 
     Result plan = run("plan", directory.toString(), "/expiring");
 
+    assertThat(plan.status()).isOne();
     assertThat(plan.err()).contains("/expiring/colour stays a TTL znode, but is persistent");
   }
 

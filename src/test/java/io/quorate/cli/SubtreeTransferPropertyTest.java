@@ -111,7 +111,10 @@ class SubtreeTransferPropertyTest extends CliTestBase {
         (path, value) -> {
           boolean isSkipped =
               !skippedAncestor(path).isEmpty() && files.containsKey(skippedAncestor(path));
-          if (isSkipped || (ephemeral + "/").startsWith(path + "/")) {
+          boolean isHiddenOrAbove =
+              before.keySet().stream()
+                  .anyMatch(other -> other.contains("/.") && (other + "/").startsWith(path + "/"));
+          if (isSkipped || isHiddenOrAbove || (ephemeral + "/").startsWith(path + "/")) {
             expected.putIfAbsent(path, value);
           }
         });

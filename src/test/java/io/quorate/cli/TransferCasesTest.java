@@ -1,7 +1,11 @@
 package io.quorate.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+
 import io.quorate.testing.TransferCase;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,9 +20,19 @@ class TransferCasesTest extends CliTestBase {
         URI.create(url()),
         directory,
         (root, local) -> {
+          if (test.has("incomplete")) {
+            return exportToStandardOutput(root, local);
+          }
           Result result = transfer(test, root, local.toString());
           return new TransferCase.Outcome(result.status() == 0, result.err());
         });
+  }
+
+  private static TransferCase.Outcome exportToStandardOutput(String root, Path local) {
+    Result result = run("export", root, "-");
+    assertThat(result.status()).isOne();
+    assertThatNoException().isThrownBy(() -> Files.writeString(local, result.out()));
+    return new TransferCase.Outcome(true, result.err());
   }
 
   private static Result transfer(TransferCase test, String root, String local) {

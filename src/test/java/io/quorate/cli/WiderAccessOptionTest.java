@@ -157,11 +157,11 @@ class WiderAccessOptionTest extends CliTestBase {
   }
 
   @Test
-  void importOfValueWhoseAclWasOmittedIsRejected() {
+  void importOfValueWhoseAclWasOmittedIsRejected() throws IOException {
     put("/keys/api");
     ok("acl /keys/api auth::all " + BOB + ":r");
     Path file = directory.resolve("keys.jsonl");
-    run("export", "/keys", file.toString(), "--user=bob:pw");
+    Files.writeString(file, run("export", "/keys", "-", "--user=bob:pw").out());
 
     assertThat(rejected("import " + file + " /keys-copy")).contains("world:anyone would gain");
   }

@@ -1,6 +1,7 @@
 package io.quorate.cli.client;
 
 import io.quorate.client.RecipeData;
+import io.quorate.state.tree.FolderType;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -128,6 +129,10 @@ public record RemoteZnode(
   public static boolean isRecipeMarker(@Nullable JsonNode contentType) {
     return contentType != null
         && contentType.asString("").startsWith("application/octet-stream;quorate=");
+  }
+
+  public static boolean isFolderType(@Nullable JsonNode contentType) {
+    return contentType != null && FolderType.matches(contentType.asString(""));
   }
 
   /** The number for the next sequential child, or 0 if it was not requested. */

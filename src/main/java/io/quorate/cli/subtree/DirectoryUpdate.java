@@ -97,7 +97,7 @@ public final class DirectoryUpdate {
           switch (entry.kind()) {
             case FOLDER -> true;
             case EMPTIED_FOLDER -> !manifest.names().contains(entry.name());
-            // apply stores an empty directory and an empty file alike.
+            // Only apply gives an empty folder its content type.
             case VALUE -> !hasValue && Files.isDirectory(file);
           };
       wanted.put(entry.name() + (isDirectory ? "/" : ""), entry);

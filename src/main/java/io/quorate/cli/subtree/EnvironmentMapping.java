@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /** Maps znodes to environment variables. No message contains a value. */
@@ -46,10 +45,10 @@ public final class EnvironmentMapping {
    * Returns the variables for {@code snapshot}.
    *
    * @param allowed the protected variables that may be set
-   * @throws CliException if a process could not be started with exactly these values
+   * @throws CliException if a process could not be started with exactly these values, or one is
+   *     protected
    */
-  public static Map<String, String> variables(
-      SubtreeSnapshot snapshot, Set<String> allowed, Consumer<String> warnings) {
+  public static Map<String, String> variables(SubtreeSnapshot snapshot, Set<String> allowed) {
     var variables = new HashMap<String, String>();
     var pathsByName = new HashMap<String, String>();
     long totalBytes = 0;
@@ -65,10 +64,9 @@ public final class EnvironmentMapping {
                 .formatted(other, entry.path(), name));
       }
       if (PROTECTED.matcher(name).matches() && !allowed.contains(name)) {
-        warnings.accept(
-            "%1$s is skipped, because %2$s is protected; use --allow %2$s to set it"
+        throw CliException.failed(
+            "%1$s maps to %2$s, which is protected; use --allow %2$s to set it, or rename the znode"
                 .formatted(entry.path(), name));
-        continue;
       }
       int sizeBytes = name.length() + entry.data().length + "=\0".length();
       totalBytes += sizeBytes;

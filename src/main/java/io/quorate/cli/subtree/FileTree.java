@@ -11,6 +11,7 @@ import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,20 +21,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Maps a directory tree to znodes: a file becomes a znode with the file's bytes, and a directory
- * becomes a parent znode. Symbolic links are followed. Hidden files and the temporary files of
- * editors and operating systems are ignored.
+ * becomes a parent znode. Symbolic links are followed. The temporary files of editors and operating
+ * systems are ignored, and hidden files are skipped unless they are requested.
  */
 public final class FileTree {
   private static final Pattern IGNORED_NAMES =
       Pattern.compile(
           ".*~|~\\$.*|#.*#|.*\\.sw[op]|.*___jb_(tmp|old)___|(eh)?thumbs\\.db|desktop\\.ini|icon\r"
-              + "|__MACOSX|\\$RECYCLE\\.BIN|System Volume Information|lost\\+found|@eaDir",
+              + "|__MACOSX|\\$RECYCLE\\.BIN|System Volume Information|lost\\+found|@eaDir"
+              + "|\\.DS_Store|\\._.*|\\.#.*",
           Pattern.CASE_INSENSITIVE);
+
+  /** The bookkeeping of Git, of {@code pull} and of a Kubernetes volume. */
+  private static final Pattern RESERVED_NAMES = Pattern.compile("\\.git.*|\\.quorate|\\.\\..*");
 
   /** Larger than any cluster accepts for a znode. */
   private static final long MAX_FILE_BYTES = 64 << 20;
 
   private final CurrentSubtree current;
+  private final boolean includesHidden;
   private final Visitor visitor;
 
   /** Existing non-ASCII znode paths, keyed by their NFC form. */
@@ -42,6 +48,11 @@ public final class FileTree {
   private final Set<String> seen = new HashSet<>();
   private final Set<String> subdirectories = new HashSet<>();
   private final List<String> ignored = new ArrayList<>();
+
+  private final List<String> hidden = new ArrayList<>();
+  private final List<String> hiddenWithoutFile = new ArrayList<>();
+  private final Set<String> ancestorsOfHidden = new HashSet<>();
+  private final Set<String> emptySubdirectories = new HashSet<>();
 
   /** The znode paths of the hidden and the ignored files. */
   private final Set<String> skipped = new HashSet<>();
@@ -57,11 +68,13 @@ public final class FileTree {
   public interface Visitor {
     /**
      * @param data null for a directory
+     * @param isEmptyFolder whether it is a subdirectory in which no file becomes a znode
      */
-    void visit(String znode, byte @Nullable [] data);
+    void visit(String znode, byte @Nullable [] data, boolean isEmptyFolder);
   }
 
-  private FileTree(CurrentSubtree current, Visitor visitor) {
+  private FileTree(CurrentSubtree current, boolean includesHidden, Visitor visitor) {
+    this.includesHidden = includesHidden;
     this.current = current;
     this.visitor = visitor;
     for (CurrentSubtree.CurrentZnode znode : current.all()) {
@@ -79,29 +92,70 @@ public final class FileTree {
    * @param current the existing subtree, whose Unicode form of each name is preserved
    */
   public static FileTree read(
-      Path directory, String path, CurrentSubtree current, Visitor visitor) {
-    var tree = new FileTree(current, visitor);
+      Path directory,
+      String path,
+      CurrentSubtree current,
+      boolean includesHidden,
+      Visitor visitor) {
+    var tree = new FileTree(current, includesHidden, visitor);
     try {
       tree.add(directory, path);
     } catch (IOException e) {
       throw CliException.failed(directory + " cannot be read: " + CliException.reason(e));
     }
+    tree.keepHiddenZnodes(path);
     return tree;
   }
 
-  /** Whether {@code znode} has a file, or is at or under a hidden or ignored file. */
+  /** A znode that no file could have written must not be deleted for lack of one. */
+  private void keepHiddenZnodes(String root) {
+    for (CurrentSubtree.CurrentZnode znode : current.all()) {
+      String path = znode.path();
+      if (isSkippedAsHidden(path.substring(path.lastIndexOf('/') + 1)) && !covers(path)) {
+        skipped.add(path);
+        hiddenWithoutFile.add(path);
+        String ancestor = path;
+        while (!ancestor.equals(root)) {
+          ancestor = RemoteZnode.parentPath(ancestor);
+          ancestorsOfHidden.add(ancestor);
+        }
+      }
+    }
+  }
+
+  private boolean isSkippedAsHidden(String name) {
+    return includesHidden ? RESERVED_NAMES.matcher(name).matches() : name.startsWith(".");
+  }
+
+  /**
+   * Whether {@code znode} has a file, is at or under a skipped name, or is above a hidden znode.
+   */
   public boolean covers(String znode) {
     for (String path = znode; !path.equals("/"); path = RemoteZnode.parentPath(path)) {
       if (skipped.contains(path)) {
         return true;
       }
     }
-    return seen.contains(znode);
+    return seen.contains(znode) || ancestorsOfHidden.contains(znode);
   }
 
   /** Whether {@code znode} stands for a directory other than the top one. */
   public boolean isSubdirectory(String znode) {
     return subdirectories.contains(znode);
+  }
+
+  public boolean isEmptySubdirectory(String znode) {
+    return emptySubdirectories.contains(znode);
+  }
+
+  /** Returns the znode paths of the skipped hidden files; of a reserved one only if it exists. */
+  public List<String> hidden() {
+    return hidden;
+  }
+
+  /** Returns the topmost hidden znodes that have no file, but are {@link #covers covered}. */
+  public List<String> hiddenWithoutFile() {
+    return hiddenWithoutFile;
   }
 
   public int fileCount() {
@@ -123,7 +177,7 @@ public final class FileTree {
         throw CliException.failed(
             file + " has " + Files.size(file) + " bytes, which is too large for a znode");
       }
-      visitor.visit(znode, Files.readAllBytes(file));
+      visitor.visit(znode, Files.readAllBytes(file), false);
     } else if (Files.isDirectory(file)) {
       addDirectory(file, znode);
     } else if (Files.isSymbolicLink(file)) {
@@ -142,26 +196,36 @@ public final class FileTree {
     if (ancestors.contains(real)) {
       throw CliException.failed(directory + " is a symbolic link to one of its parent directories");
     }
-    if (!ancestors.isEmpty()) {
-      subdirectories.add(znode);
-    }
-    ancestors.add(real);
-    visitor.visit(znode, null);
     List<Path> files;
     try (Stream<Path> entries = Files.list(directory)) {
       files = entries.sorted().toList();
     }
+    var included = new LinkedHashMap<Path, String>();
     for (Path file : files) {
       String name = ProcessArguments.fileName(file);
       String child = resolveChild(znode, name);
-      if (name.startsWith(".")) {
-        skipped.add(child);
-      } else if (IGNORED_NAMES.matcher(name).matches()) {
+      if (IGNORED_NAMES.matcher(name).matches()) {
         skipped.add(child);
         ignored.add(child);
+      } else if (isSkippedAsHidden(name)) {
+        skipped.add(child);
+        if (!RESERVED_NAMES.matcher(name).matches() || current.find(child) != null) {
+          hidden.add(child);
+        }
       } else {
-        add(file, child);
+        included.put(file, child);
       }
+    }
+    if (!ancestors.isEmpty()) {
+      subdirectories.add(znode);
+      if (included.isEmpty()) {
+        emptySubdirectories.add(znode);
+      }
+    }
+    ancestors.add(real);
+    visitor.visit(znode, null, isEmptySubdirectory(znode));
+    for (Map.Entry<Path, String> child : included.entrySet()) {
+      add(child.getKey(), child.getValue());
     }
     ancestors.removeLast();
   }

@@ -29,7 +29,7 @@ import tools.jackson.databind.JsonNode;
  * and the lock are as readable as a new file. Only the staging directory is private.
  */
 public final class PullManifest implements Closeable {
-  /** The subdirectory for the manifest and staged files. It is hidden, so apply ignores it. */
+  /** The subdirectory for the manifest and staged files. {@link FileTree} skips it. */
   static final String NAME = ".quorate";
 
   private static final String MODE = "unix:mode";

@@ -90,7 +90,9 @@ public record SubtreeSnapshot(String root, List<Entry> entries) {
       String name = path.substring(RemoteZnode.childPath(root, "").length());
       boolean hadOtherChildren = znode.sequence() > lockNodeCounts.getOrDefault(path, 0);
       Kind leaf = valueOf(znode).length == 0 && hadOtherChildren ? Kind.EMPTIED_FOLDER : Kind.VALUE;
-      Kind kind = parents.contains(path) ? Kind.FOLDER : leaf;
+      boolean isEmptyFolder =
+          valueOf(znode).length == 0 && RemoteZnode.isFolderType(znode.contentType());
+      Kind kind = parents.contains(path) || isEmptyFolder ? Kind.FOLDER : leaf;
       entries.add(new Entry(path, name, valueOf(znode), kind, secrets.contains(path)));
     }
     return new SubtreeSnapshot(root, List.copyOf(entries));
@@ -109,7 +111,10 @@ public record SubtreeSnapshot(String root, List<Entry> entries) {
     return RecipeData.isState(znode.data()) ? new byte[0] : znode.data();
   }
 
-  /** Whether the subtree has nothing but folders without values. An empty leaf is a value. */
+  /**
+   * Whether the subtree has nothing but folders without values. An empty leaf without the folder
+   * type is a value.
+   */
   public boolean isEmpty() {
     return entries.stream().allMatch(entry -> entry.isFolder() && entry.data().length == 0);
   }

@@ -126,6 +126,13 @@ public final class TransactionBuilder {
         && descendant.startsWith(path + "/");
   }
 
+  private static boolean createsEmptyFolder(Map<String, Object> operation) {
+    return operation.containsKey("create")
+        && "".equals(operation.get("data"))
+        && operation.get("contentType") instanceof JsonNode type
+        && RemoteZnode.isFolderType(type);
+  }
+
   /** Adds the precondition that {@code znode} still has the data that was read. */
   private void requireUnchanged(CurrentZnode znode) {
     conditions.add(Map.of("path", znode.path(), "etag", znode.etag()));
@@ -187,7 +194,10 @@ public final class TransactionBuilder {
         new TreeSet<>(operations.stream().map(TransactionBuilder::descendantIn).toList());
     for (Map<String, Object> operation : operations) {
       Object path = operation.getOrDefault("create", operation.get("set"));
-      if (path != null && !createsFolderOf(operation, descendants.ceiling(path + "/"))) {
+      boolean isNewFolder =
+          createsEmptyFolder(operation)
+              || createsFolderOf(operation, descendants.ceiling(path + "/"));
+      if (path != null && !isNewFolder) {
         var value = new LinkedHashMap<>(operation);
         value.keySet().retainAll(List.of("data", "dataBase64"));
         value.put("path", path);

@@ -2,6 +2,7 @@ package io.quorate.server.rules;
 
 import io.quorate.state.Command;
 import io.quorate.state.CommandTraversal;
+import io.quorate.state.tree.FolderType;
 import io.quorate.state.tree.ZPath;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -11,7 +12,8 @@ import java.util.TreeSet;
 
 /**
  * The paths that have descendants in one request. An empty new znode at such a path is not
- * validated, like a parent that {@code parents=true} creates. Not thread-safe.
+ * validated, like a parent that {@code parents=true} creates. Neither is one with the {@link
+ * FolderType}. Not thread-safe.
  */
 public final class Folders {
   /** Sorted paths of descendants, so that a deep path costs one entry. */
@@ -25,7 +27,7 @@ public final class Folders {
       for (Command.Op op : branch.reversed()) {
         if (op instanceof Command.Create create
             && isEmptyAndExact(create)
-            && folders.contains(op.path())) {
+            && (folders.contains(op.path()) || FolderType.matches(create.contentType()))) {
           creations.add(op);
         }
         if (op instanceof Command.Create || op instanceof Command.Put) {

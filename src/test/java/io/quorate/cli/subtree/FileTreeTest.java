@@ -29,7 +29,8 @@ class FileTreeTest {
         directory,
         "/shop",
         existing,
-        (znode, data) ->
+        false,
+        (znode, data, isEmptyFolder) ->
             found.put(
                 znode, data == null ? "directory" : new String(data, StandardCharsets.UTF_8)));
   }
@@ -87,7 +88,7 @@ class FileTreeTest {
     FileTree files = read(dir);
 
     assertThat(found).containsOnlyKeys("/shop", "/shop/a.yml");
-    assertThat(files.ignored()).hasSize(5);
+    assertThat(files.ignored()).hasSize(7);
     assertThat(files.covers("/shop/a.yml~")).as("stays with --delete").isTrue();
     assertThat(files.covers("/shop/a.yml.bak")).isFalse();
   }

@@ -14,6 +14,7 @@ import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.FolderType;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -76,7 +77,8 @@ final class ExistingValueCheck {
   }
 
   private boolean checkZnode(RuleScope scope, ZPath path, Znode node) {
-    boolean isFolder = node.dataLength() == 0 && node.childCreations() > 0;
+    boolean hasFolderType = FolderType.matches(node.contentType().orElse(null));
+    boolean isFolder = node.dataLength() == 0 && (node.childCreations() > 0 || hasFolderType);
     return isFolder
         || check(
             scope,
