@@ -46,7 +46,7 @@ import picocli.CommandLine.ScopeType;
     },
     synopsisSubcommandLabel = "COMMAND",
     versionProvider = Cli.Version.class,
-    footer = {"", "Exit status: 0 success; 1 rejected or not sent; 2 sent, outcome unknown."})
+    footer = {"", "Exit status: 0 success; 1 rejected, not sent or incomplete; 2 outcome unknown."})
 public final class Cli {
   static final int EXIT_OK = 0;
 
@@ -193,11 +193,12 @@ public final class Cli {
                       ? CliException.of(clientError)
                       : thrown;
               if (cause instanceof CliException failure) {
-                command
-                    .getErr()
-                    .println(
-                        "quorate: "
-                            + ControlCharacters.escapeText(String.valueOf(failure.getMessage())));
+                String error = String.valueOf(failure.getMessage());
+                String text =
+                    command.getCommand() instanceof CliCommand failed
+                        ? failed.withRemedy(error)
+                        : error;
+                command.getErr().println("quorate: " + ControlCharacters.escapeText(text));
                 return failure.exitStatus();
               }
               throw thrown;

@@ -233,15 +233,18 @@ final class MonitoringCommands {
         print(Map.of("closed", id), "closed " + id);
       } else if (id != null) {
         String sql = "SELECT path FROM znodes WHERE owner = ? ORDER BY path";
-        JsonNode rows =
+        JsonNode result =
             client()
                 .send(
                     Request.of("POST", "/query")
                         .readOnly()
                         .json(Map.of("sql", sql, "parameters", List.of(parseSessionId(id)))))
-                .json()
-                .path("rows");
+                .json();
+        JsonNode rows = result.path("rows");
         rows.forEach(row -> print(row.path(0), row.path(0).asString("")));
+        if (result.path("truncated").asBoolean(false)) {
+          throw CliException.failed("the list is truncated; page through it with quorate query");
+        }
         if (rows.isEmpty()) {
           System.err.println("quorate: " + id + " has no ephemeral znodes, or is no longer open");
         }
