@@ -328,17 +328,11 @@ class ReleasedDataIT {
 
     JsonNode expectedTree = JSON.readTree(Files.readString(fixture.resolve("tree.json")));
     JsonNode actualTree = JSON.readTree(get("/znodes/?view=tree&depth=9" + treeParameters).body());
-    removeRestrictedField(actualTree);
+    Releases.removeNewFields(actualTree);
     if (release.equals(LEVEL_8_RELEASE)) {
       inheritRecipeAcls(expectedTree);
     }
     assertThat(stableNodes(actualTree)).isEqualTo(stableNodes(expectedTree));
-  }
-
-  /** No release reported this field, which is derived from the ACL and the policy. */
-  private static void removeRestrictedField(JsonNode node) {
-    ((ObjectNode) node).remove("restricted");
-    node.path("children").forEach(ReleasedDataIT::removeRestrictedField);
   }
 
   /**

@@ -221,7 +221,9 @@ class RollingUpgradeIT {
 
   private JsonNode recipeZnodes(int id) throws Exception {
     String tree = get(id, "/znodes/recipes?view=tree&depth=9&include=data,stat,acl").body();
-    return JSON.readTree(tree).required("children");
+    JsonNode root = JSON.readTree(tree);
+    Releases.removeNewFields(root);
+    return root.required("children");
   }
 
   private void assertRulesAndKeptVersions() throws Exception {
