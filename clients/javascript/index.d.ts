@@ -314,6 +314,7 @@ export interface Quorate extends Znodes, AsyncDisposable {
    * granted at most once per period, for example for a nightly job.
    *
    * @returns undefined if another client holds the lock, or has already acquired it in this period
+   * @throws `SESSIONEXPIRED` if this period may have been granted to a session that has expired, so that no client runs the job
    */
   lock(path: string, options: LockOptions & { wait?: Duration; every?: Duration }): Promise<Holding | undefined>;
   /** Leader election: joins a group and waits until this client is its leader. */
@@ -525,9 +526,9 @@ export interface Queue {
    * The item is acknowledged when `task` returns. If `task` throws, the error is passed to `onError` or else logged,
    * and the item is redelivered with exponential backoff: 1 s, doubling with each attempt up to 30 s.
    *
-   * The item is also redelivered if the last transaction with its `ending` did not succeed and had a `version` or `etag`
-   * condition, failed with `BADVERSION`, or has an unknown outcome. `NODEEXISTS` or a false `exists` condition counts as
-   * a duplicate, which is acknowledged. `Item.done` always acknowledges.
+   * The item is also redelivered if the last transaction with its `ending` did not succeed. The exception is a duplicate,
+   * which is acknowledged: the transaction got `NODEEXISTS`, or a condition was false and all its conditions are
+   * `exists: false`. `Item.done` always acknowledges.
    */
   work(task: (item: Item) => unknown, options?: TakeOptions & { onError?: (error: unknown, item: Item) => void }): Promise<void>;
   /** Reads the number of items that are ready for delivery. */

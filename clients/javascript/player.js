@@ -63,6 +63,12 @@ const scopedCommands = (client, signal) => ({
         case 'stale':
           await q.transaction({ if: [{ path, version: 2 ** 31 - 1 }], then: [item.ending] });
           return;
+        case 'unmet':
+          await q.transaction({ if: [{ path: `${path}.absent`, exists: true }], then: [item.ending] });
+          return;
+        case 'rejected':
+          await q.transaction([{ set: `${path}.absent`, data: item.text }, item.ending]).catch(() => {});
+          return;
       }
       values.push(item.text);
       if (item.text === 'atomic') {

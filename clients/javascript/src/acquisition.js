@@ -1,5 +1,5 @@
 import { onAbort } from './abort.js';
-import { closedError, notSent } from './error.js';
+import { QuorateError, closedError, notSent, withUnknownOutcome } from './error.js';
 import { Holding } from './holding.js';
 import { Session } from './session.js';
 import { Stopwatch, after, backoffMs, milliseconds, sleep } from './time.js';
@@ -220,10 +220,13 @@ function briefly(leaving) {
 const LOCK_UNAVAILABLE_CODES = new Set(['LOCKED', 'DONE']);
 
 /** @param {Client} client */
-export function lock(client, path, { owner = client.owner, mode, permits, every, ...options } = {}) {
+export async function lock(client, path, { owner = client.owner, mode, permits, every, ...options } = {}) {
   const period = every === undefined ? undefined : `${milliseconds(every)}ms`;
-  let mayHaveUsedPeriod = false;
-  return new Acquisition(client, '/locks', path, period ? { ...options, wait: 0, isPeriodic: true } : options).run(async (session, poll, waits) => {
+  let wasGranted = false;
+  let hasUnknownOutcome = false;
+  const mayHaveUsedPeriod = () => period !== undefined && (wasGranted || hasUnknownOutcome);
+  /** @type {Attempt} */
+  const attempt = async (session, poll, waits) => {
     try {
       const response = await poll('POST', {
         query: { path },
@@ -232,19 +235,27 @@ export function lock(client, path, { owner = client.owner, mode, permits, every,
         waits,
         repeatable: !period, // Idempotent per session, except that a periodic lock is granted once per period.
       });
-      mayHaveUsedPeriod = true;
+      wasGranted ||= response.status !== 202;
       return response.status === 202 ? 'queued' : response.fields('fence', 'place');
     } catch (e) {
       if (!LOCK_UNAVAILABLE_CODES.has(e?.code)) {
-        mayHaveUsedPeriod ||= e?.outcome !== 'not-applied';
+        hasUnknownOutcome ||= e?.outcome !== 'not-applied';
         throw e;
       }
-      if (period && mayHaveUsedPeriod) {
-        (client.members.logger ?? console).error?.(`Periodic lock may have been granted to a session that expired: path=${path}; check that the job ran`);
-      }
+      const lastOwner = e.problem.last?.owner ?? owner;
+      hasUnknownOutcome &&= lastOwner === owner;
       return 'locked';
     }
+  };
+  const acquisition = new Acquisition(client, '/locks', path, period ? { ...options, wait: 0, isPeriodic: true } : options);
+  const holding = await acquisition.run(attempt).catch((e) => {
+    throw mayHaveUsedPeriod() && e instanceof QuorateError ? withUnknownOutcome(e) : e;
   });
+  if (!holding && mayHaveUsedPeriod()) {
+    const message = `lock ${path} was lost while it was being granted; its job may not run in this period`;
+    throw new QuorateError('SESSIONEXPIRED', message, { path, outcome: 'unknown' });
+  }
+  return holding;
 }
 
 /** @param {Client} client */

@@ -1,7 +1,7 @@
 import { abortable, onAbort } from './abort.js';
 import { authFailure } from './auth.js';
 import { dispatch } from './dispatch.js';
-import { QuorateError, closedError, errorOf, isFromProxy } from './error.js';
+import { QuorateError, closedError, errorOf, isFromProxy, withUnknownOutcome } from './error.js';
 import { BufferedResponse, chunksOf, isHandshakeFailure, isNeverSent, queryOf, statusOf } from './http.js';
 import { Stopwatch, after, backoffMs, retryAfterMs, sleep } from './time.js';
 
@@ -358,7 +358,8 @@ export class Call {
 
   /** @param {string} earlier the outcome of the previous attempts */
   #rejected(member, response, earlier) {
-    const failure = errorOf(response);
+    const rejection = errorOf(response);
+    const failure = this.#isWrite && mayRejectResentWrite(rejection, response) ? withUnknownOutcome(rejection) : rejection;
     const { status, code } = failure;
     const attemptOutcome = this.#isWrite ? failure.outcome : 'not-applied';
     this.#outcome = earlier === 'unknown' ? earlier : attemptOutcome;
@@ -394,10 +395,7 @@ export class Call {
       return this.#attempt(member);
     }
     this.#request.fence?.onRejected(failure);
-    // This rejection was checked against the idempotency key: had an earlier attempt been applied, its result would
-    // have been returned instead.
-    const isChecked = failure.zxid !== undefined && status !== 429 && code !== 'SESSIONEXPIRED';
-    throw Object.assign(failure, { outcome: isChecked ? attemptOutcome : this.#outcome });
+    throw Object.assign(failure, { outcome: wasCheckedAgainstKey(failure) ? attemptOutcome : this.#outcome });
   }
 
   #finalError(last, isPermanent) {
@@ -413,6 +411,28 @@ export class Call {
       { status: last.status, outcome, cause: last },
     );
   }
+}
+
+/**
+ * Whether a member checked the idempotency key before its rejection. Had an earlier attempt been applied, its result
+ * would have been returned instead.
+ *
+ * @param {QuorateError} rejection
+ */
+function wasCheckedAgainstKey({ zxid, status, code }) {
+  return zxid !== undefined && status !== 429 && code !== 'SESSIONEXPIRED';
+}
+
+/**
+ * Whether this may reject only a proxy's second copy of a write, whose first copy was applied. Members send neither
+ * `Server` nor `Via`.
+ *
+ * @param {QuorateError} rejection
+ * @param {BufferedResponse} response
+ */
+function mayRejectResentWrite(rejection, { headers }) {
+  const isProxied = headers.has('Server') || headers.has('Via');
+  return [503, 429].includes(rejection.status) && isProxied && !wasCheckedAgainstKey(rejection);
 }
 
 function reasonOf(failure) {

@@ -60,6 +60,20 @@ export function notSent(error) {
   return new QuorateError(code, message, { status: error.status, cause: error.cause });
 }
 
+/**
+ * Converts a rejection that says nothing about an earlier attempt, which may have been applied.
+ *
+ * @param {QuorateError} error
+ * @returns {QuorateError}
+ */
+export function withUnknownOutcome(error) {
+  if (error.outcome === 'unknown') {
+    return error;
+  }
+  const message = `${error.message.replace(/[;,.] nothing was (applied|changed)/gi, '')}; the write may have been applied`;
+  return new QuorateError(error.code, message, { ...error, outcome: 'unknown', cause: error.cause });
+}
+
 /** A rejection handler that maps `NONODE` to undefined and rethrows every other error. */
 export function ifAbsent(error) {
   if (error?.code !== 'NONODE') {

@@ -11,9 +11,13 @@ function keyOf({ done, item, fence }) {
   return `${done} ${item} ${Number(fence)}`;
 }
 
-/** @param {object | readonly object[] | undefined} parts conditions or operations */
-function hasVersion(parts) {
-  return [parts].flat().some((part) => (part?.version ?? part?.etag) !== undefined);
+/**
+ * Whether a false condition shows a duplicate. A response does not say which condition was false.
+ *
+ * @param {import('../index.js').Transaction} transaction
+ */
+function hasOnlyAbsenceConditions(transaction) {
+  return [transaction.if].flat().every((condition) => condition?.exists === false);
 }
 
 /**
@@ -54,16 +58,14 @@ export class Lease {
     const leasesIn = (operations) => (operations ?? []).flatMap((operation) => (operation.done && leases.get(keyOf(operation))) || []);
     const [ifTrue, ifFalse] = [leasesIn(transaction.then), leasesIn(transaction.else)];
     const record = (needsRedelivery) => [...ifTrue, ...ifFalse].forEach((lease) => Object.assign(lease, { needsRedelivery }));
-    const hasVersionCondition = hasVersion(transaction.if);
-    const dependsOnVersion = hasVersionCondition || hasVersion(transaction.then) || hasVersion(transaction.else);
     record(true); // The outcome is unknown until the response.
     try {
       const result = await commit();
-      record(result.succeeded === false && hasVersionCondition);
+      record(result.succeeded === false && !hasOnlyAbsenceConditions(transaction));
       (result.succeeded === false ? ifFalse : ifTrue).forEach((lease) => lease.settle());
       return result;
     } catch (e) {
-      record(e?.outcome !== 'not-applied' || e.code === 'BADVERSION' || (dependsOnVersion && e.code !== 'NODEEXISTS'));
+      record(e?.outcome !== 'not-applied' || e.code !== 'NODEEXISTS');
       throw e;
     }
   }

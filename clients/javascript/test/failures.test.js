@@ -346,3 +346,22 @@ test('a cache swaps in a second snapshot only when it is complete', async () => 
   assert.deepEqual([cache.find('/a').text, cache.children('/a'), changes], ['2', ['same'], ['changed /a', 'deleted /a/gone']]);
   await q.close();
 });
+
+for (const [status, headers, outcome] of [
+  [503, { Server: 'nginx' }, 'unknown'],
+  [503, { Via: '1.1 proxy' }, 'unknown'],
+  [429, { Server: 'nginx', 'Quorate-Zxid': '0x1' }, 'unknown'],
+  [503, { Server: 'nginx', 'Quorate-Zxid': '0x1' }, 'not-applied'],
+  [503, {}, 'not-applied'],
+  [429, {}, 'not-applied'],
+]) {
+  test(`a write that gets ${status} with the headers [${Object.keys(headers)}] has the outcome ${outcome}`, async () => {
+    const problem = { code: 'BUSY', outcome: 'not-applied', detail: 'busy; nothing was applied' };
+    const { q } = await client(() => json(status, problem, { ...headers, 'Retry-After': '60' }), { timeout: '30s' });
+
+    const failure = await q.set('/a', 'x').catch((e) => e);
+
+    assert.deepEqual([failure.outcome, failure.message.includes('nothing was')], [outcome, outcome === 'not-applied']);
+    await assert.rejects(q.get('/a'), { outcome: 'not-applied' });
+  });
+}

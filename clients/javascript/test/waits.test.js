@@ -58,27 +58,34 @@ test('a timed-out wait does not await the close of its session in an outage', as
 /** Loses the response to a periodic request in an outage that outlasts the session's deadline; `retried` follow it. */
 async function periodicInOutage(t, ...retried) {
   const clock = stoppedClock(t);
-  const errors = [];
   const outage = () => {
     clock.nowMs += 3_600_000;
     return json(504, {});
   };
   const responses = [outage, ...retried];
-  const { q } = await client(server(() => responses.shift()()), { timeout: '2h', logger: { error: (message) => errors.push(message) } });
+  const { q } = await client(server(() => responses.shift()()), { timeout: '2h' });
   t.after(() => q.close());
-  return { lock: await q.lock('/nightly', { every: '12h' }), errors };
+  return q.lock('/nightly', { every: '12h' });
 }
 
 test('a periodic lock is granted after an outage that its session survived', async (t) => {
-  const { lock, errors } = await periodicInOutage(t, () => json(201, HELD), () => json(409, { code: 'DONE' }));
+  const lock = await periodicInOutage(t, () => json(201, HELD), () => json(409, { code: 'DONE' }));
 
-  assert.deepEqual([lock.isHeld, errors], [true, []]);
+  assert.equal(lock.isHeld, true);
 });
 
-test('a periodic grant that may have expired with its session is logged', async (t) => {
-  const { lock, errors } = await periodicInOutage(t, () => json(410, { code: 'SESSIONEXPIRED' }), () => json(409, { code: 'DONE' }));
+const expired = () => json(410, { code: 'SESSIONEXPIRED' });
 
-  assert.deepEqual([lock, errors.length], [undefined, 1]);
+test('a periodic grant that may have expired with its session fails', async (t) => {
+  await assert.rejects(periodicInOutage(t, expired, () => json(409, { code: 'DONE' })), { code: 'SESSIONEXPIRED', outcome: 'unknown' });
+});
+
+test('an unknown outcome is no failure if another owner got the period', async (t) => {
+  assert.equal(await periodicInOutage(t, expired, () => json(409, { code: 'DONE', last: { owner: 'another host' } })), undefined);
+});
+
+test('an error after a possible periodic grant has an unknown outcome', async (t) => {
+  await assert.rejects(periodicInOutage(t, expired, () => json(403, { code: 'NOAUTH' })), { code: 'NOAUTH', outcome: 'unknown' });
 });
 
 for (const [wait, ...expected] of [[0], [50, 'wait=1, wait-ms=50'], [1_000, 'wait=1'], [12_700, 'wait=10', 'wait=3, wait-ms=2700']]) {

@@ -164,6 +164,9 @@ const TRANSACTIONS = {
   'a failed check in an else branch': [true, (path, ending) => ({ if: [{ path, exists: false }], else: [{ check: `${path}/absent`, version: 3 }, ending] })],
   'a false exists condition before a version': [false, (path, ending) => ({ if: [{ path, exists: false }], then: [{ set: path, version: 0 }, ending] })],
   'a false exists condition': [false, (path, ending) => ({ if: [{ path, exists: false }], then: [ending] })],
+  'a false presence condition': [true, (path, ending) => ({ if: [{ path: `${path}/absent`, exists: true }], then: [ending] })],
+  'a false presence condition beside an absence condition': [true, (path, ending) => ({ if: [false, true].map((exists) => ({ path: `${path}/absent`, exists })), then: [ending] })],
+  NONODE: [true, (path, ending) => [{ set: `${path}/absent` }, ending]],
   NODEEXISTS: [false, (path, ending) => ({ if: [{ path, version: 0 }], then: [{ create: path }, ending] })],
   'an else branch with the item': [false, (path, ending) => ({ if: [{ path, version: 7 }], else: [ending] })],
 };

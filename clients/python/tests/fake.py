@@ -66,7 +66,7 @@ class FakeMember:
                 self.close_connection = reply is None or not isinstance(reply.body, bytes)
                 if reply is None:
                     return
-                self.send_response(reply.status)
+                self.send_response_only(reply.status)  # Like a member, it sends no Server header.
                 for name, value in reply.headers:
                     self.send_header(name, value)
                 if isinstance(reply.body, bytes):

@@ -80,7 +80,7 @@ class BlockingTest(unittest.TestCase):
         self.pooled_connection().close()
         self.listener.close()
 
-        self.assertEqual(failure(lambda: self.client.set("/a", "x", timeout=0.2)), ("UNAVAILABLE", "not-applied"))
+        self.assertEqual(failure(lambda: self.client.set("/a", "x", timeout=0.2)), ("CONNECTIONLOSS", "not-applied"))
 
     def test_idle_connection_is_closed(self) -> None:
         with mock.patch("quorate._endpoint.IDLE_SECONDS", 0.05):
@@ -104,21 +104,21 @@ class BlockingTest(unittest.TestCase):
                 time.sleep(0.01)
 
         with FakeMember(lambda request: Reply(200, trickle())) as member, quorate.connect(member.address) as client:
-            self.assertEqual(failure(lambda: client.get("/a", timeout=0.3)), ("UNAVAILABLE", "not-applied"))
+            self.assertEqual(failure(lambda: client.get("/a", timeout=0.3)), ("CONNECTIONLOSS", "not-applied"))
 
     def test_deadline_ends_a_blocked_write(self) -> None:
         write = self.threads.submit(failure, lambda: self.client.request("PUT", "/a", body=LARGE, timeout=1))
 
-        self.assertEqual(write.result(WAIT_SECONDS), ("UNKNOWN", "unknown"))
+        self.assertEqual(write.result(WAIT_SECONDS), ("OPERATIONTIMEOUT", "unknown"))
 
     def test_deadline_ends_a_handshake_and_a_dns_lookup(self) -> None:
         resolved = threading.Event()
         self.addCleanup(resolved.set)
         with quorate.connect("https://" + self.address, timeout=0.2) as client:
-            self.assertEqual(failure(lambda: client.set("/a", "x")), ("UNAVAILABLE", "not-applied"))
+            self.assertEqual(failure(lambda: client.set("/a", "x")), ("CONNECTIONLOSS", "not-applied"))
         with mock.patch.object(socket, "getaddrinfo", lambda *_, **__: resolved.wait()):
             with quorate.connect("localhost:1", timeout=0.2) as client:
-                self.assertEqual(failure(lambda: client.set("/a", "x")), ("UNAVAILABLE", "not-applied"))
+                self.assertEqual(failure(lambda: client.set("/a", "x")), ("CONNECTIONLOSS", "not-applied"))
 
     def test_rejection_is_read_during_a_blocked_write(self) -> None:
         write = self.threads.submit(failure, lambda: self.client.request("PUT", "/a", body=LARGE))

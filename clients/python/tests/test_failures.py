@@ -33,6 +33,38 @@ class FailuresTest(unittest.TestCase):
             call()
         return raised.exception.code, raised.exception.outcome
 
+    def test_rejection_through_a_proxy_may_follow_an_applied_copy(self) -> None:
+        for status, names, outcome in (
+            (503, ["Server"], "unknown"),
+            (503, ["Via"], "unknown"),
+            (429, ["Server", "Quorate-Zxid"], "unknown"),
+            (503, ["Server", "Quorate-Zxid"], "not-applied"),
+            (503, [], "not-applied"),
+            (429, [], "not-applied"),
+        ):
+            reply = document(status, code="BUSY", outcome="not-applied", detail="busy; nothing was applied")
+            reply = reply._replace(headers=(("Retry-After", "60"), *((name, "1") for name in names)))
+            with self.subTest(status=status, names=names), FakeMember(in_sequence(reply)) as proxy:
+                client = quorate.connect(proxy.address)
+                with self.assertRaises(quorate.QuorateError) as write:
+                    client.set("/a", "x")
+                with self.assertRaises(quorate.QuorateError) as read:
+                    client.get("/a")
+
+                self.assertEqual((write.exception.outcome, read.exception.outcome), (outcome, "not-applied"))
+                self.assertEqual("nothing was" in str(write.exception), outcome == "not-applied")
+
+    def test_late_renewal_does_not_undo_the_loss_of_a_lease(self) -> None:
+        item_headers = (("Quorate-Item", "i"), ("Quorate-Fence", "0x7"), ("Quorate-Attempt", "1"))
+        with PausedClock() as clock, FakeMember(in_sequence(Reply(200, b"{}", item_headers))) as member:
+            item = quorate.connect(member.address).queue("/q").take(lease=3600)
+            self.assertFalse(item.lost)
+
+            clock.elapsed = 3601
+            item.prolong()
+
+            self.assertTrue(item.lost)
+
     def test_404_of_a_proxy_is_not_an_absent_znode(self) -> None:
         for body in (b"<html>", b'{"code": 404}', b'{"code": "not_found"}'):
             with self.subTest(body), FakeMember(in_sequence(Reply(404, body))) as proxy:
@@ -89,8 +121,8 @@ class FailuresTest(unittest.TestCase):
         with socket.create_server(("127.0.0.1", 0)) as frozen:
             client = quorate.connect(f"127.0.0.1:{frozen.getsockname()[1]}", timeout=3600)
 
-            self.assertEqual(self.failure(lambda: client.get("/a", timeout=0.2)), ("UNAVAILABLE", "not-applied"))
-            self.assertEqual(self.failure(lambda: client.cache("/a", timeout=0.2)), ("UNAVAILABLE", "not-applied"))
+            self.assertEqual(self.failure(lambda: client.get("/a", timeout=0.2)), ("CONNECTIONLOSS", "not-applied"))
+            self.assertEqual(self.failure(lambda: client.cache("/a", timeout=0.2)), ("CONNECTIONLOSS", "not-applied"))
 
     def test_write_in_flight_at_close_has_an_unknown_outcome(self) -> None:
         respond = threading.Event()
@@ -123,7 +155,7 @@ class FailuresTest(unittest.TestCase):
         with FakeMember(in_sequence(too_large, None)) as member:
             client = quorate.connect(member.address)
 
-            self.assertEqual(self.failure(lambda: client.commit([{"set": "/a"}])), ("UNKNOWN", "unknown"))
+            self.assertEqual(self.failure(lambda: client.commit([{"set": "/a"}])), ("OPERATIONTIMEOUT", "unknown"))
 
             self.assertEqual(["Idempotency-Key" in request.headers for request in member.requests], [True, False])
 
@@ -151,7 +183,7 @@ class FailuresTest(unittest.TestCase):
         with FakeMember(handler) as first, FakeMember(handler) as second:
             client = quorate.connect(first.address, second.address)
 
-            self.assertEqual(self.failure(lambda: client.set("/a", "x")), ("UNAVAILABLE", "not-applied"))
+            self.assertEqual(self.failure(lambda: client.set("/a", "x")), ("CONNECTIONLOSS", "not-applied"))
             self.assertEqual((len(first.requests), len(second.requests)), (1, 1))
 
     def test_retry_after_has_jitter_and_a_limit(self) -> None:

@@ -156,20 +156,31 @@ class QueuesTest(WithMembers):
         self.assertEqual(set(failed), {"bad"})
         self.assertEqual(queue.take().text, "bad")
 
-    def test_close_returns_a_taken_item(self) -> None:
+    def test_close_leaves_a_taken_item_leased(self) -> None:
         worker = self.connect()
         worker.queue(self.path).put("x")
         item = worker.queue(self.path).take(lease=3600)
 
         worker.close()
 
-        self.assertTrue(item.lost)
-        self.assertEqual(self.client.queue(self.path).depth(), 1)
+        self.assertFalse(item.lost)
+        self.assertEqual(self.client.queue(self.path).depth(), 0)
+        with self.client.transaction() as passed_on:
+            passed_on.done(item)
+
+    def test_block_of_a_transaction_raises_if_a_condition_is_false(self) -> None:
+        with self.assertRaises(quorate.ConditionFailedError) as raised, self.client.transaction() as block:
+            block.if_exists(self.path + "/absent")
+        explicit = self.client.transaction()
+        explicit.if_exists(self.path + "/absent")
+
+        self.assertEqual((raised.exception.code, raised.exception.outcome), ("CONFLICT", "not-applied"))
+        self.assertIs(explicit.commit(), False)
 
     def test_transaction_applies_only_if_its_conditions_hold(self) -> None:
         self.client.set(self.path, "first")
 
-        with self.client.transaction() as skipped:
+        with self.client.transaction(check=False) as skipped:
             skipped.if_absent(self.path)
             skipped.create(self.path + "/owner", ephemeral=True)
         with self.client.transaction() as applied:

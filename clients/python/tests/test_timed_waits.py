@@ -100,11 +100,11 @@ class PeriodicLockTest(unittest.TestCase):
     def test_job_runs_if_the_cluster_has_kept_the_session(self) -> None:
         self.assertTrue(self.acquire_through_outage(session_survives=True))
 
-    def test_skipped_job_is_logged_if_the_session_has_expired(self) -> None:
-        with self.assertLogs("quorate", "ERROR") as logs:
-            self.assertFalse(self.acquire_through_outage(session_survives=False))
+    def test_acquisition_fails_if_the_session_has_expired(self) -> None:
+        with self.assertRaises(quorate.UnknownOutcomeError) as raised:
+            self.acquire_through_outage(session_survives=False)
 
-        self.assertIn("may not run in this period", logs.output[0])
+        self.assertEqual(raised.exception.code, "SESSIONEXPIRED")
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ from ._client import Client
 from ._counters import AsyncCounter, Counter
 from ._errors import (
     BadVersionError,
+    ConditionFailedError,
     ErrorCode,
     HistoryError,
     LostError,
@@ -51,6 +52,7 @@ __all__ = [
     "BadVersionError",
     "Cache",
     "Client",
+    "ConditionFailedError",
     "Counter",
     "ErrorCode",
     "Event",

@@ -8,12 +8,12 @@ import os
 import socket
 from typing import Optional, Union
 
-from ._errors import QuorateError, not_sent
+from ._errors import QuorateError, error, not_sent, with_unknown_outcome
 from ._grants import Grant, lock_node
 from ._http import Request, Response
 from ._lock_sessions import LockSessions
 from ._members import JSON, LONG_POLL_SECONDS, Call, Members, backoff, duration, target
-from ._runtime import Deadline, Interrupted, Signal, log, sleep, spawn
+from ._runtime import Deadline, Interrupted, Signal, sleep, spawn
 from ._session import Session
 
 # A wait that has timed out waits this long for its session to close, which then continues in the background.
@@ -32,7 +32,8 @@ class LockAcquisition:
         self.path = path
         self.resource = target("/locks", path)
         self.is_periodic = every is not None
-        fields = {"owner": owner or _process_name(), "mode": mode, "permits": permits}
+        self._owner = owner or _process_name()
+        fields = {"owner": self._owner, "mode": mode, "permits": permits}
         self._body = json.dumps(fields if every is None else {**fields, "every": duration(every)}).encode()
 
     async def request_grant(self, waiter: Waiter, session: Session) -> Optional[Response]:
@@ -50,6 +51,8 @@ class LockAcquisition:
             except QuorateError as e:
                 if e.code not in ("LOCKED", "DONE"):
                     raise
+                if (e._fields.get("last") or {}).get("owner", self._owner) != self._owner:
+                    waiter.has_unknown_outcome = False  # Another client got the period.
                 if not is_try or self.is_periodic or waiter.deadline.left == 0:
                     return None
             is_try = False
@@ -99,13 +102,14 @@ class Waiter:
     ) -> None:
         self.deadline = deadline
         self.is_timed = deadline.left < math.inf
+        self.has_unknown_outcome = False  # of a request for the lock
         self._members = members
         self._idle = idle
         self._session_timeout = session_timeout
         self._acquisition = acquisition
         self._stop = [stop]  # The first long poll of a timed wait adds a timer.
         self._timer_cancellation: Optional[Signal] = None
-        self._may_have_been_granted = False
+        self._was_granted = False
 
     async def acquire(self) -> Optional[Grant]:
         try:
@@ -113,9 +117,10 @@ class Waiter:
         finally:
             if self._timer_cancellation is not None:
                 self._timer_cancellation.set()
-        if grant is None and self._acquisition.is_periodic and self._may_have_been_granted:
-            message = "Lock lost while it was being granted: path=%s; its job may not run in this period"
-            log.error(message, self._acquisition.path)
+        if grant is None and self._may_have_used_period():
+            path = self._acquisition.path
+            detail = f"lock {path} was lost while it was being granted; its job may not run in this period"
+            raise error(detail, "SESSIONEXPIRED", may_be_applied=True)
         return grant
 
     async def send(self, session: Session, request: Request, *, is_idempotent: bool, wait: float = 0) -> Response:
@@ -154,7 +159,8 @@ class Waiter:
             except QuorateError as e:
                 is_idle_session_unknown = idle is not None and e.status == 401  # as after a restore
                 if e.code not in ("SESSIONEXPIRED", "NOTHELD") and not is_idle_session_unknown:
-                    raise not_sent(e) from e.__cause__  # Its session is closed, so it holds nothing.
+                    # Its session is closed, so it holds nothing, but a period stays used.
+                    raise (with_unknown_outcome(e) if self._may_have_used_period() else not_sent(e)) from e.__cause__
             if idle is None:  # The lock node was lost: rejoin the queue.
                 await sleep(backoff(failures), *self._stop, members.closed)
                 failures += 1
@@ -179,14 +185,14 @@ class Waiter:
         try:
             granted = await acquisition.request_grant(self, session)
             if granted is not None:
-                self._may_have_been_granted = True
+                self._was_granted = True
                 if acquisition.is_periodic and not session.has_recent_heartbeat:
                     session = await session.resume(self._members.timeout_of_wait(self.deadline), self._stop)
                 if session.is_lost:
                     raise Interrupted
                 return Grant(self._members, session, acquisition.path, acquisition.resource, granted)
         except BaseException as e:
-            self._may_have_been_granted |= isinstance(e, QuorateError) and e.outcome == "unknown"
+            self.has_unknown_outcome |= isinstance(e, QuorateError) and e.outcome == "unknown"
             closed = session.close()
             if isinstance(e, Interrupted) and self._has_given_up():
                 await sleep(LEAVE_SECONDS, closed)
@@ -196,6 +202,9 @@ class Waiter:
         else:
             await sleep(LEAVE_SECONDS, session.close())
         return None
+
+    def _may_have_used_period(self) -> bool:
+        return self._acquisition.is_periodic and (self._was_granted or self.has_unknown_outcome)
 
     def _has_given_up(self) -> bool:
         has_timed_out = self._timer_cancellation is not None and self.deadline.left == 0

@@ -170,8 +170,8 @@ class AsyncClient:
 
         await self._ephemerals.write([{"delete": path, "recursive": recursive}], timeout, send)
 
-    def transaction(self, *, timeout: Optional[float] = None) -> AsyncTransaction:
-        return AsyncTransaction(self._commit, timeout)
+    def transaction(self, *, check: bool = True, timeout: Optional[float] = None) -> AsyncTransaction:
+        return AsyncTransaction(self._commit, timeout, check)
 
     def watch(
         self,

@@ -92,7 +92,8 @@ class _Replica(Observer):
             if not self._complete.is_set:
                 self.stream.closed.set()
         if not self._complete.is_set:
-            late = UnavailableError(f"timed out loading the snapshot of {self._path}: raise the timeout", "UNAVAILABLE")
+            detail = f"timed out loading the snapshot of {self._path}: raise the timeout"
+            late = UnavailableError(detail, "CONNECTIONLOSS")
             raise self._failure or (closed_error() if self._members.closed.is_set else late)
 
     async def _follow(self) -> None:

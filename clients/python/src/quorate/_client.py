@@ -120,9 +120,12 @@ class Client:
         """Deletes a znode. With ``recursive``, atomically deletes its entire subtree."""
         run(self._async.delete(path, version=version, recursive=recursive, timeout=timeout))
 
-    def transaction(self, *, timeout: Optional[float] = None) -> Transaction:
-        """Starts an atomic transaction, which commits at the end of its ``with`` block."""
-        return Transaction(self._async._commit, timeout)
+    def transaction(self, *, check: bool = True, timeout: Optional[float] = None) -> Transaction:
+        """Starts an atomic transaction, which commits at the end of its ``with`` block.
+
+        If a condition is false, the block raises `ConditionFailedError`. With ``check=False``, test ``succeeded``.
+        """
+        return Transaction(self._async._commit, timeout, check)
 
     def commit(self, operations: list[dict[str, Any]], needs_session: bool = False) -> dict[str, Any]:
         """Atomically applies operations in the JSON format of ``POST /txn``, opening a session if they need one."""
@@ -201,10 +204,11 @@ class Client:
     ) -> Lock:
         """Returns a distributed lock. Acquire it with a ``with`` statement or `Lock.acquire`.
 
-        Writes in the ``with`` block carry the lock's fencing token. ``mode`` is ``shared`` or ``write`` for a
+        The holder's writes carry the lock's fencing token until the release. ``mode`` is ``shared`` or ``write`` for a
         read-write lock. ``permits`` allows several holders, as in a semaphore. ``session`` is the session timeout in
         seconds: the lock is released this long after the process dies. With ``every``, the lock is granted at most once
-        per that many seconds: `Lock.acquire` does not wait, and returns false to the other clients.
+        per that many seconds: `Lock.acquire` does not wait, and returns false to the other clients. It fails with
+        ``SESSIONEXPIRED`` if the period may have been granted to a session that has expired.
 
         ``wait`` limits the wait in seconds, after which ``with`` raises `WaitTimeoutError`; 0 tries once.
         """
@@ -264,7 +268,7 @@ class Client:
         return self._members.state.listen(listener, self._state_worker.submit)
 
     def close(self) -> None:
-        """Releases locks, returns leased items, deletes ephemeral znodes, and stops watches and in-flight calls."""
+        """Releases locks, returns workers' items, deletes ephemeral znodes, and stops watches and in-flight calls."""
         run(self._async.close())
 
     def __enter__(self) -> Client:

@@ -206,7 +206,7 @@ class Ephemerals:
             return release
         if self._members.closed.is_set:
             raise closed_error()
-        raise UnavailableError("an earlier request is still in flight; nothing was applied", "UNAVAILABLE")
+        raise UnavailableError("an earlier request is still in flight; nothing was applied", "CONNECTIONLOSS")
 
     async def _session(self, deadline: Deadline) -> Session:
         release = await self._acquire(self._opening, deadline)

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 import enum
 import json
+import re
 from typing import Any, Literal
 
 _MAY_BE_APPLIED = "; the write may have been applied"
+
+# A member's claim about its own attempt, which does not hold for an earlier one.
+_NOTHING_APPLIED = re.compile("[;,.] [Nn]othing was (applied|changed)")
 
 
 class ErrorCode(str, enum.Enum):
@@ -54,9 +58,7 @@ class ErrorCode(str, enum.Enum):
     THROTTLEDOP = "THROTTLEDOP"
     TIMEOUT = "TIMEOUT"
     TOOLARGE = "TOOLARGE"
-    UNAVAILABLE = "UNAVAILABLE"
     UNIMPLEMENTED = "UNIMPLEMENTED"
-    UNKNOWN = "UNKNOWN"
     UPGRADING = "UPGRADING"
     WIDERACCESS = "WIDERACCESS"
     WRONGHOST = "WRONGHOST"
@@ -97,6 +99,10 @@ class BadVersionError(QuorateError):
     """The znode's version differs from the expected version: another writer has changed it."""
 
 
+class ConditionFailedError(QuorateError):
+    """A condition of a transaction is false, so nothing was applied. The code is ``CONFLICT``."""
+
+
 class NotAllowedError(QuorateError):
     """Authentication or authorization failed: the credentials are missing, wrong or lack the permission."""
 
@@ -129,7 +135,7 @@ _BY_CODE: dict[str, type[QuorateError]] = {
     "NOTHELD": LostError,
     "SESSIONEXPIRED": LostError,
     "GONE": HistoryError,
-    "UNAVAILABLE": UnavailableError,
+    "CONNECTIONLOSS": UnavailableError,
     "CLOSED": UnavailableError,
 }
 
@@ -157,7 +163,7 @@ class Problem:
 def error(detail: str, code: str, status: int = 0, *, may_be_applied: bool = False) -> QuorateError:
     """Creates the error whose class matches ``code`` and the outcome."""
     if may_be_applied:
-        return UnknownOutcomeError(detail + _MAY_BE_APPLIED, code, status)
+        return UnknownOutcomeError(_NOTHING_APPLIED.sub("", detail) + _MAY_BE_APPLIED, code, status)
     return _BY_CODE.get(code, QuorateError)(detail, code, status)
 
 
@@ -171,9 +177,14 @@ def closed_error(*, may_be_applied: bool = False) -> QuorateError:
     return error("this client is closed", "CLOSED", may_be_applied=may_be_applied)
 
 
+def with_unknown_outcome(failure: QuorateError) -> QuorateError:
+    """Converts a failure that followed a request that may have been applied."""
+    return error(str(failure).removesuffix(_MAY_BE_APPLIED), failure.code, failure.status, may_be_applied=True)
+
+
 def not_sent(failure: QuorateError) -> QuorateError:
     """Converts the failure of a preparatory request, such as opening a session: the caller's write was not sent."""
     if failure.outcome == "not-applied":
         return failure
     detail = str(failure).removesuffix(_MAY_BE_APPLIED)
-    return error(detail, "UNAVAILABLE" if failure.code == "UNKNOWN" else failure.code, failure.status)
+    return error(detail, "CONNECTIONLOSS" if failure.code == "OPERATIONTIMEOUT" else failure.code, failure.status)

@@ -114,7 +114,7 @@ class EventStream:
                         self._observer.on_current(False)
                 log.debug("Watch interrupted: path=%s, reason=%s", self._path, reason)
                 if not self.opened.is_set and first.left == 0:
-                    raise UnavailableError(f"cannot open an event stream: {reason}", "UNAVAILABLE")
+                    raise UnavailableError(f"cannot open an event stream: {reason}", "CONNECTIONLOSS")
                 self._members.fail_over(member)
                 failures = failures + 1 if self.position == before else 0
                 await sleep(backoff(failures), self.closed, self._members.closed)

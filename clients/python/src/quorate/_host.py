@@ -33,7 +33,7 @@ async def host_address(members: Members, timeout: float) -> str:
         local, _ = await BlockingCall("quorate-dns", lambda: _route(host))()
     except OSError as e:
         detail = f"cannot find this host's address on the route to {member}: {e}; specify the address"
-        raise UnavailableError(detail, "UNAVAILABLE") from e
+        raise UnavailableError(detail, "CONNECTIONLOSS") from e
     if (own is not None or seen is None) and _is_loopback(local):
         event = "Publishing a loopback address, which only this host can reach"
         log.warning("%s: address=%s; for clients on other hosts, specify the address", event, own or local)

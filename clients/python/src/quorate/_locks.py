@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import asyncio
 import threading
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Coroutine, Iterator
+from contextlib import ExitStack, contextmanager
 from contextvars import ContextVar
-from typing import Callable, NamedTuple, Optional, TypeVar, Union
+from typing import Any, Callable, NamedTuple, Optional, TypeVar
 
 from ._acquisitions import Acquisition, Waiter
+from ._claims import Caller, Claim, current_claims, current_task_or_thread, drop_claims, enter_loss_listener, has_ended
 from ._errors import LostError, QuorateError, closed_error
 from ._grants import Grant, lose_rejected, with_tokens
 from ._http import Request, Response
@@ -30,9 +30,6 @@ from ._runtime import (
 )
 
 Self = TypeVar("Self", bound="Hold")
-
-# The thread or task that called `acquire`.
-Acquirer = Union[threading.Thread, "asyncio.Task[object]", None]
 
 
 class Leader(NamedTuple):
@@ -82,12 +79,12 @@ _guards: ContextVar[tuple[_Guard, ...]] = ContextVar("quorate_guards", default=(
 
 
 def fences(members: Members) -> list[tuple[str, str]]:
-    """Returns the fencing tokens of the caller's enclosing blocks, as headers that are checked with the write."""
+    """Returns the fencing tokens of the caller's locks, as headers that are checked with the write."""
     return [grant.header for grant in held_grants(members)]
 
 
 def held_grants(members: Members) -> list[Grant]:
-    """Returns the grants of the caller's enclosing blocks. Raises ``FENCED`` if one is lost or released."""
+    """Returns the grants that fence the caller. Raises ``FENCED`` if one is lost, or released inside its block."""
     grants = []
     for guard in _guards.get():
         if guard.hold._members is members:
@@ -95,12 +92,38 @@ def held_grants(members: Members) -> list[Grant]:
                 grants.append(guard.hold._held_grant())
             elif guard.ended_lost:
                 raise _fenced(guard.hold.path)
-    return grants
+    for claim in _unguarded_claims(members):
+        if claim.is_lost:
+            raise _fenced(claim.hold.path)
+        if claim.grant is not None:
+            grants.append(claim.grant)
+    return list(dict.fromkeys(grants))
+
+
+def _unguarded_claims(members: Members) -> list[Claim]:
+    """Returns the caller's claims, except lost ones inside a block of the same lock, which has its own token."""
+    return [
+        claim
+        for claim in current_claims()
+        if claim.hold._members is members
+        and not (claim.is_lost and any(guard.is_active and claim.is_for(guard.hold) for guard in _guards.get()))
+    ]
+
+
+@contextmanager
+def guard_acquired(members: Members) -> Iterator[None]:
+    """Guards the locks that the caller has acquired, so that a wait or a worker ends with their release."""
+    with ExitStack() as guards:
+        for claim in _unguarded_claims(members):
+            if claim.grant is not None and not claim.is_lost:
+                guards.enter_context(claim.hold.guard())
+        yield
 
 
 def has_lost_a_lock(members: Members) -> bool:
-    """Whether an enclosing block of the caller has lost its lock, as opposed to releasing it."""
-    return any(guard.hold._members is members and guard.is_lost for guard in _guards.get())
+    """Whether a lock that fences the caller is lost, as opposed to released."""
+    is_block_lost = any(guard.hold._members is members and guard.is_lost for guard in _guards.get())
+    return is_block_lost or any(claim.is_lost for claim in _unguarded_claims(members))
 
 
 async def send_fenced(members: Members, request: Request, timeout: Optional[float], *expect: int) -> Response:
@@ -116,12 +139,6 @@ async def send_fenced(members: Members, request: Request, timeout: Optional[floa
 
 def _fenced(path: str) -> LostError:
     return LostError(f"{path} is no longer held", "FENCED")
-
-
-def _has_ended(acquirer: Acquirer) -> bool:
-    if isinstance(acquirer, threading.Thread):
-        return not acquirer.is_alive()
-    return acquirer is None or acquirer.done()
 
 
 class AsyncHold:
@@ -143,7 +160,7 @@ class AsyncHold:
         self._wait = wait
         self._mutex = Mutex()  # excludes other threads and tasks that share this object
         self._permit: Optional[Signal] = None  # releases the mutex after `acquire`; a block has its own
-        self._acquirer: Acquirer = None
+        self._claim: Optional[Claim] = None  # of the last successful `acquire`
         self._blocks: list[_Guard] = []
         self._grant: Optional[Grant] = None
         self._losses = 0  # of the acquisitions before `_grant`
@@ -173,11 +190,18 @@ class AsyncHold:
         await sleep(timeout, grant.ended)
         return grant.is_lost or grant.ended.is_set
 
-    async def acquire(self, timeout: Optional[float] = None) -> bool:
-        """See `Hold.acquire`. A cancelled call leaves the wait queue."""
-        return await self._acquire_unless(None, timeout, asyncio.current_task())
+    # These two update their caller's context before the coroutine starts, since `asyncio.wait_for` or `shield` may run
+    # it in another task.
 
-    async def release(self) -> None:
+    def acquire(self, timeout: Optional[float] = None) -> Coroutine[Any, Any, bool]:
+        """See `Hold.acquire`. A cancelled call leaves the wait queue."""
+        return self._acquire_unless(None, timeout, Claim(self, current_task_or_thread()))
+
+    def release(self) -> Coroutine[Any, Any, None]:
+        self._end_claim(current_task_or_thread())
+        return self._release()
+
+    async def _release(self) -> None:
         grant = self._detach_grant()
         permit, self._permit = self._permit, None
         if permit is not None:
@@ -199,7 +223,7 @@ class AsyncHold:
         return self
 
     async def __aexit__(self, *exc_info: object) -> None:
-        await self._release_block(self._end_block())
+        await self._release_block(self._end_block(current_task_or_thread()))
 
     # A block is entered and exited in its caller's context, even when `Hold` runs the coroutines on another thread.
 
@@ -214,7 +238,8 @@ class AsyncHold:
     def _begin_block(self, permit: Signal) -> None:
         self._blocks.append(_Guard(self, permit))
 
-    def _end_block(self) -> Optional[Signal]:
+    def _end_block(self, caller: Caller) -> Optional[Signal]:
+        self._end_claim(caller)  # The block may have acquired again.
         if not self._blocks:
             return None
         guard = self._blocks.pop()
@@ -223,19 +248,31 @@ class AsyncHold:
 
     async def _release_block(self, permit: Optional[Signal]) -> None:
         self._permit = permit
-        await self.release()
+        await self._release()
 
-    async def _acquire_unless(self, given_up: Optional[Flag], timeout: Optional[float], caller: Acquirer) -> bool:
+    def _end_claim(self, releaser: Caller) -> None:
+        claim, self._claim = self._claim, None
+        if claim is not None:
+            claim.on_release(releaser)
+        drop_claims(self)
+
+    async def _acquire_unless(self, given_up: Optional[Flag], timeout: Optional[float], claim: Claim) -> bool:
         # The acquirer of a lost lock may acquire again without releasing first. Other users of this object keep waiting
         # while the acquirer runs, so that it cannot mistake their fencing token for its own.
-        may_take_over = caller is self._acquirer or _has_ended(self._acquirer)
+        earlier = self._claim
+        may_take_over = earlier is not None and (claim.caller is earlier.caller or has_ended(earlier.caller))
         if self._permit is not None and not self._is_held() and may_take_over:
             self._permit.set()
-        with signal_of(given_up) as stop:
-            permit = await self._acquire(Deadline(self._wait if timeout is None else timeout), stop)
-        if permit is not None:
-            self._permit, self._acquirer = permit, caller
-        return permit is not None
+        try:
+            with signal_of(given_up) as stop:
+                permit = await self._acquire(Deadline(self._wait if timeout is None else timeout), stop)
+            if permit is not None:
+                claim.grant = self._grant
+                self._permit, self._claim = permit, claim
+            return permit is not None
+        finally:
+            if claim.grant is None:
+                claim.is_withdrawn = True
 
     async def _acquire(self, deadline: Deadline, stop: Signal) -> Optional[Signal]:
         """Returns the signal that releases the mutex, or ``None`` if the lock was not acquired."""
@@ -296,6 +333,7 @@ class AsyncHold:
 def _subscribe(grant: Grant, listener: Callable[[], object], dispatch: Dispatch) -> None:
     def call() -> object:
         _guards.set(())  # The listener is not part of the block that happened to notice the loss.
+        enter_loss_listener()
         return listener()
 
     grant.lost.subscribe(lambda: dispatch(call))
@@ -334,24 +372,28 @@ class Hold:
         """Waits until the lock is acquired. Returns false after ``timeout`` seconds; ``timeout=0`` tries once.
 
         The default ``timeout`` is the lock's ``wait``. Waiters are served in FIFO order. After a loss, the same caller
-        may acquire again without releasing first. Later writes carry the fencing token only inside `guard`.
+        may acquire again without releasing first.
+
+        Until the release, the writes of this thread or task carry the fencing token, and raise `LostError` after a
+        loss. A release by a `when_lost` listener does not end that.
         """
-        return run(self._async._acquire_unless(None, timeout, threading.current_thread()))
+        return run(self._async._acquire_unless(None, timeout, Claim(self._async, threading.current_thread())))
 
     def acquire_unless(self, given_up: threading.Event, timeout: Optional[float] = None) -> bool:
         """Like `acquire`, but also returns false when another thread sets ``given_up``."""
-        return run(self._async._acquire_unless(given_up, timeout, threading.current_thread()))
+        return run(self._async._acquire_unless(given_up, timeout, Claim(self._async, threading.current_thread())))
 
     def stop_waiting(self) -> None:
         """Does nothing: `acquire_unless` notices its event without this call."""
 
     def release(self) -> None:
         """Releases the lock. Does nothing if it is not held."""
-        run(self._async.release())
+        self._async._end_claim(threading.current_thread())
+        run(self._async._release())
 
     @contextmanager
     def guard(self) -> Iterator[None]:
-        """Adds the fencing token to the writes in this block. Use it in other threads, or after `acquire`.
+        """Adds the fencing token to the writes in this block. Use it in threads other than the holder's.
 
         After a loss, the lock stays lost in this block, unless the block itself acquires it again.
         """
@@ -370,7 +412,7 @@ class Hold:
         return self
 
     def __exit__(self, *exc_info: object) -> None:
-        run(self._async._release_block(self._async._end_block()))
+        run(self._async._release_block(self._async._end_block(threading.current_thread())))
 
 
 class Lock(Hold):

@@ -297,10 +297,10 @@ class Call:
 
     def _final_error(self, reasons: str, last: Optional[Problem], is_fatal: bool) -> QuorateError:
         if self._may_be_applied:
-            return error(reasons, "UNKNOWN", may_be_applied=True)
+            return error(reasons, "OPERATIONTIMEOUT", may_be_applied=True)
         if last is not None and (last.status == 429 or is_fatal):
             return error(reasons, last.code, last.status)
-        return error(reasons + "; nothing was applied", "UNAVAILABLE")
+        return error(reasons + "; nothing was applied", "CONNECTIONLOSS")
 
     async def _attempt(self, index: int) -> Response:
         request = await self._with_headers()
@@ -426,6 +426,7 @@ class Call:
         state, address = self._members.state, self._members.addresses[index]
         problem = Problem(response.status, response.body, response.headers.get("quorate-problem", ""))
         status = response.status
+        problem.may_be_applied |= _may_reject_resent_write(response, problem)
         self._may_be_applied = earlier or (self._is_write and problem.may_be_applied)
         self._is_answered = problem.is_from_member and not problem.may_be_applied
         reason = f"responded with {status}: {problem.detail}"
@@ -462,14 +463,23 @@ class Call:
                 self._finish_key()
                 self._key, self._may_be_applied = keys.take_from_new_id(), False
                 return await self._attempt(index)
-        if has_zxid and status != 429 and problem.code != "SESSIONEXPIRED":
-            # This rejection was checked against the idempotency key: had an earlier attempt been applied, its result
-            # would have been returned instead.
+        if _was_checked_against_key(response, problem):
             self._may_be_applied = self._is_write and problem.may_be_applied
         detail = problem.detail if problem.is_from_member else f"{address} {reason}"
         failure = error(detail, problem.code, status, may_be_applied=self._may_be_applied)
         failure._fields = problem.fields
         raise failure
+
+
+def _was_checked_against_key(response: Response, problem: Problem) -> bool:
+    """Whether a member checked the idempotency key, and would have returned the result of an applied attempt."""
+    return "quorate-zxid" in response.headers and response.status != 429 and problem.code != "SESSIONEXPIRED"
+
+
+def _may_reject_resent_write(response: Response, problem: Problem) -> bool:
+    """Whether this may reject only a proxy's second copy of a write, whose first copy was applied."""
+    is_proxied = "server" in response.headers or "via" in response.headers  # Members send neither.
+    return response.status in (503, 429) and is_proxied and not _was_checked_against_key(response, problem)
 
 
 def _retry_after(response: Response) -> float:

@@ -13,7 +13,7 @@ from . import _clock
 from ._errors import LostError, QuorateError, closed_error
 from ._grants import lose_rejected, with_tokens
 from ._http import Request, Response
-from ._locks import has_lost_a_lock, held_grants, send_fenced
+from ._locks import guard_acquired, has_lost_a_lock, held_grants, send_fenced
 from ._members import LONG_POLL_SECONDS, Call, Members, duration, target
 from ._runtime import (
     CoroutineCallbackError,
@@ -45,7 +45,18 @@ class _Lease:
         self.until = begun + seconds
         self.ended = Signal()  # set when the application has settled or dropped the item
         self.members = members
+        self.has_worker = False
+        self._has_expired = False
         self._item = (queue, name, fence)
+
+    @property
+    def is_lost(self) -> bool:
+        self._record_expiry()
+        return self._has_expired
+
+    def _record_expiry(self) -> None:
+        if _clock.now() >= self.until:
+            self._has_expired = True
 
     def request(self, method: str, seconds: Optional[float] = None) -> Request:
         queue, name, fence = self._item
@@ -58,6 +69,7 @@ class _Lease:
         except LostError:
             self.until = sent
             raise
+        self._record_expiry()
         self.until = sent + seconds
 
     async def renew(self) -> None:
@@ -71,12 +83,16 @@ class _Lease:
             if self.ended.is_set:
                 return
             if closed.is_set:
-                self.until = 0
-                with contextlib.suppress(QuorateError):  # The lease expires anyway.
-                    await Call(self.members, self.request("PUT", 0), CLOSE_SECONDS, is_cleanup=True).send()
+                if self.has_worker:  # An application may pass on an item that it took itself.
+                    await self._return_on_close()
                 return
             await self.renew()
             await sleep(min(0.1, self.seconds / 10), self.ended, closed)
+
+    async def _return_on_close(self) -> None:
+        self.until = 0
+        with contextlib.suppress(QuorateError):  # The lease expires anyway.
+            await Call(self.members, self.request("PUT", 0), CLOSE_SECONDS, is_cleanup=True).send()
 
 
 class AsyncItem:
@@ -106,7 +122,7 @@ class AsyncItem:
 
     @property
     def lost(self) -> bool:
-        return _clock.now() >= self._lease.until
+        return self._lease.is_lost
 
     async def done(self, *, timeout: Optional[float] = None) -> None:
         members = self._lease.members
@@ -114,7 +130,7 @@ class AsyncItem:
         try:
             await send_fenced(members, self._lease.request("DELETE"), timeout, 204)
         finally:
-            if not members.closed.is_set:  # otherwise the renewal task returns the item
+            if not members.closed.is_set:  # otherwise the renewal task returns a worker's item
                 self._lease.ended.set()
 
     async def give_back(self, *, delay: float = 0, timeout: Optional[float] = None) -> None:
@@ -165,7 +181,7 @@ class Item:
 
     @property
     def lost(self) -> bool:
-        """Whether the lease may have expired, so that another client may have taken the item."""
+        """Whether the lease may have expired, so that another client may have taken the item. A loss is final."""
         return self._async.lost
 
     def done(self, *, timeout: Optional[float] = None) -> None:
@@ -223,29 +239,33 @@ class AsyncQueue:
         on_error: Optional[Callable[[Exception, AsyncItem], object]] = None,
     ) -> None:
         """See `Queue.work`. Cancellation also stops the worker, and returns the current item immediately."""
-        while (item := await self._take_for_worker(stop, lease)) is not None:
-            try:
-                async with item:
-                    await completed(task(item))
-            except Exception as e:
-                with _logged():
-                    await completed((on_error or _log_failure)(e, item))
+        with guard_acquired(self._members):
+            while (item := await self._take_for_worker(stop, lease)) is not None:
+                try:
+                    async with item:
+                        await completed(task(item))
+                except Exception as e:
+                    with _logged():
+                        await completed((on_error or _log_failure)(e, item))
 
     async def depth(self, *, timeout: Optional[float] = None) -> int:
         return int((await self._members.call(Request("GET", target("/queues", self.path)), timeout)).field("ready"))
 
     async def _take_for_worker(self, stop: Optional[Flag], lease: float) -> Optional[AsyncItem]:
         try:
-            return await self._take(stop, None, lease)
+            item = await self._take(stop, None, lease)
         except QuorateError as e:
             is_released = e.code == "FENCED" and not has_lost_a_lock(self._members)
             if is_released or (e.code in ("CLOSED", "FENCED") and self._members.closed.is_set):
                 return None
             raise
+        if item is not None:
+            item._lease.has_worker = True
+        return item
 
     async def _take(self, given_up: Optional[Flag], timeout: Optional[float], lease: float) -> Optional[AsyncItem]:
         deadline = Deadline(timeout)
-        with signal_of(given_up) as stop, contextlib.suppress(Interrupted):
+        with guard_acquired(self._members), signal_of(given_up) as stop, contextlib.suppress(Interrupted):
             max_wait = min(LONG_POLL_SECONDS, max(1, round(lease / RENEWALS_PER_LEASE)))
             wait = max_wait if deadline.left == math.inf else 0  # A timed wait's first request does not wait.
             while True:
@@ -330,7 +350,7 @@ class Queue:
         """Waits for the next item. Returns ``None`` after ``timeout`` seconds; ``timeout=0`` polls once.
 
         ``lease`` is the visibility timeout: if this process dies, the item is redelivered after that many seconds.
-        In the block of a lock or leadership, a take is fenced like a write.
+        Under a lock or leadership, a take is fenced like a write.
         """
         item = run(self._async.take(timeout, lease=lease))
         return None if item is None else Item(item)
@@ -351,19 +371,20 @@ class Queue:
         """Runs ``task`` for each item in sequence, until the ``stop`` event is set or the client is closed.
 
         Each task runs in the ``with`` block of its `Item`. Exceptions are passed to ``on_error``, or else logged.
-        In the block of a lock or leadership, it raises `LostError` after a loss, and returns after a release.
+        Under a lock or leadership, it raises `LostError` after a loss, and returns after a release.
         """
         require_blocking(task, on_error)
-        while (taken := run(self._async._take_for_worker(stop, lease))) is not None:
-            item = Item(taken)
-            try:
-                with item:
-                    require_completed(task(item))
-            except CoroutineCallbackError:
-                raise
-            except Exception as e:
-                with _logged():
-                    require_completed((on_error or _log_failure)(e, item))
+        with guard_acquired(self._async._members):
+            while (taken := run(self._async._take_for_worker(stop, lease))) is not None:
+                item = Item(taken)
+                try:
+                    with item:
+                        require_completed(task(item))
+                except CoroutineCallbackError:
+                    raise
+                except Exception as e:
+                    with _logged():
+                        require_completed((on_error or _log_failure)(e, item))
 
     def depth(self, *, timeout: Optional[float] = None) -> int:
         """Returns the number of items that are ready for delivery."""

@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Iterable
 from typing import Any, Callable, Optional, Union
 
 from ._ephemerals import Operation
+from ._errors import ConditionFailedError
 from ._queues import AsyncItem, Item
 from ._runtime import run
 from ._znodes import AclEntry, Data, acl_json, as_base64
@@ -26,15 +27,17 @@ class Operations:
     """A list of operations that are applied atomically.
 
     After a successful commit, ``results`` holds one entry per operation: the path of a created znode, the new value of
-    a counter, or ``None``. If a condition is false, nothing is applied and ``succeeded`` stays false.
+    a counter, or ``None``. If a condition is false, nothing is applied and ``succeeded`` stays false;
+    a ``with`` block then raises `ConditionFailedError`, unless the transaction has ``check=False``.
     """
 
-    def __init__(self, send: Commit, timeout: Optional[float] = None) -> None:
+    def __init__(self, send: Commit, timeout: Optional[float] = None, check: bool = True) -> None:
         self.results: list[Union[str, int, None]] = []
         self.succeeded = False
         self._conditions: list[Condition] = []
         self._send = send
         self._timeout = timeout
+        self._is_checked = check
         self._operations: list[Operation] = []
         self._items: list[AsyncItem] = []
 
@@ -92,30 +95,41 @@ class Operations:
         for item in self._items:
             item._is_settled = self.succeeded
 
+    async def _commit_block(self) -> None:
+        await self._commit()
+        if self._is_checked and not self.succeeded:
+            paths = ", ".join(dict.fromkeys(str(condition["path"]) for condition in self._conditions))
+            detail = f"a condition on {paths} is false, so nothing was applied; to test succeeded, pass check=False"
+            raise ConditionFailedError(detail, "CONFLICT", 200)
+
 
 class AsyncTransaction(Operations):
     """An atomic transaction, committed at the end of an ``async with`` block or by `commit`."""
 
-    async def commit(self) -> None:
+    async def commit(self) -> bool:
+        """Returns false if a condition is false, in which case nothing was applied."""
         await self._commit()
+        return self.succeeded
 
     async def __aenter__(self) -> AsyncTransaction:
         return self
 
     async def __aexit__(self, exc_type: Optional[type[BaseException]], *exc_info: object) -> None:
         if exc_type is None:
-            await self.commit()
+            await self._commit_block()
 
 
 class Transaction(Operations):
     """An atomic transaction, committed at the end of a ``with`` block or by `commit`."""
 
-    def commit(self) -> None:
+    def commit(self) -> bool:
+        """Returns false if a condition is false, in which case nothing was applied."""
         run(self._commit())
+        return self.succeeded
 
     def __enter__(self) -> Transaction:
         return self
 
     def __exit__(self, exc_type: Optional[type[BaseException]], *exc_info: object) -> None:
         if exc_type is None:
-            self.commit()
+            run(self._commit_block())

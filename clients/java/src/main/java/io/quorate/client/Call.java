@@ -349,7 +349,7 @@ final class Call {
 
   private QuorateException rejection(Response response) {
     QuorateException error = QuorateException.of(response);
-    return wasCheckedAgainstKey(response) ? error : withOutcome(error);
+    return response.wasCheckedAgainstKey() ? error : withOutcome(error);
   }
 
   /** A member of format level 10 omits the field, so each 413 that checked the key counts. */
@@ -357,18 +357,8 @@ final class Call {
     return response.hasError(ErrorCode.TOOLARGE)
         && request.hasIdempotencyKey()
         && response.status() == TOO_LARGE
-        && wasCheckedAgainstKey(response)
+        && response.wasCheckedAgainstKey()
         && !Boolean.FALSE.equals(response.json().get("resultTooLarge"));
-  }
-
-  /**
-   * Whether the member checked the idempotency key before it rejected the request. Any other
-   * rejection says nothing about earlier attempts.
-   */
-  private static boolean wasCheckedAgainstKey(Response response) {
-    return response.headers().firstValue("Quorate-Zxid").isPresent()
-        && response.status() != TOO_MANY_REQUESTS
-        && !response.hasError(ErrorCode.SESSIONEXPIRED);
   }
 
   private void onAttemptFailed(int member, Throwable failure, boolean isMisconfigured) {

@@ -26,6 +26,7 @@ public final class Item {
   private final int attempt;
   private final byte[] data;
   private volatile Lease currentLease;
+  private volatile boolean hasExpired;
   private volatile boolean isSettled;
   private volatile boolean needsRedelivery;
 
@@ -76,10 +77,18 @@ public final class Item {
 
   /**
    * Returns whether the lease may have expired, so that another client may have taken the item.
-   * Sends no request. False once the item is acknowledged or returned.
+   * Sends no request. A late renewal does not undo a loss. False once the item is acknowledged or
+   * returned.
    */
   public boolean isLost() {
-    return !isSettled && remainingLeaseMs() <= 0;
+    recordExpiry();
+    return !isSettled && hasExpired;
+  }
+
+  private void recordExpiry() {
+    if (remainingLeaseMs() <= 0) {
+      hasExpired = true;
+    }
   }
 
   long remainingLeaseMs() {
@@ -126,9 +135,20 @@ public final class Item {
   }
 
   void extend(ClusterClient caller, Duration lease) {
+    Lease renewed = requestLease(caller, lease);
+    recordExpiry();
+    currentLease = renewed;
+  }
+
+  /** Replaces the lease before the application gets the item, so that its expiry is no loss. */
+  void restartLease(ClusterClient caller, Duration lease) {
+    currentLease = requestLease(caller, lease);
+  }
+
+  private Lease requestLease(ClusterClient caller, Duration lease) {
     Response response = execute(caller, leaseRequest(lease));
     response.field("leaseMs"); // throws for a proxy's login page
-    currentLease = new Lease(response.sinceFirstAttempt(), lease.toMillis());
+    return new Lease(response.sinceFirstAttempt(), lease.toMillis());
   }
 
   /** Returns the item to the queue for immediate redelivery. */

@@ -118,7 +118,7 @@ public final class ItemQueue {
   private void renewIfHalfExpired(ClusterClient caller, Item item) {
     try {
       if (item.remainingLeaseMs() < lease.toMillis() / 2) {
-        item.extend(caller, lease);
+        item.restartLease(caller, lease);
       }
     } catch (QuorateException e) {
       if (e.isLeaseEnded()) {

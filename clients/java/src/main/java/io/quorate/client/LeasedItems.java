@@ -18,7 +18,7 @@ final class LeasedItems {
   /** Also forgets expired leases, which a worker may have failed to settle. */
   synchronized void add(Item item) {
     if (items.size() >= pruneSize) {
-      items.removeIf(Item::isLost);
+      items.removeIf(each -> each.remainingLeaseMs() <= 0);
       pruneSize = Math.max(MIN_PRUNE_SIZE, 2 * items.size());
     }
     items.add(item);
@@ -29,6 +29,6 @@ final class LeasedItems {
   }
 
   synchronized List<Item> current() {
-    return items.stream().filter(item -> !item.isLost()).toList();
+    return items.stream().filter(item -> item.remainingLeaseMs() > 0).toList();
   }
 }

@@ -2,7 +2,6 @@ package io.quorate.client;
 
 import io.quorate.client.Quorate.Place;
 import io.quorate.client.QuorateException.Outcome;
-import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
@@ -80,7 +79,7 @@ final class LockAcquirer {
         attempt);
   }
 
-  /** Repeats {@code attempt} in another session if its session is lost first. */
+  /** Repeats {@code attempt} in another session if its session or lock node is lost first. */
   private Optional<Holding> acquire(Target target, Supplier<Session> sessions, Attempt attempt) {
     while (true) {
       Session session = sessions.get();
@@ -104,7 +103,8 @@ final class LockAcquirer {
           throw e;
         }
         boolean isSessionLost = !session.isAlive() || e.errorCode() == ErrorCode.SESSIONEXPIRED;
-        if (!isSessionLost || cluster.isClosed() || e.errorCode() == ErrorCode.INTERRUPTED) {
+        boolean mayRejoin = isSessionLost || e.errorCode() == ErrorCode.NOTHELD;
+        if (!mayRejoin || cluster.isClosed() || e.errorCode() == ErrorCode.INTERRUPTED) {
           session.close();
           throw cluster.isClosed() ? ClusterClient.closedError() : e;
         }
@@ -131,20 +131,13 @@ final class LockAcquirer {
       throw attempt.mayHaveUsedPeriod() ? e.withUnknownOutcome() : e;
     }
     if (holding.isEmpty() && attempt.mayHaveUsedPeriod()) {
-      reportLostGrant(lock);
-    }
-    return holding;
-  }
-
-  private void reportLostGrant(LockBuilder lock) {
-    String message =
-        "Lock lost while it was being granted: path=%s; its job may not run in this period"
-            .formatted(lock.path);
-    cluster.connectionTracker.log(Level.ERROR, message);
-    if (lock.throwsOnLostGrant) {
+      String message =
+          "lock %s was lost while it was being granted; its job may not run in this period"
+              .formatted(lock.path);
       throw new QuorateException(
           ErrorCode.SESSIONEXPIRED.name(), 0, Outcome.UNKNOWN, message, null);
     }
+    return holding;
   }
 
   /**

@@ -15,7 +15,6 @@ public final class LockBuilder {
   Optional<Duration> period = Optional.empty();
   Optional<Duration> maxWait = Optional.empty();
   Optional<Consumer<String>> listener = Optional.empty();
-  boolean throwsOnLostGrant = true;
 
   private final LockAcquirer acquirer;
   private final String owner;

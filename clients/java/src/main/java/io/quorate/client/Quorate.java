@@ -467,14 +467,14 @@ public final class Quorate extends Znodes implements AutoCloseable {
 
   /**
    * Acquires a lock at most once per period, for a scheduled job that starts on every machine but
-   * must run on only one. Logs an error if its session expires while the lock is being granted.
+   * must run on only one.
    *
    * @return empty if the lock is held, or was already acquired in the current period
+   * @throws QuorateException {@code SESSIONEXPIRED} if this period may have been granted to a
+   *     session of this call that has expired, so that no client runs the job
    */
   public Optional<Holding> lockOnce(String path, Duration period) {
-    LockBuilder lock = lockBuilder(path).every(period).waitAtMost(Duration.ZERO);
-    lock.throwsOnLostGrant = false;
-    return lock.acquire();
+    return lockBuilder(path).every(period).waitAtMost(Duration.ZERO).acquire();
   }
 
   /** Returns a builder for a lock request whose options the other methods do not combine. */
@@ -487,8 +487,8 @@ public final class Quorate extends Znodes implements AutoCloseable {
    * session, keeps it alive and detects the loss of the lock.
    *
    * @param path the path of the lock or group
-   * @param line sends the requests; called again with a new session if the session expires before
-   *     the lock is granted
+   * @param line sends the requests; called again with a new session if the session expires, or its
+   *     lock node is deleted, before the lock is granted
    * @return empty if {@code line} gave up
    */
   public Optional<Holding> hold(String path, Line line) {

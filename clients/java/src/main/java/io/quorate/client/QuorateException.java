@@ -3,6 +3,7 @@ package io.quorate.client;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Thrown when a request fails. {@link #errorCode} gives the reason, and {@link #outcome} indicates
@@ -10,6 +11,10 @@ import java.util.Optional;
  */
 public final class QuorateException extends RuntimeException {
   private static final long serialVersionUID = 1L;
+
+  /** A member's claim about its own attempt, which does not hold for an earlier one. */
+  private static final Pattern NOTHING_APPLIED =
+      Pattern.compile("[;,.] [Nn]othing was (applied|changed)");
 
   /** Whether the failed request may have changed any state. */
   public enum Outcome {
@@ -36,6 +41,9 @@ public final class QuorateException extends RuntimeException {
 
   static QuorateException of(Response response) {
     QuorateException error = of(response.status(), response.body());
+    if (response.mayRejectResentWrite()) {
+      return error.withUnknownOutcome();
+    }
     return response.isRead() && error.outcome == Outcome.UNKNOWN
         ? new QuorateException(
             error.code, error.status, Outcome.NOT_APPLIED, Call.reason(error), null)
@@ -53,7 +61,8 @@ public final class QuorateException extends RuntimeException {
             code,
             status,
             Outcome.UNKNOWN,
-            getMessage() + "; the write may have been applied",
+            NOTHING_APPLIED.matcher(Call.reason(this)).replaceAll("")
+                + "; the write may have been applied",
             this);
   }
 

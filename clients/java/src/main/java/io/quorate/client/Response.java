@@ -103,6 +103,26 @@ final class Response {
     };
   }
 
+  /**
+   * Whether the member checked the idempotency key before it rejected the request. Any other
+   * rejection says nothing about earlier attempts.
+   */
+  boolean wasCheckedAgainstKey() {
+    return headers.firstValue("Quorate-Zxid").isPresent()
+        && status != 429
+        && !hasError(ErrorCode.SESSIONEXPIRED);
+  }
+
+  /**
+   * Whether this may reject only a proxy's second copy of a write, whose first copy was applied.
+   * Members send neither {@code Server} nor {@code Via}.
+   */
+  boolean mayRejectResentWrite() {
+    boolean isProxied =
+        headers.firstValue("Server").isPresent() || headers.firstValue("Via").isPresent();
+    return !isRead && (status == 503 || status == 429) && isProxied && !wasCheckedAgainstKey();
+  }
+
   Map<String, Object> json() {
     try {
       if (json.isEmpty()) {

@@ -95,9 +95,9 @@ public final class Transaction {
    * Acknowledges a queue item. Writing the item's result in the same transaction records exactly
    * one result per item.
    *
-   * <p>If the transaction has a version condition and does not succeed, or has an unknown outcome,
-   * {@link ItemQueue#work} redelivers the item even if the task returns. After any other failure,
-   * such as a false {@link #ifAbsent} or {@code NODEEXISTS}, the item counts as a duplicate.
+   * <p>If the transaction does not succeed, {@link ItemQueue#work} redelivers the item even if the
+   * task returns. The exception is a duplicate, which it acknowledges: the transaction got {@code
+   * NODEEXISTS}, or a condition was false and all its conditions are {@link #ifAbsent}.
    */
   public Transaction done(Item item) {
     items.add(item);
@@ -126,23 +126,28 @@ public final class Transaction {
    *     was applied
    */
   public boolean commit() {
-    boolean needsRedelivery = conditions.stream().anyMatch(each -> each.containsKey("version"));
+    boolean needsRedelivery = true;
     try {
-      return ephemerals.isEmpty()
-          ? commit(Optional.empty())
-          : znodes.withSession(false, owner -> commit(Optional.of(owner)));
+      boolean succeeded =
+          ephemerals.isEmpty()
+              ? commit(Optional.empty())
+              : znodes.withSession(false, owner -> commit(Optional.of(owner)));
+      needsRedelivery = !succeeded && !hasOnlyAbsenceConditions();
+      return succeeded;
     } catch (QuorateException e) {
-      boolean isDuplicate = e.errorCode() == ErrorCode.NODEEXISTS;
       needsRedelivery =
-          (needsRedelivery && !isDuplicate)
-              || e.errorCode() == ErrorCode.BADVERSION
-              || e.outcome() == QuorateException.Outcome.UNKNOWN;
+          e.errorCode() != ErrorCode.NODEEXISTS || e.outcome() == QuorateException.Outcome.UNKNOWN;
       throw e;
     } finally {
       for (Item item : items) {
         item.afterTransaction(needsRedelivery);
       }
     }
+  }
+
+  /** A response does not say which condition was false. */
+  private boolean hasOnlyAbsenceConditions() {
+    return conditions.stream().allMatch(each -> Boolean.FALSE.equals(each.get("exists")));
   }
 
   private boolean commit(Optional<Session> owner) {

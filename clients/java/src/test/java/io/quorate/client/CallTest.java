@@ -48,6 +48,31 @@ class CallTest {
     return (isShortLived ? connection.shortLived() : connection).connectLater();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "503, Server, Date, UNKNOWN",
+    "503, Via, Date, UNKNOWN",
+    "429, Server, Quorate-Zxid, UNKNOWN",
+    "503, Server, Quorate-Zxid, NOT_APPLIED",
+    "503, Date, Age, NOT_APPLIED",
+    "429, Date, Age, NOT_APPLIED"
+  })
+  void rejectionThroughAProxyMayFollowAnAppliedCopy(
+      int status, String header, String otherHeader, Outcome expected) throws IOException {
+    var headers = Map.of(header, "1", otherHeader, "1", "Retry-After", "60");
+    var problem =
+        Map.of("code", "BUSY", "outcome", "not-applied", "detail", "busy; nothing was applied");
+    try (var member = new FakeMember(each -> each.respond(status, headers, Json.write(problem)));
+        var q = to(member).connect()) {
+      var write = assertThrows(QuorateException.class, () -> q.set("/a", "x"));
+      var read = assertThrows(QuorateException.class, () -> q.get("/a"));
+
+      assertEquals(expected, write.outcome());
+      assertEquals(expected == Outcome.NOT_APPLIED, write.toString().contains("nothing was"));
+      assertEquals(Outcome.NOT_APPLIED, read.outcome());
+    }
+  }
+
   @Test
   void interruptAfterSendingLeavesTheOutcomeUnknown() throws Exception {
     try (var member = new FakeMember(UNRESPONSIVE);

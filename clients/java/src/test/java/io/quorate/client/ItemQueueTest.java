@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.client.FakeMember.ReceivedRequest;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -74,6 +73,11 @@ class ItemQueueTest {
   @CsvSource({
     "version, 200, , 1000ms",
     "absent, 200, , done",
+    "exists, 200, , 1000ms",
+    "absent exists, 200, , 1000ms",
+    "absent, 404, NONODE, 1000ms",
+    "absent, 403, NOAUTH, 1000ms",
+    "absent, 422, INVALIDVALUE, 1000ms",
     "absent, 412, BADVERSION, 1000ms",
     "absent, 500, SYSTEMERROR, 1000ms",
     "absent, 409, NODEEXISTS, done",
@@ -81,7 +85,7 @@ class ItemQueueTest {
     "version, 404, NONODE, 1000ms"
   })
   void failedTransactionDecidesWhetherAReturningTaskAcknowledges(
-      String condition, int status, String code, String expected) throws Exception {
+      String conditions, int status, String code, String expected) throws Exception {
     FakeMember.Handler handler =
         request -> {
           if (request.path().equals("/txn")) {
@@ -98,8 +102,14 @@ class ItemQueueTest {
           item -> {
             Transaction both = q.transaction().done(item);
             try {
-              (condition.equals("version") ? both.ifVersion("/r", 1) : both.ifAbsent("/r"))
-                  .commit();
+              for (String condition : conditions.split(" ", -1)) {
+                switch (condition) {
+                  case "version" -> both.ifVersion("/r", 1);
+                  case "exists" -> both.ifExists("/account");
+                  default -> both.ifAbsent("/r");
+                }
+              }
+              both.commit();
             } catch (QuorateException e) {
               assertEquals(code, e.code());
             }
@@ -220,7 +230,8 @@ class ItemQueueTest {
   }
 
   @Test
-  void itemIsLostWhenItsLeaseEndsOrIsRejected() throws IOException {
+  void itemIsLostForGoodWhenItsLeaseEndsOrIsRejected() throws IOException {
+    items.set(3);
     var nowMs = new AtomicLong();
     FakeMember.Handler handler =
         request -> {
@@ -233,17 +244,18 @@ class ItemQueueTest {
 
     try (var member = new FakeMember(handler);
         var q = HoldingTest.withClock(nowMs, member).connect()) {
-      var states = new ArrayList<Boolean>();
-      Item item = q.queue("/q").take();
-      states.add(item.isLost());
+      Item expired = q.queue("/q").take();
+      Item renewedLate = q.queue("/q").take();
+      assertFalse(expired.isLost());
       nowMs.set(30_000);
-      states.add(item.isLost());
-      item.extend(Duration.ofMinutes(1));
-      states.add(item.isLost());
-      assertThrows(QuorateException.class, item::done);
-      states.add(item.isLost());
+      assertTrue(expired.isLost());
+      renewedLate.extend(Duration.ofMinutes(1));
+      assertTrue(renewedLate.isLost());
 
-      assertEquals(List.of(false, true, false, true), states);
+      Item rejected = q.queue("/q").take();
+      assertFalse(rejected.isLost());
+      assertThrows(QuorateException.class, rejected::done);
+      assertTrue(rejected.isLost());
     }
   }
 

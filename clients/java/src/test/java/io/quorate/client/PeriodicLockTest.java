@@ -124,11 +124,13 @@ class PeriodicLockTest {
   }
 
   @Test
-  void lockOnceReturnsEmptyForAGrantInAnExpiredSession() throws IOException {
+  void lockOnceFailsForAGrantInAnExpiredSession() throws IOException {
     expiresSession = true;
     try (var member = new FakeMember(this::serve);
         var q = connect(member)) {
-      assertEquals(Optional.empty(), q.lockOnce("/a", PERIOD));
+      var failure = assertThrows(QuorateException.class, () -> q.lockOnce("/a", PERIOD));
+
+      assertEquals(ErrorCode.SESSIONEXPIRED, failure.errorCode());
     }
   }
 }

@@ -328,6 +328,17 @@ public final class Player {
               q.transaction().ifVersion(path, Integer.MAX_VALUE).done(item).commit();
               return;
             }
+            case "unmet" -> {
+              q.transaction().ifExists(path + ".absent").done(item).commit();
+              return;
+            }
+            case "rejected" -> {
+              try {
+                q.transaction().set(path + ".absent", item.data()).done(item).commit();
+              } catch (QuorateException e) {
+                return;
+              }
+            }
             default -> {}
           }
           done.add(item.text());
