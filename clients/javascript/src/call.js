@@ -395,7 +395,10 @@ export class Call {
       return this.#attempt(member);
     }
     this.#request.fence?.onRejected(failure);
-    throw Object.assign(failure, { outcome: wasCheckedAgainstKey(failure) ? attemptOutcome : this.#outcome });
+    // This rejection was checked against the idempotency key: had an earlier attempt been applied, its result would
+    // have been returned instead.
+    const isChecked = failure.zxid !== undefined && status !== 429 && code !== 'SESSIONEXPIRED';
+    throw Object.assign(failure, { outcome: isChecked ? attemptOutcome : this.#outcome });
   }
 
   #finalError(last, isPermanent) {
@@ -414,25 +417,15 @@ export class Call {
 }
 
 /**
- * Whether a member checked the idempotency key before its rejection. Had an earlier attempt been applied, its result
- * would have been returned instead.
- *
- * @param {QuorateError} rejection
- */
-function wasCheckedAgainstKey({ zxid, status, code }) {
-  return zxid !== undefined && status !== 429 && code !== 'SESSIONEXPIRED';
-}
-
-/**
  * Whether this may reject only a proxy's second copy of a write, whose first copy was applied. Members send neither
- * `Server` nor `Via`.
+ * `Server` nor `Via`, and may send a 503 or 429 without checking the idempotency key.
  *
  * @param {QuorateError} rejection
  * @param {BufferedResponse} response
  */
 function mayRejectResentWrite(rejection, { headers }) {
   const isProxied = headers.has('Server') || headers.has('Via');
-  return [503, 429].includes(rejection.status) && isProxied && !wasCheckedAgainstKey(rejection);
+  return [503, 429].includes(rejection.status) && isProxied;
 }
 
 function reasonOf(failure) {

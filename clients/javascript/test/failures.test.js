@@ -351,7 +351,8 @@ for (const [status, headers, outcome] of [
   [503, { Server: 'nginx' }, 'unknown'],
   [503, { Via: '1.1 proxy' }, 'unknown'],
   [429, { Server: 'nginx', 'Quorate-Zxid': '0x1' }, 'unknown'],
-  [503, { Server: 'nginx', 'Quorate-Zxid': '0x1' }, 'not-applied'],
+  [503, { Server: 'nginx', 'Quorate-Zxid': '0x1' }, 'unknown'],
+  [409, { Server: 'nginx', 'Quorate-Zxid': '0x1' }, 'not-applied'],
   [503, {}, 'not-applied'],
   [429, {}, 'not-applied'],
 ]) {

@@ -38,7 +38,8 @@ class FailuresTest(unittest.TestCase):
             (503, ["Server"], "unknown"),
             (503, ["Via"], "unknown"),
             (429, ["Server", "Quorate-Zxid"], "unknown"),
-            (503, ["Server", "Quorate-Zxid"], "not-applied"),
+            (503, ["Server", "Quorate-Zxid"], "unknown"),
+            (409, ["Server", "Quorate-Zxid"], "not-applied"),
             (503, [], "not-applied"),
             (429, [], "not-applied"),
         ):

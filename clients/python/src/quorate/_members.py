@@ -426,7 +426,7 @@ class Call:
         state, address = self._members.state, self._members.addresses[index]
         problem = Problem(response.status, response.body, response.headers.get("quorate-problem", ""))
         status = response.status
-        problem.may_be_applied |= _may_reject_resent_write(response, problem)
+        problem.may_be_applied |= _may_reject_resent_write(response)
         self._may_be_applied = earlier or (self._is_write and problem.may_be_applied)
         self._is_answered = problem.is_from_member and not problem.may_be_applied
         reason = f"responded with {status}: {problem.detail}"
@@ -463,7 +463,9 @@ class Call:
                 self._finish_key()
                 self._key, self._may_be_applied = keys.take_from_new_id(), False
                 return await self._attempt(index)
-        if _was_checked_against_key(response, problem):
+        if has_zxid and status != 429 and problem.code != "SESSIONEXPIRED":
+            # This rejection was checked against the idempotency key: had an earlier attempt been applied, its result
+            # would have been returned instead.
             self._may_be_applied = self._is_write and problem.may_be_applied
         detail = problem.detail if problem.is_from_member else f"{address} {reason}"
         failure = error(detail, problem.code, status, may_be_applied=self._may_be_applied)
@@ -471,15 +473,10 @@ class Call:
         raise failure
 
 
-def _was_checked_against_key(response: Response, problem: Problem) -> bool:
-    """Whether a member checked the idempotency key, and would have returned the result of an applied attempt."""
-    return "quorate-zxid" in response.headers and response.status != 429 and problem.code != "SESSIONEXPIRED"
-
-
-def _may_reject_resent_write(response: Response, problem: Problem) -> bool:
+def _may_reject_resent_write(response: Response) -> bool:
     """Whether this may reject only a proxy's second copy of a write, whose first copy was applied."""
     is_proxied = "server" in response.headers or "via" in response.headers  # Members send neither.
-    return response.status in (503, 429) and is_proxied and not _was_checked_against_key(response, problem)
+    return is_proxied and response.status in (503, 429)  # These may precede the check of the idempotency key.
 
 
 def _retry_after(response: Response) -> float:

@@ -109,7 +109,7 @@ final class Response {
    */
   boolean wasCheckedAgainstKey() {
     return headers.firstValue("Quorate-Zxid").isPresent()
-        && status != 429
+        && !isOverloadedOrUnavailable()
         && !hasError(ErrorCode.SESSIONEXPIRED);
   }
 
@@ -120,7 +120,12 @@ final class Response {
   boolean mayRejectResentWrite() {
     boolean isProxied =
         headers.firstValue("Server").isPresent() || headers.firstValue("Via").isPresent();
-    return !isRead && (status == 503 || status == 429) && isProxied && !wasCheckedAgainstKey();
+    return !isRead && isProxied && isOverloadedOrUnavailable();
+  }
+
+  /** These have {@code Quorate-Zxid} too, although the key may not have been checked. */
+  private boolean isOverloadedOrUnavailable() {
+    return status == 429 || status == 503;
   }
 
   Map<String, Object> json() {

@@ -53,7 +53,8 @@ class CallTest {
     "503, Server, Date, UNKNOWN",
     "503, Via, Date, UNKNOWN",
     "429, Server, Quorate-Zxid, UNKNOWN",
-    "503, Server, Quorate-Zxid, NOT_APPLIED",
+    "503, Server, Quorate-Zxid, UNKNOWN",
+    "409, Server, Quorate-Zxid, NOT_APPLIED",
     "503, Date, Age, NOT_APPLIED",
     "429, Date, Age, NOT_APPLIED"
   })
