@@ -9142,8 +9142,18 @@ paths:
         \ zxids. The cluster is read-only during the migration. The ensemble needs\
         \ no configuration change. From etcd: this cluster, which must have no etcd\
         \ keys, leases or users, replicates them with their revisions, and serves\
-        \ no etcd clients until the cutover. Its znodes stay writable. Operators only."
+        \ no etcd clients until the cutover. Its znodes stay writable. If only client\
+        \ certificates protect etcd, and a client without credentials could read the\
+        \ keys here, the response is 409 WIDERACCESS. Operators only."
       operationId: startMigration
+      parameters:
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       requestBody:
         content:
           application/json:

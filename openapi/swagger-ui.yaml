@@ -6058,10 +6058,18 @@ paths:
       description: |-
         **Needs a ZooKeeper ensemble or an etcd cluster.**
 
-        From ZooKeeper: this cluster, which must have no znodes, joins the ZooKeeper ensemble as an observer and replicates its tree, preserving zxids. The cluster is read-only during the migration. The ensemble needs no configuration change. From etcd: this cluster, which must have no etcd keys, leases or users, replicates them with their revisions, and serves no etcd clients until the cutover. Its znodes stay writable. Operators only.
+        From ZooKeeper: this cluster, which must have no znodes, joins the ZooKeeper ensemble as an observer and replicates its tree, preserving zxids. The cluster is read-only during the migration. The ensemble needs no configuration change. From etcd: this cluster, which must have no etcd keys, leases or users, replicates them with their revisions, and serves no etcd clients until the cutover. Its znodes stay writable. If only client certificates protect etcd, and a client without credentials could read the keys here, the response is 409 WIDERACCESS. Operators only.
 
         Example: `{"from":"zk1:2181,zk2:2181,zk3:2181"}`
       operationId: startMigration
+      parameters:
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
       requestBody:
         content:
           application/json:

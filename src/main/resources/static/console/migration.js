@@ -5,6 +5,7 @@ import { asCommands, quorate } from './commands.js';
 import { button, dialog, el, notice, put } from './dom.js';
 import { every } from './every.js';
 import { card, refusal } from './table.js';
+import { WiderAccessChoice } from './wider-access.js';
 
 const LOOK_EVERY_MS = 2_000;
 const JSON_TYPE = { 'Content-Type': 'application/json' };
@@ -55,22 +56,25 @@ function beginning(client) {
   const line = el('p', { class: 'problem', role: 'alert', hidden: true });
   const isEtcd = () => from.value.includes('://');
   const request = () => ({ headers: JSON_TYPE, body: JSON.stringify({ kind: isEtcd() ? 'etcd' : undefined, from: from.value.trim() }) });
-  const commands = asCommands(() => [quorate('migrate', ...(isEtcd() ? ['--kind', 'etcd'] : []), '--from', from.value.trim() || 'SERVERS'), asCurl(client, 'POST', 'migration', request())]);
+  const form = el('form', { class: 'pad dialog-form' });
+  const wider = new WiderAccessChoice(form, () => commands.refresh());
+  const commands = asCommands(() => [quorate('migrate', ...(isEtcd() ? ['--kind', 'etcd'] : []), '--from', from.value.trim() || 'SERVERS', wider.word()),
+    asCurl(client, 'POST', wider.ifPermitted('migration'), request())]);
   from.addEventListener('input', commands.refresh);
-  const form = el('form', { class: 'pad dialog-form' },
+  form.append(
     el('label', { class: 'field' }, el('span', {}, 'ZooKeeper connect string, or etcd’s client URLs (http://a:2379,…)'), from),
     el('p', { class: 'quiet' }, 'This cluster must have no znodes for ZooKeeper, and no keys for etcd. The source needs no configuration changes, and the migration can be abandoned until the last step. For an etcd that needs a password or certificates, use the command line.'),
-    line, commands,
+    line, wider.element, commands,
     el('div', { class: 'dialog-foot' }, el('button', { type: 'submit', class: 'primary', id: 'migration-start' }, 'Start migration')));
   form.addEventListener('submit', async (event) => {
     event.preventDefault();
     line.hidden = true;
     try {
-      await client.write('POST', 'migration', request());
+      await client.write('POST', wider.ifPermitted('migration'), request());
       notice('Migration started', 'good');
     } catch (failure) {
       line.hidden = false;
-      line.textContent = failure.message;
+      line.textContent = wider.offer(failure);
     }
   });
   return card('New migration', null, form);

@@ -381,6 +381,8 @@ final class OperatorCommands {
         description = "Path of that certificate's key on every member.")
     @Nullable String fromKey;
 
+    @Mixin WiderAccessOption widerAccess = new WiderAccessOption();
+
     @Option(
         names = "--release",
         description =
@@ -446,6 +448,9 @@ final class OperatorCommands {
         throw CliException.failed(
             "DIR, --from, --finish and --abandon are mutually exclusive; run migrate once for each");
       }
+      if (widerAccess.isSet() && (from == null || !"etcd".equals(kind))) {
+        throw CliException.failed("--allow-wider-access requires --kind etcd and --from");
+      }
       if (data == null && directory != null) {
         throw CliException.failed("--quorate.data-dir requires DIR, the dataDir of ZooKeeper");
       }
@@ -478,7 +483,9 @@ final class OperatorCommands {
         source.put("cert", fromCert);
         source.put("key", fromKey);
         source.values().removeIf(Objects::isNull);
-        client().send(Request.of("POST", "/migration").json(source).readTimeout(CUTOVER_TIMEOUT));
+        String target =
+            fromCert == null ? widerAccess.ifSet("/migration") : widerAccess.checked("/migration");
+        client().send(Request.of("POST", target).json(source).readTimeout(CUTOVER_TIMEOUT));
       } else if (shouldAbandon) {
         return abandon();
       } else if (shouldFinish) {

@@ -10,6 +10,7 @@ import io.quorate.state.EtcdMigration.TlsPaths;
 import io.quorate.state.Migration;
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -17,17 +18,30 @@ import java.util.function.Supplier;
 public final class EtcdMigrationService {
   private final Coordinator coordinator;
   private final EtcdConnector connector;
+  private final EtcdConnector connectorWithoutCertificate;
   private final Supplier<String> ownClusterId;
 
+  /**
+   * A source that can be migrated.
+   *
+   * @param keysBehindCertificates the number of its keys, if only the need for a client certificate
+   *     protects them. That restriction is not part of the copy
+   */
+  public record CheckedSource(Step.Start start, OptionalLong keysBehindCertificates) {}
+
   public EtcdMigrationService(
-      Coordinator coordinator, EtcdConnector connector, Supplier<String> ownClusterId) {
+      Coordinator coordinator,
+      EtcdConnector connector,
+      EtcdConnector connectorWithoutCertificate,
+      Supplier<String> ownClusterId) {
     this.coordinator = coordinator;
     this.connector = connector;
+    this.connectorWithoutCertificate = connectorWithoutCertificate;
     this.ownClusterId = ownClusterId;
   }
 
   /**
-   * Checks the source, which blocks, and starts the migration.
+   * Checks the source, which blocks.
    *
    * @param from comma-separated client URLs
    * @param login {@code NAME:PASSWORD}; empty for none
@@ -35,8 +49,7 @@ public final class EtcdMigrationService {
    *     operator
    * @throws IOException if etcd cannot be reached, or rejects the credentials
    */
-  public CompletableFuture<WriteResult> start(String from, String login, TlsPaths tls)
-      throws IOException {
+  public CheckedSource check(String from, String login, TlsPaths tls) throws IOException {
     Migration.Source source = parseSource(from, login, tls);
     List<String> urls = List.of(source.clients().split(","));
     long clusterId;
@@ -50,8 +63,29 @@ public final class EtcdMigrationService {
       if (!endpoint.corruptAlarms().isEmpty()) {
         throw new IllegalArgumentException(EtcdCutover.FOREIGN_ALARM);
       }
-      return submit(new Step.Start(source, tls, clusterId, members.discover(endpoint, List.of())));
+      var start = new Step.Start(source, tls, clusterId, members.discover(endpoint, List.of()));
+      boolean hasOnlyCertificates =
+          source.tls()
+              && !readsWithoutCertificate(start, endpoint.url())
+              && !endpoint.isAuthEnabled();
+      return new CheckedSource(
+          start, hasOnlyCertificates ? OptionalLong.of(endpoint.keyCount()) : OptionalLong.empty());
     }
+  }
+
+  /** Any failure counts as a denial, because TLS 1.3 may report one as a closed connection. */
+  private boolean readsWithoutCertificate(Step.Start start, String url) {
+    try (EtcdCluster cluster =
+        connectorWithoutCertificate.open(start.source(), start.tls(), start.clusterId())) {
+      cluster.endpoint(url).identify();
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  public CompletableFuture<WriteResult> start(CheckedSource source) {
+    return submit(source.start());
   }
 
   private static Migration.Source parseSource(String from, String login, TlsPaths tls) {

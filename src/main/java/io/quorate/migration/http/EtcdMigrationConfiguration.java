@@ -31,7 +31,8 @@ class EtcdMigrationConfiguration {
 
   @Bean
   EtcdMigrationService etcdMigrations(Coordinator coordinator, Https https, ClusterAdmin cluster) {
+    var connector = new GrpcConnector(https.credentials());
     return new EtcdMigrationService(
-        coordinator, new GrpcConnector(https.credentials()), () -> cluster.view().clusterId());
+        coordinator, connector, connector.withoutCertificate(), () -> cluster.view().clusterId());
   }
 }

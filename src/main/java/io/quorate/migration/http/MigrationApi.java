@@ -23,7 +23,10 @@ interface MigrationApi {
               + " during the migration. The ensemble needs no configuration change. From etcd: this"
               + " cluster, which must have no etcd keys, leases or users, replicates them with"
               + " their revisions, and serves no etcd clients until the cutover. Its znodes stay"
-              + " writable. Operators only.")
+              + " writable. If only client certificates protect etcd, and a client without"
+              + " credentials could read the keys here, the response is 409 WIDERACCESS."
+              + " Operators only.")
+  @Api.AllowWiderAccess
   @Api.Accepts(json = MigrationSchemas.MigrationSource.class)
   @Api.Returns(
       status = 202,

@@ -7,12 +7,14 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.quorate.migration.MigrationMonitor;
 import io.quorate.migration.etcd.EtcdMigrationService;
+import io.quorate.migration.etcd.EtcdMigrationService.CheckedSource;
 import io.quorate.migration.http.MigrationSchemas.MigrationSource;
 import io.quorate.migration.http.MigrationSchemas.MigrationStatus;
 import io.quorate.migration.http.MigrationSchemas.QuorumLogin;
 import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.Https;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.Json;
@@ -23,20 +25,24 @@ import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
+import io.quorate.protocol.http.handler.WiderAccessDecision;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.WriteResult;
+import io.quorate.server.access.MigrationGains;
 import io.quorate.state.EtcdMigration;
 import io.quorate.state.EtcdMigration.TlsPaths;
 import io.quorate.state.Migration;
 import io.quorate.state.Migration.Stage;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
+import io.quorate.state.tree.ZPath;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.springframework.stereotype.Controller;
@@ -71,12 +77,17 @@ class MigrationController implements MigrationApi {
       "stop each ZooKeeper server as soon as the cutover names it, best from a script; a later stop"
           + " occasionally blocks writes until that server is started again";
 
+  private static final String RESTRICT_KEYS_FIRST =
+      "etcd requires a client certificate, so first set a policy on /, close this cluster or require"
+          + " certificates with quorate.tls.clients=need and no quorate.tls.http-port";
+
   private final HttpAuthenticator authenticator;
   private final BodyReader bodyReader;
   private final OperatorAuthorizer operators;
   private final MigrationService migrations;
   private final EtcdMigrationService etcdMigrations;
   private final Coordinator coordinator;
+  private final Https https;
 
   MigrationController(
       HttpAuthenticator authenticator,
@@ -84,18 +95,21 @@ class MigrationController implements MigrationApi {
       OperatorAuthorizer operators,
       MigrationService migrations,
       EtcdMigrationService etcdMigrations,
-      Coordinator coordinator) {
+      Coordinator coordinator,
+      Https https) {
     this.authenticator = authenticator;
     this.bodyReader = bodyReader;
     this.operators = operators;
     this.migrations = migrations;
     this.etcdMigrations = etcdMigrations;
     this.coordinator = coordinator;
+    this.https = https;
   }
 
   @Override
   public Response start(HttpServletRequest request) {
     requireOperator(request);
+    var decision = WiderAccessDecision.of(RequestTarget.of(request));
     JsonNode json = readBody(request);
     MigrationSource source = JsonRecords.read(json, "the body", MigrationSource.class);
     if (source.kind().isEmpty() && EtcdDetector.isEtcd(source.from())) {
@@ -106,21 +120,35 @@ class MigrationController implements MigrationApi {
     CompletableFuture<WriteResult> started =
         switch (source.kind()) {
           case "", ZOOKEEPER -> startFromZooKeeper(json, source);
-          case ETCD -> startFromEtcd(json, source);
+          case ETCD -> startFromEtcd(json, source, decision);
           default -> throw Problem.badArguments("\"kind\" must be \"zookeeper\" or \"etcd\"");
         };
     requireAccepted(request, await(started));
     return statusResponse(202);
   }
 
-  private CompletableFuture<WriteResult> startFromEtcd(JsonNode json, MigrationSource source) {
+  private CompletableFuture<WriteResult> startFromEtcd(
+      JsonNode json, MigrationSource source, WiderAccessDecision decision) {
     JsonFields.requireObject(
         json, "a migration from etcd", JsonRecords.names(MigrationSource.class, ETCD));
     if (coordinator.state().migration().isInProgress()) {
       throw new Problem(409, "CONFLICT", "another migration is in progress; see GET /migration");
     }
+    CheckedSource checked = checkEtcd(source);
+    OptionalLong keyCount = checked.keysBehindCertificates();
+    if (keyCount.isPresent() && !https.requiresCertificates()) {
+      State state = await(coordinator.read(Consistency.LINEARIZABLE));
+      decision.require(
+          MigrationGains.ofRestrictedKeys(state, keyCount.getAsLong()),
+          ZPath.ROOT,
+          RESTRICT_KEYS_FIRST);
+    }
+    return etcdMigrations.start(checked);
+  }
+
+  private CheckedSource checkEtcd(MigrationSource source) {
     try {
-      return etcdMigrations.start(
+      return etcdMigrations.check(
           source.from(), source.user(), new TlsPaths(source.cacert(), source.cert(), source.key()));
     } catch (IllegalArgumentException e) {
       throw Problem.badArguments(String.valueOf(e.getMessage()));

@@ -34,6 +34,7 @@ public final class SourceTls {
   private final String trusted;
   private final String certificate;
   private final String key;
+  private final boolean presentsCertificate;
   private final RejectionLog rejectionLog = new RejectionLog();
 
   // From the named files when they were last usable; null if none is named. Guarded by this.
@@ -41,17 +42,22 @@ public final class SourceTls {
   private @Nullable KeyManager namedKeys;
 
   private SourceTls(
-      Optional<ReloadingCredentials> member, String trusted, String certificate, String key) {
+      Optional<ReloadingCredentials> member,
+      String trusted,
+      String certificate,
+      String key,
+      boolean presentsCertificate) {
     this.member = member;
     this.connections =
         member.map(own -> new TlsConnections(own.connections())).orElseGet(TlsConnections::new);
     this.trusted = trusted;
     this.certificate = certificate;
     this.key = key;
+    this.presentsCertificate = presentsCertificate;
   }
 
   public static SourceTls of(ReloadingCredentials member) {
-    return new SourceTls(Optional.of(member), "", "", "");
+    return new SourceTls(Optional.of(member), "", "", "", true);
   }
 
   /**
@@ -62,7 +68,15 @@ public final class SourceTls {
   public static SourceTls withFiles(
       Optional<ReloadingCredentials> member, String trusted, String certificate, String key)
       throws IOException {
-    var tls = new SourceTls(member, trusted, certificate, key);
+    var tls = new SourceTls(member, trusted, certificate, key, true);
+    tls.load();
+    return tls;
+  }
+
+  /** Trusts the same servers as {@link #withFiles}, but presents no client certificate. */
+  public static SourceTls withoutCertificate(Optional<ReloadingCredentials> member, String trusted)
+      throws IOException {
+    var tls = new SourceTls(member, trusted, "", "", false);
     tls.load();
     return tls;
   }
@@ -124,7 +138,8 @@ public final class SourceTls {
             ? namedTrust
             : own.map(LoadedCredentials::trust).orElseGet(TlsManagers::defaultTrustManager);
     connections.trust(trust);
-    return TlsManagers.context(keys, new SourceTrustManager(trust, connections, httpPool));
+    return TlsManagers.context(
+        presentsCertificate ? keys : null, new SourceTrustManager(trust, connections, httpPool));
   }
 
   private synchronized void load() throws IOException {

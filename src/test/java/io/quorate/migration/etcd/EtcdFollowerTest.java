@@ -56,7 +56,7 @@ class EtcdFollowerTest {
   @BeforeEach
   void setUp() {
     server = TestServer.start();
-    migrations = new EtcdMigrationService(server.coordinator(), connector, () -> "own");
+    migrations = new EtcdMigrationService(server.coordinator(), connector, connector, () -> "own");
     startFollower();
     etcd.write(put("a"));
     etcd.write(put("b"));
@@ -111,7 +111,7 @@ class EtcdFollowerTest {
   }
 
   private WriteResult start(String urls) throws IOException {
-    return migrations.start(urls, "root:s3cr3t", TlsPaths.NONE).join();
+    return migrations.start(migrations.check(urls, "root:s3cr3t", TlsPaths.NONE)).join();
   }
 
   private void follow() throws Exception {

@@ -147,6 +147,16 @@ final class FakeEtcd implements EtcdCluster {
     }
 
     @Override
+    public long keyCount() throws IOException {
+      return linearizable().keys().size();
+    }
+
+    @Override
+    public boolean isAuthEnabled() throws IOException {
+      return linearizable().accounts().enabled();
+    }
+
+    @Override
     public boolean hasAccounts() throws IOException {
       return !linearizable().accounts().isUnused();
     }

@@ -81,6 +81,17 @@ public final class EtcdTestServer implements AutoCloseable {
     this(realStore, level, false);
   }
 
+  public EtcdTestServer(KvStore realStore, EtcdServer.Tls tls) throws IOException {
+    this(
+        anyPort(),
+        Optional.of(tls),
+        ClientMemories.largeBudget(),
+        RateLimiter.NONE,
+        AuditLevel.REFUSED,
+        Optional.of(realStore),
+        false);
+  }
+
   public EtcdTestServer(KvStore realStore, AuditLevel level, boolean operatorsConfigured)
       throws IOException {
     this(

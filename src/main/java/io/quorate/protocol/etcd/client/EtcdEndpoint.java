@@ -81,6 +81,8 @@ public interface EtcdEndpoint {
   /** Returns the current revision by a linearizable read. */
   long revision() throws IOException;
 
+  long keyCount() throws IOException;
+
   boolean isCompacted(long revision) throws IOException;
 
   List<Member> members() throws IOException;
@@ -90,6 +92,9 @@ public interface EtcdEndpoint {
 
   /** Returns a number that changes with users, roles and {@code auth enable}; empty on etcd 3.4. */
   OptionalLong authVersion() throws IOException;
+
+  /** Returns whether {@code auth enable} is in effect. */
+  boolean isAuthEnabled() throws IOException;
 
   /** Returns whether there is a user or a role. Needs the role {@code root}. */
   boolean hasAccounts() throws IOException;

@@ -13,6 +13,8 @@ import io.quorate.protocol.etcd.api.AuthStatusRequest;
 import io.quorate.protocol.etcd.api.AuthStatusResponse;
 import io.quorate.protocol.etcd.api.AuthUserListRequest;
 import io.quorate.protocol.etcd.api.AuthUserListResponse;
+import io.quorate.protocol.etcd.api.AuthenticateRequest;
+import io.quorate.protocol.etcd.api.AuthenticateResponse;
 import io.quorate.protocol.etcd.api.HashKVRequest;
 import io.quorate.protocol.etcd.api.HashKVResponse;
 import io.quorate.protocol.etcd.api.LeaseLeasesRequest;
@@ -80,6 +82,13 @@ final class GrpcEtcdEndpoint implements EtcdEndpoint {
   }
 
   @Override
+  public long keyCount() throws IOException {
+    var all = RangeRequest.newBuilder().setKey(ZERO).setRangeEnd(ZERO).setCountOnly(true);
+    return call("KV/Range", all.build(), RangeResponse.getDefaultInstance(), SCAN_TIMEOUT_MS)
+        .getCount();
+  }
+
+  @Override
   public boolean isCompacted(long revision) throws IOException {
     try {
       range(RangeRequest.newBuilder().setSerializable(true).setRevision(revision));
@@ -144,6 +153,26 @@ final class GrpcEtcdEndpoint implements EtcdEndpoint {
       }
       throw e;
     }
+  }
+
+  /** Logs in without a name, because etcd 3.4 has no {@code AuthStatus}. */
+  @Override
+  public boolean isAuthEnabled() throws IOException {
+    try {
+      call(
+          "Auth/Authenticate",
+          AuthenticateRequest.getDefaultInstance(),
+          AuthenticateResponse.getDefaultInstance());
+    } catch (ErrorResponseException e) {
+      String error = String.valueOf(e.getMessage());
+      if (error.endsWith("authentication is not enabled")) {
+        return false;
+      }
+      if (!error.contains("authentication failed")) {
+        throw e;
+      }
+    }
+    return true;
   }
 
   @Override

@@ -32,6 +32,11 @@ public record Https(
     Optional<ReloadingCredentials> credentials, ClientAuthMode clientAuth, int plainPort)
     implements WebServerFactoryCustomizer<TomcatServletWebServerFactory> {
 
+  /** Whether every HTTP port requires a client certificate. The etcd port then does too. */
+  public boolean requiresCertificates() {
+    return credentials.isPresent() && clientAuth == ClientAuthMode.NEED && plainPort < 0;
+  }
+
   @Override
   public void customize(TomcatServletWebServerFactory tomcat) {
     if (credentials.isEmpty()) {

@@ -77,7 +77,8 @@ public final class WiderAccessDecision {
     var findings = new ArrayList<String>();
     for (Gain gain : denied.stream().limit(GainTexts.MAX_GAINS).toList()) {
       String who = GainTexts.clients(gain, "a client with ");
-      findings.add(who + " would gain read access to " + GainTexts.values(gain));
+      String values = GainTexts.values(gain);
+      findings.add(who + " would gain read access" + (values.isEmpty() ? "" : " to " + values));
     }
     if (report.hasUnlisted() || denied.size() > GainTexts.MAX_GAINS) {
       findings.add("clients that are not listed would gain read access");
