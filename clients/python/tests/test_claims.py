@@ -101,6 +101,24 @@ class ClaimsTest(unittest.TestCase):
         self.assertTrue(released.wait(WAIT_SECONDS))
         self.assertRaises(quorate.LostError, self.write)
 
+    def test_former_holder_does_not_release_its_successor(self) -> None:
+        released = threading.Event()
+
+        def release() -> None:
+            self.lock.release()
+            released.set()
+
+        self.lock.when_lost(release)
+        self.acquire_and_lose()
+        self.assertTrue(released.wait(WAIT_SECONDS))
+        self.other.submit(self.lock.acquire).result()
+
+        self.lock.release()
+        self.write()
+        self.other.submit(self.write).result()
+
+        self.assertEqual(self.tokens(), [TOKEN, None, "/r@0x30"])
+
     def test_new_object_for_a_lost_lock_replaces_its_token(self) -> None:
         self.acquire_and_lose()
 

@@ -198,8 +198,22 @@ class AsyncHold:
         return self._acquire_unless(None, timeout, Claim(self, current_task_or_thread()))
 
     def release(self) -> Coroutine[Any, Any, None]:
-        self._end_claim(current_task_or_thread())
+        return self._release_by(current_task_or_thread())
+
+    def _release_by(self, releaser: Caller) -> Coroutine[Any, Any, None]:
+        if self._is_former_holder(releaser):
+            drop_claims(self)
+            return _nothing()
+        self._end_claim(releaser)
         return self._release()
+
+    def _is_former_holder(self, caller: Caller) -> bool:
+        """Whether a loss listener has released the caller's acquisition, so that any current one is another's."""
+        is_in_block = any(guard.hold is self and guard.permit is not None for guard in _guards.get())
+        return not is_in_block and any(
+            claim.hold is self and claim.caller is caller and claim.is_lost and claim is not self._claim
+            for claim in current_claims()
+        )
 
     async def _release(self) -> None:
         grant = self._detach_grant()
@@ -330,6 +344,10 @@ class AsyncHold:
         return grant
 
 
+async def _nothing() -> None:
+    pass
+
+
 def _subscribe(grant: Grant, listener: Callable[[], object], dispatch: Dispatch) -> None:
     def call() -> object:
         _guards.set(())  # The listener is not part of the block that happened to notice the loss.
@@ -388,8 +406,7 @@ class Hold:
 
     def release(self) -> None:
         """Releases the lock. Does nothing if it is not held."""
-        self._async._end_claim(threading.current_thread())
-        run(self._async._release())
+        run(self._async._release_by(threading.current_thread()))
 
     @contextmanager
     def guard(self) -> Iterator[None]:
