@@ -181,7 +181,7 @@ final class Doctor {
       String health = member.path("health").asString("");
       boolean checksAddresses = health.equals("ok") && !isInMember;
       if (checksAddresses && !DoctorAddressCheck.run(member, isLocal, this::report)) {
-        skip("the addresses of " + name, CliException.failed("this machine cannot reach them"));
+        warn("this machine cannot reach the addresses of " + name + "; check that clients can");
       }
       if (health.equals("unreachable")) {
         report(

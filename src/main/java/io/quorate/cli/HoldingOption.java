@@ -2,9 +2,12 @@ package io.quorate.cli;
 
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -24,8 +27,8 @@ final class HoldingOption {
               + " the locks of the quorate lock or lead around this command).")
   @Nullable String value;
 
-  /** Whether the writes are fenced by default, and not by the option. */
-  private boolean isInherited;
+  /** The locks that fence the writes by default, and not by the option. */
+  private List<String> inherited = List.of();
 
   /**
    * @param clusterId requests the ID of the cluster that the command writes to
@@ -33,10 +36,8 @@ final class HoldingOption {
   Map<String, String> headers(Supplier<String> clusterId) {
     if (value == null) {
       EnclosingLocks locks = EnclosingLocks.ofThisProcess();
-      List<String> holdings =
-          locks.entries().isEmpty() ? List.of() : locks.holdingsIn(clusterId.get());
-      isInherited = !holdings.isEmpty();
-      return isInherited ? Map.of(HEADER, String.join(", ", holdings)) : Map.of();
+      inherited = locks.entries().isEmpty() ? List.of() : locks.holdingsIn(clusterId.get());
+      return inherited.isEmpty() ? Map.of() : Map.of(HEADER, String.join(", ", inherited));
     }
     if (value.equals(NONE)) {
       return Map.of();
@@ -59,10 +60,23 @@ final class HoldingOption {
 
   /** Adds the remedy to the error of a write that a lock around this command has rejected. */
   String withRemedy(String error) {
-    return isInherited && error.contains("stale fencing token")
-        ? error
-            + ". The quorate lock or lead around this command no longer holds its lock; a process"
-            + " that may outlive it needs --holding none"
-        : error;
+    if (!inherited.isEmpty() && error.contains("stale fencing token")) {
+      return error
+          + ". The quorate lock or lead around this command no longer holds its lock; a process"
+          + " that may outlive it needs --holding none";
+    }
+    if (inherited.stream().anyMatch(holding -> deniesLock(error, holding))) {
+      return error
+          + ". The quorate lock or lead around this command fences its writes; grant this identity"
+          + " read on that lock, or add --holding none";
+    }
+    return error;
+  }
+
+  private static boolean deniesLock(String error, String holding) {
+    String path = URLDecoder.decode(holding.replaceFirst("@[^@]*$", ""), StandardCharsets.UTF_8);
+    return Pattern.compile("not allowed to read " + Pattern.quote(path) + "[ ;:,]")
+        .matcher(error)
+        .find();
   }
 }

@@ -140,21 +140,29 @@ final class LoginCommands {
     @Override
     public Integer call() {
       List<Grant> grants = LoginStore.ofUser().remove(cli.connectionSettings().servers());
-      boolean isRevoked = true;
+      boolean hasFailed = false;
       for (Grant grant : grants) {
         try {
           if (grant.refreshToken() != null) {
-            Provider.discover(grant.issuer(), grant.clientId()).revoke(grant.refreshToken());
+            revoke(Provider.discover(grant.issuer(), grant.clientId()), grant.refreshToken());
           }
         } catch (CliException e) {
-          isRevoked = false;
+          hasFailed = true;
           warn("the refresh token is deleted here, but was not revoked: " + e.getMessage());
         }
       }
       print(
           Map.of("signedOut", !grants.isEmpty()),
           grants.isEmpty() ? "not signed in to this server" : "signed out");
-      return isRevoked ? Cli.EXIT_OK : CliException.EXIT_FAILED;
+      return hasFailed ? CliException.EXIT_FAILED : Cli.EXIT_OK;
+    }
+
+    private void revoke(Provider provider, String refreshToken) {
+      if (provider.canRevoke()) {
+        provider.revoke(refreshToken);
+      } else {
+        warn("the refresh token is deleted here; the provider has no revocation endpoint");
+      }
     }
   }
 }

@@ -16,7 +16,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -175,12 +175,11 @@ final class SubtreeCommands {
     }
 
     private void exportToFile(Path target) throws IOException {
-      boolean exists = Files.exists(target);
-      if (exists && !Files.isRegularFile(target)) { // a pipe or a device
+      OutputFile output = OutputFile.following(target).orElse(null);
+      if (output == null) {
         exportToStream(OwnerOnlyFiles.overwrite(target));
         return;
       }
-      var output = new OutputFile(exists ? target.toRealPath() : target);
       try {
         try (FileChannel channel = output.createPart()) {
           export(Channels.newOutputStream(channel));
@@ -189,6 +188,10 @@ final class SubtreeCommands {
         output.commit();
       } catch (CliException e) {
         throw new CliException(e.exitStatus(), e.getMessage() + "; " + file + " was not changed");
+      } catch (FileSystemException e) {
+        throw CliException.failed(
+            "%s cannot be replaced: %s. If it is a mount point or its directory is read-only, export to - and redirect the output"
+                .formatted(file, CliException.reason(e)));
       } finally {
         output.discard();
       }

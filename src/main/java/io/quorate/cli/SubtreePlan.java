@@ -164,7 +164,9 @@ abstract class SubtreePlan extends CliCommand {
       @Nullable JsonNode contentType,
       @Nullable JsonNode origin) {
     changed++;
-    show("set", znode.path(), valueDiff(znode, data));
+    boolean onlyMarksFolder =
+        znode.size() == 0 && data.length == 0 && RemoteZnode.isFolderType(contentType);
+    show("set", znode.path(), onlyMarksFolder ? " (empty folder)" : valueDiff(znode, data));
     changes.set(znode, data, contentType, origin);
   }
 

@@ -2,8 +2,13 @@ package io.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.cli.MockMember.MockResponse;
 import io.quorate.protocol.http.WebServer;
+import io.quorate.testing.Prerequisite;
+import io.quorate.testing.Requires;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
@@ -91,6 +96,72 @@ class ExitStatusTest extends RecipeTestBase {
     assertThat(result.err()).contains(error);
     assertThat(dir.resolve("previous")).hasContent("previous");
     assertThat(dir.toFile().list()).containsOnly("tree", "consul", "previous");
+  }
+
+  @Test
+  void truncatedListOfASessionFails() throws IOException {
+    String page = "{\"rows\":[[\"/a\"]],\"truncated\":true}";
+    try (var member = new MockMember(request -> MockResponse.of(200, page))) {
+      Result result = runAt(member.url(), "sessions", "0x1");
+
+      assertThat(result.status()).isEqualTo(1);
+      assertThat(result.out()).contains("/a");
+      assertThat(result.err()).contains("truncated");
+    }
+  }
+
+  @Test
+  void doctorFailsIfItSkipsACheck() throws IOException {
+    Result result = doctorOnMock("127.0.0.1:0", /* deniesSessions= */ true);
+
+    assertThat(result.out()).contains("no problems found, but some checks were skipped");
+    assertThat(result.status()).isEqualTo(1);
+  }
+
+  /** As through a tunnel or a load balancer. The host name is malformed, so it is not looked up. */
+  @Test
+  void doctorSucceedsFromOutsideTheMembersNetwork() throws IOException {
+    Result result = doctorOnMock("[member]:2181", /* deniesSessions= */ false);
+
+    assertThat(result.err()).contains("cannot reach the addresses of member 1");
+    assertThat(result.status()).as(result.toString()).isZero();
+  }
+
+  private static Result doctorOnMock(String zooKeeperAddress, boolean deniesSessions)
+      throws IOException {
+    String cluster =
+        """
+        {"members":[{"id":1,"role":"leader","health":"ok","addresses":{"zookeeper":"%s"}}]}
+        """
+            .formatted(zooKeeperAddress);
+    try (var member =
+        new MockMember(
+            request ->
+                deniesSessions && request.startsWith("GET /sessions")
+                    ? MockResponse.of(403, "{\"code\":\"NOAUTH\"}")
+                    : MockResponse.of(200, request.equals("GET /cluster") ? cluster : "{}"))) {
+      return runAt(member.url(), "doctor");
+    }
+  }
+
+  @Test
+  @Requires(Prerequisite.LINUX)
+  void exportToDevStdoutReachesTheOpenFile() throws Exception {
+    try (var export = new CliProcess(dir, url(), "export", "/protected", "/dev/stdout");
+        Stream<Path> logs = Files.list(dir).filter(file -> file.toString().endsWith(".log"));
+        InputStream openFile = Files.newInputStream(logs.findFirst().orElseThrow())) {
+      assertThat(export.awaitExit()).as(export.output()).isZero();
+      assertThat(openFile).asString(StandardCharsets.UTF_8).contains("/nonexistent");
+    }
+  }
+
+  @Test
+  void planExplainsTheMarkingOfAnEmptyFolder() throws IOException {
+    set("/shop/conf.d", "");
+    Files.createDirectory(dir.resolve("tree/conf.d"));
+
+    assertThat(run("plan", dir.resolve("tree").toString(), "/shop").out())
+        .contains("~ /shop/conf.d (empty folder)");
   }
 
   @Test

@@ -88,6 +88,14 @@ class HoldingOptionTest extends RecipeTestBase {
     assertThat(valueOf("/shop")).isEqualTo("unfenced");
   }
 
+  @Test
+  void identityWithoutPermissionOnTheEnclosingLockGetsTheRemedy() throws Exception {
+    String locks = "/private%20lock@" + lock("/private lock").fence();
+    runOk("acl", "/private lock", "ip:192.0.2.1:all", "--allow-lockout");
+
+    assertThat(setUnder(locks, "1")).contains("NOAUTH", "read on that lock", "--holding none");
+  }
+
   private static List<String> cli(String... arguments) {
     var line = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
     line.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));

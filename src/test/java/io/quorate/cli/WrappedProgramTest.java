@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WrappedProgramTest extends CliTestBase {
   /** The subtree's variable, and the differences that the manual lists. */
   private static final String EXPECTED_DIFFERENCES =
-      "variable (COLOUR|QUORATE_(FAMILY|FENCE|HOLDING)|PWD|SHLVL|_)=.*";
+      "variable (COLOUR|QUORATE_(FAMILY|FENCE|HOLDING|LOCKS)|PWD|SHLVL|_)=.*";
 
   @TempDir static Path programs;
   @TempDir Path dir;

@@ -70,6 +70,11 @@ public final class Provider {
     return new Provider(metadata, new ClientID(clientId));
   }
 
+  /** Whether the provider has a revocation endpoint. Entra ID has none. */
+  public boolean canRevoke() {
+    return metadata.getRevocationEndpointURI() != null;
+  }
+
   /** Revokes a refresh token (RFC 7009). */
   public void revoke(String refreshToken) {
     URI endpoint = requireSecure("revocation endpoint", metadata.getRevocationEndpointURI());
