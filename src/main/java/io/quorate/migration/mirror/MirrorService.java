@@ -102,6 +102,11 @@ final class MirrorService {
     if (restrictions.isOnlySourceClosed(state)) {
       throw conflict(SourceRestrictions.STANDBY_IS_OPEN);
     }
+    if (!state.policies().isClosed() && sources.isOnlySourceBehindCertificates(mirror)) {
+      throw conflict(
+          "the source requires a client certificate, but this cluster would serve its data without one; first set"
+              + " quorate.tls.clients=need and no quorate.tls.http-port, or close this cluster");
+    }
     requireNoRuleLoss(restrictions, state);
     var ops = new ArrayList<Command.Op>();
     ops.add(creation(mirror));

@@ -21,6 +21,11 @@ interface Source {
   interface Connector {
     /** Returns a client that rejects responses from a cluster other than the mirror's origin. */
     Source source(Mirror mirror);
+
+    /** Whether a reachable source requires a client certificate, and this member does not. */
+    default boolean isOnlySourceBehindCertificates(Mirror mirror) {
+      return false;
+    }
   }
 
   /** The cluster at the source's address, and its latest zxid, confirmed by a majority. */

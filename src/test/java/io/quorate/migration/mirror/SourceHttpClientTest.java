@@ -33,6 +33,7 @@ import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SourceHttpClientTest {
@@ -45,6 +46,27 @@ class SourceHttpClientTest {
   @Test
   void certificateIsPresentedToSourceThatRequiresOne() throws Exception {
     assertSourceIsReached(ca.files(directory, ca.issue("CN=a", VALIDITY)), ClientAuthMode.NEED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"NEED, WANT, true", "NEED, NEED, false", "WANT, WANT, false"})
+  void standbyThatAdmitsClientsWithoutACertificateIsDetected(
+      ClientAuthMode sourceMode, ClientAuthMode standbyMode, boolean isWider) throws Exception {
+    try (var credentials =
+        ReloadingCredentials.open(ca.files(directory, ca.issue("CN=a", VALIDITY)))) {
+      HttpsServer source = startSource(credentials, sourceMode);
+      try {
+        var from = URI.create("https://127.0.0.1:" + source.getAddress().getPort());
+        var client = new SourceHttpClient(new Https(Optional.of(credentials), standbyMode, -1));
+
+        assertThat(
+                client.isOnlySourceBehindCertificates(
+                    Mirror.initial(from, ZPath.ROOT, ZPath.ROOT, "")))
+            .isEqualTo(isWider);
+      } finally {
+        source.stop(0);
+      }
+    }
   }
 
   /** The source would fail the handshake, although it needs no certificate. */
