@@ -259,15 +259,12 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
       if (ItemQueue.isItem(path)) {
         return false; // its TTL is a lease, which belongs to the consumer
       }
-      return !outlasts(after, before) || mayTakeOver(path, current, caller);
-    }
-
-    /** If so, a caller that may only write can still restore the value without losing it. */
-    private static boolean outlasts(Znode after, Znode before) {
-      return after.lifetime().equals(Lifetime.PERSISTENT)
-          || (after.lifetime() instanceof Lifetime.Ttl(long ttlMs)
-              && before.lifetime() instanceof Lifetime.Ttl(long oldMs)
-              && ttlMs > oldMs);
+      // A folder that stays loses nothing, so it must not fail the restore of a mere writer.
+      boolean staysAsFolder =
+          before.lifetime().equals(Lifetime.CONTAINER)
+              && Content.of(before) != Content.VALUE
+              && after.lifetime().equals(Lifetime.PERSISTENT);
+      return !staysAsFolder || mayTakeOver(path, current, caller);
     }
 
     private static boolean mayTakeOver(ZPath path, State current, HttpCaller caller) {

@@ -230,15 +230,15 @@ class PutLifetimeHttpTest extends ZnodeTestBase {
   }
 
   @Test
-  void permissionToWriteRestoresAValueWhoseTtlWasExtended() {
+  void restoreFailsIfItsCallerMayNotShortenTheTtl() {
     http().put(target + "/child?parents=true&ttl=1h", "good");
     setAcl("\"read\",\"write\"");
     RawResponse before = http().get(target);
     http().put(target + "/child?ttl=2h", "bad");
 
-    assertThat(restoreTo(before).status()).isEqualTo(200);
+    assertThat(restoreTo(before).code()).isEqualTo("NOAUTH");
 
-    assertThat(http().get(target + "/child").text()).isEqualTo("good");
+    assertThat(http().get(target + "/child").text()).isEqualTo("bad");
   }
 
   private RawResponse restoreTo(RawResponse moment) {
