@@ -98,7 +98,8 @@ interface MirrorApi {
       summary = "Stop mirroring",
       description =
           "The mirrored znodes and keys remain and become writable. The source is not contacted."
-              + " Zxids and revisions are not raised, so a failover needs a promotion instead."
+              + " If keys were mirrored, etcd's revision is raised above the source's. The zxid is"
+              + " not, so a failover needs a promotion instead."
               + " Operators only.")
   @Api.Returns(status = 204, description = "Mirroring has stopped.")
   Response end(HttpServletRequest request);

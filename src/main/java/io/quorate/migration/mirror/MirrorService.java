@@ -297,8 +297,11 @@ final class MirrorService {
     return statusDocument(mirror, result.state(), Json.MAPPER.createObjectNode());
   }
 
+  /** The source is not contacted, so any of its later revisions may be in use. */
   void stop() {
-    submit(removal(coordinator.state(), List.of(new KeyStep.AbortLoad())));
+    State state = linearizableState();
+    boolean bumps = requireMirror(state).hasKeys() && !state.keys().isEmpty();
+    submit(removal(state, List.of(bumps ? bump(state) : new KeyStep.AbortLoad())));
   }
 
   PromotedMirror promote(NextRevision nextRevision, IfCopying ifCopying) {

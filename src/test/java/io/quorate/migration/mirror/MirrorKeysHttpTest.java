@@ -313,6 +313,20 @@ class MirrorKeysHttpTest {
 
   @Test
   @Tag("campaign")
+  void deletedMirrorExceedsLostRevisions() {
+    submit(source, put("a", "1", 0));
+    startMirrorAndAwaitFollowing();
+    stopLeading();
+    submit(source, put("a", "lost", 0));
+
+    assertThat(standby.http().delete("/mirror").status()).isEqualTo(204);
+
+    assertThat(keys(standby).compactRevision()).isGreaterThan(keys(source).revision() + 1_000_000);
+    assertThat(keys(standby).keys().size()).isOne();
+  }
+
+  @Test
+  @Tag("campaign")
   void subtreeMirrorReportsKeysAsNotMirrored() {
     source.http().put("/znodes/app", "1");
     submit(source, put("a", "1", 0));
