@@ -4894,7 +4894,7 @@ paths:
           type: boolean
       - name: prefix
         in: query
-        description: Prefix of etcd keys; empty for all keys.
+        description: Prefix of etcd keys; not empty.
         schema:
           type: string
       - name: prefixBase64
@@ -4902,6 +4902,11 @@ paths:
         description: "The prefix in Base64, if it is not text."
         schema:
           type: string
+      - name: allKeys
+        in: query
+        description: "All etcd keys, in place of a prefix."
+        schema:
+          type: boolean
       - name: If-Match
         in: header
         description: "The ETag of the rules, or their version in quotes. A mismatch\
@@ -4971,7 +4976,7 @@ paths:
       summary: List the rules
       description: "Lists the subtrees and prefixes that the caller may read, write\
         \ or administer. With ?path=, ?prefix= or ?prefixBase64=, returns only the\
-        \ entry for it, or 404."
+        \ entry for it, or 404. The entry for all keys has the empty prefix."
       operationId: rules
       parameters:
       - name: consistency
@@ -5048,7 +5053,7 @@ paths:
         example: /config/shop
       - name: prefix
         in: query
-        description: Prefix of etcd keys; empty for all keys.
+        description: Prefix of etcd keys; not empty.
         schema:
           type: string
       - name: prefixBase64
@@ -5056,6 +5061,11 @@ paths:
         description: "The prefix in Base64, if it is not text."
         schema:
           type: string
+      - name: allKeys
+        in: query
+        description: "All etcd keys, in place of a prefix."
+        schema:
+          type: boolean
       - name: If-Match
         in: header
         description: "The ETag of the rules, or their version in quotes. A mismatch\
@@ -5691,7 +5701,7 @@ paths:
       description: |-
         **Needs a mirror.**
 
-        The mirrored znodes and keys remain and become writable. The source is not contacted. Zxids and revisions are not raised, so a failover needs a promotion instead. Operators only.
+        The mirrored znodes and keys remain and become writable. The source is not contacted. If keys were mirrored, etcd's revision is raised above the source's. The zxid is not, so a failover needs a promotion instead. Operators only.
       operationId: endMirror
       responses:
         "204":
@@ -9039,7 +9049,8 @@ components:
             $ref: "#/components/schemas/Rule"
         ignoredKeywords:
           type: array
-          description: Keywords of the schemas that have no effect; possibly typos.
+          description: Unknown keywords of the schemas that were already stored; possibly
+            typos.
           items:
             type: string
         existing:
@@ -10017,8 +10028,7 @@ components:
         \ or wider read access."
       schema:
         type: string
-        example: "This request came through a proxy, whose address is the default;\
-          \ send the instance's own address."
+        example: "This request came through a proxy, whose address is the ip identity."
     Quorate-Znodes:
       description: "With format=etcd: present if the cluster has znodes, which the\
         \ export does not include."

@@ -36,7 +36,7 @@ import tools.jackson.databind.node.ObjectNode;
           + " versions and quota.",
       "A rule is identified by its --match. Setting one changes only the given fields, keeps the"
           + " other rules there, and lists the existing values that violate it.",
-      "With PATH or --prefix alone, show the rules there. Without either, list all rules."
+      "With PATH, --prefix or --all-keys alone, show the rules there. Without them, list all rules."
     },
     footer = {
       "Examples:",
@@ -61,6 +61,9 @@ final class RuleCommand extends CliCommand {
       paramLabel = "PREFIX",
       description = "Prefix of etcd keys, in place of PATH.")
   @Nullable String prefix;
+
+  @Option(names = "--all-keys", description = "All etcd keys, in place of PATH.")
+  boolean isAllKeys;
 
   @Option(
       names = "--match",
@@ -160,7 +163,7 @@ final class RuleCommand extends CliCommand {
             || keepVersions != null
             || changesQuota();
     checkOptions(hasFields);
-    if (path == null && prefix == null) {
+    if (targetCount() == 0) {
       show(client().send(Request.of("GET", "/rules")).json().path("rules"));
     } else if (valueFile != null) {
       validate(valueFile);
@@ -172,7 +175,7 @@ final class RuleCommand extends CliCommand {
       JsonNode schema = schemaFile == null ? null : readJson(schemaFile);
       update((rules, condition) -> put(withChangedRule(rules, schema), condition));
     } else {
-      show(List.of(client().send(Request.of("GET", resource())).json()));
+      show(List.of(client().send(read()).json()));
     }
     return Cli.EXIT_OK;
   }
@@ -187,10 +190,12 @@ final class RuleCommand extends CliCommand {
             .filter(isGiven -> isGiven)
             .count();
     String error = null;
-    boolean hasBothTargets = path != null && prefix != null;
-    boolean lacksTarget = actions > 0 && path == null && prefix == null;
-    if (hasBothTargets || lacksTarget) {
-      error = "give either PATH or --prefix";
+    if (targetCount() > 1 || (actions > 0 && targetCount() == 0)) {
+      error = "give either PATH or --prefix, or --all-keys";
+    } else if ("".equals(prefix)) {
+      error = "--prefix is empty; --all-keys selects every key";
+    } else if (isAllKeys && valueFile != null) {
+      error = "--validate needs the PATH of a znode, or a key in --prefix";
     } else if (actions > 1) {
       error = "--file, --remove, --validate and the fields of a rule are mutually exclusive";
     } else if (match != null && !hasFields && !shouldRemove) {
@@ -211,8 +216,16 @@ final class RuleCommand extends CliCommand {
     }
   }
 
+  private long targetCount() {
+    return Stream.of(path != null, prefix != null, isAllKeys).filter(isGiven -> isGiven).count();
+  }
+
+  private Request read() {
+    return Request.of("GET", isAllKeys ? "/rules?prefix=" : resource());
+  }
+
   private String resource() {
-    return "/rules?" + query("prefix");
+    return "/rules?" + (isAllKeys ? "allKeys=true" : query("prefix"));
   }
 
   private String query(String keyParameter) {
@@ -224,7 +237,7 @@ final class RuleCommand extends CliCommand {
   /** Passes the current rules and the headers of a compare-and-set, and retries on a conflict. */
   private void update(BiConsumer<ArrayNode, Map<String, String>> change) {
     for (int attempt = 1; ; attempt++) {
-      CliClient.Response response = client().sendUnchecked(Request.of("GET", resource()));
+      CliClient.Response response = client().sendUnchecked(read());
       try {
         if (response.status() == 404) {
           change.accept(CliJson.MAPPER.createArrayNode(), Map.of("If-None-Match", "*"));

@@ -15,9 +15,12 @@ import { prettyJson } from '../value.js';
 
 /**
  * @param {Scope} scope
- * @return {string} the URL of the scope's rules
+ * @return {string} the URL at which the scope's rules are changed
  */
 export function resourceOf(scope) {
+  if (scope.path === undefined && bytesIn(scope, 'prefix').length === 0) {
+    return 'rules?allKeys=true';
+  }
   return `rules?${scope.path === undefined ? option('prefix', bytesIn(scope, 'prefix')) : `path=${encodeURIComponent(scope.path)}`}`;
 }
 

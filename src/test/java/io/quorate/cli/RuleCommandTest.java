@@ -43,6 +43,17 @@ class RuleCommandTest extends CliTestBase {
   }
 
   @Test
+  void emptyPrefixDoesNotStandForAllKeys() {
+    runOk("rule", "--all-keys", "--keep-versions=2");
+
+    assertThat(run("rule", "--prefix", "", "--remove").err()).contains("--all-keys");
+
+    assertThat(server.http().get("/rules?prefix=").status()).isEqualTo(200);
+    runOk("rule", "--all-keys", "--remove");
+    assertThat(server.http().get("/rules?prefix=").status()).isEqualTo(404);
+  }
+
+  @Test
   void dryRunFailsForExistingViolations() {
     server.http().put("/znodes/shop/a.yml?parents=true", "\nsize: 101");
 

@@ -51,7 +51,7 @@ final class ApiHeaders {
     defineString(
         "Quorate-Warning",
         "A probable mistake and its remedy, such as an unreachable address or wider read access.",
-        "This request came through a proxy, whose address is the default; send the instance's own address.");
+        "This request came through a proxy, whose address is the ip identity.");
     defineString("Quorate-Item", "Name of the queue item.", "5-0000000000000014");
     defineString(
         "Content-Disposition",

@@ -19,11 +19,16 @@ import org.springframework.web.bind.annotation.PutMapping;
 /** Routes and OpenAPI description of {@code /rules}. */
 @Tag(name = "rules")
 interface RuleApi {
+  String ALL_KEYS = "allKeys";
   String PATH = "Root of the subtree. Give either this or a prefix.";
 
   /** The alternatives to {@code ?path=}. */
-  @Api.Param(name = "prefix", description = "Prefix of etcd keys; empty for all keys.")
+  @Api.Param(name = "prefix", description = "Prefix of etcd keys; not empty.")
   @Api.Param(name = "prefixBase64", description = "The prefix in Base64, if it is not text.")
+  @Api.Param(
+      name = ALL_KEYS,
+      description = "All etcd keys, in place of a prefix.",
+      type = "boolean")
   @Retention(RetentionPolicy.RUNTIME)
   @interface PrefixParams {}
 
@@ -77,7 +82,8 @@ interface RuleApi {
       summary = "List the rules",
       description =
           "Lists the subtrees and prefixes that the caller may read, write or administer. With"
-              + " ?path=, ?prefix= or ?prefixBase64=, returns only the entry for it, or 404.")
+              + " ?path=, ?prefix= or ?prefixBase64=, returns only the entry for it, or 404."
+              + " The entry for all keys has the empty prefix.")
   @Api.Variant(name = "path")
   @Api.Variant(name = "prefix")
   @Api.Variant(name = "prefixBase64")

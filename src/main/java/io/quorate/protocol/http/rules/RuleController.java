@@ -44,6 +44,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
@@ -57,6 +58,9 @@ class RuleController implements RuleApi {
 
   /** The limit on a list of values, relative to that on one value. As for a transaction. */
   private static final int VALUES_SIZE_FACTOR = 4;
+
+  /** Starts a schema keyword that is meant to have no effect. */
+  private static final String ANNOTATION_PREFIX = "x-";
 
   private static final List<String> SCOPE = List.of("path", "prefix", "prefixBase64");
   private static final List<String> NAME = List.of("path", "key", "keyBase64");
@@ -86,7 +90,7 @@ class RuleController implements RuleApi {
   @Override
   public Response set(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
-    RuleScope scope = scope(target);
+    RuleScope scope = scopeToChange(target);
     boolean isDryRun = target.flag("dryRun");
     byte[] body = bodyReader.readJson(request, MAX_RULES_BYTES);
     HttpCaller caller = httpAuthenticator.authenticate(request);
@@ -94,7 +98,7 @@ class RuleController implements RuleApi {
     requireChangeable(state, scope, caller);
     List<Rule> rules = RuleDocuments.read(scope, bodyReader.json(request, body));
     boolean hasQuota = RuleSet.quotaOf(rules).hasLimit();
-    List<String> ignoredKeywords = checkSchemas(rules);
+    List<String> ignoredKeywords = checkSchemas(rules, state.rules().at(scope));
     var command =
         new Command.SetRules(scope, rules, ConditionalHeaders.writePrecondition(request, target));
     Long version = null;
@@ -129,15 +133,39 @@ class RuleController implements RuleApi {
     return tracked != null ? tracked : Usage.ofScope(scope, state.tree(), state.keys().keys());
   }
 
-  /** Returns the keywords that have no effect. */
-  private List<String> checkSchemas(List<Rule> rules) {
-    List<String> schemas = rules.stream().map(Rule::schema).filter(Objects::nonNull).toList();
+  /**
+   * Rejects a new schema with an unknown keyword, because a typo would admit invalid values. A
+   * stored one stays valid, so that the other fields of its rule can change.
+   *
+   * @return the unknown keywords of the stored schemas
+   */
+  private List<String> checkSchemas(List<Rule> rules, @Nullable RuleSet stored) {
+    List<String> storedSchemas = stored == null ? List.of() : schemasOf(stored.rules());
+    Map<Boolean, List<String>> byIsStored =
+        schemasOf(rules).stream().collect(Collectors.partitioningBy(storedSchemas::contains));
+    List<String> unknown = unknownKeywords(byIsStored.getOrDefault(false, List.of()));
+    if (!unknown.isEmpty()) {
+      throw Problem.badArguments(
+          "the schema has unknown keywords, which would have no effect: "
+              + String.join(", ", unknown)
+              + "; correct them, name their draft in $schema, or prefix annotations with "
+              + ANNOTATION_PREFIX);
+    }
+    return unknownKeywords(byIsStored.getOrDefault(true, List.of()));
+  }
+
+  private static List<String> schemasOf(List<Rule> rules) {
+    return rules.stream().map(Rule::schema).filter(Objects::nonNull).toList();
+  }
+
+  private List<String> unknownKeywords(List<String> schemas) {
     try {
       return await(
           validator.submit(
               checks ->
                   schemas.stream()
                       .flatMap(schema -> checks.checkSchema(schema).stream())
+                      .filter(keyword -> !keyword.startsWith(ANNOTATION_PREFIX))
                       .distinct()
                       .toList()));
     } catch (InvalidRuleException e) {
@@ -148,7 +176,7 @@ class RuleController implements RuleApi {
   @Override
   public Response remove(HttpServletRequest request) {
     RequestTarget target = RequestTarget.of(request);
-    RuleScope scope = scope(target);
+    RuleScope scope = scopeToChange(target);
     byte[] body = bodyReader.read(request, MAX_RULES_BYTES);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
@@ -347,6 +375,18 @@ class RuleController implements RuleApi {
       values.add(Map.entry(ZPath.of(value.path()), data));
     }
     return values;
+  }
+
+  /** An unset variable in a script must not replace or remove the rules of all keys. */
+  private static RuleScope scopeToChange(RequestTarget target) {
+    List<String> given = SCOPE.stream().map(target::parameter).filter(Objects::nonNull).toList();
+    boolean isAllKeys = target.flag(ALL_KEYS);
+    if (given.size() != (isAllKeys ? 0 : 1) || given.contains("")) {
+      throw Problem.badArguments(
+          "give exactly one of path, a non-empty prefix or prefixBase64, and allKeys=true; example:"
+              + " ?path=/config/shop or ?prefix=app/");
+    }
+    return isAllKeys ? new RuleScope.KeyPrefix(Bytes.EMPTY) : scope(target);
   }
 
   private static RuleScope scope(RequestTarget target) {

@@ -112,7 +112,9 @@ final class RuleSchemas {
       @Schema(description = "Increases with every change of any rules. Absent in a dry run.")
           @Nullable Long version,
       List<Rule> rules,
-      @Schema(description = "Keywords of the schemas that have no effect; possibly typos.")
+      @Schema(
+              description =
+                  "Unknown keywords of the schemas that were already stored; possibly typos.")
           @Nullable List<String> ignoredKeywords,
       ExistingValues existing,
       @Schema(description = USED_BYTES) @Nullable Long usedBytes,

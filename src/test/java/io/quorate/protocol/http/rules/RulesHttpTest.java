@@ -6,6 +6,13 @@ import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.protocol.http.WebServerTestBase;
+import io.quorate.state.Command;
+import io.quorate.state.Precondition;
+import io.quorate.state.Submission;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.tree.ZPath;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
@@ -75,6 +82,44 @@ class RulesHttpTest extends WebServerTestBase {
     assertThat(put(http(), "/rules", RULE).status()).isEqualTo(400);
     assertThat(put(http(), "/rules?path=/bad&prefix=a", RULE).status()).isEqualTo(400);
     assertThat(http().get("/rules?path=/bad").status()).isEqualTo(404);
+  }
+
+  @Test
+  void emptyPrefixChangesNoRulesOfAllKeys() {
+    setRules("allKeys=true", "{'secret':true}");
+
+    for (String query : new String[] {"prefix=", "prefixBase64=", "allKeys=false"}) {
+      assertThat(put(http(), "/rules?" + query, "{}").status()).as(query).isEqualTo(400);
+      assertThat(http().delete("/rules?" + query).text()).as(query).contains("allKeys=true");
+    }
+    assertThat(http().delete("/rules?prefix=a&allKeys=true").status()).isEqualTo(400);
+
+    assertThat(http().get("/rules?prefix=").json().at("/rules/0/secret").asBoolean()).isTrue();
+    assertThat(http().delete("/rules?allKeys=true").status()).isEqualTo(204);
+  }
+
+  @Test
+  void unknownSchemaKeywordIsRejected() {
+    RawResponse typo = put(http(), "/rules?path=/typo", "{'schema':{'requierd':['size']}}");
+
+    assertThat(typo.status()).isEqualTo(400);
+    assertThat(typo.text()).contains("requierd", "x-");
+    assertThat(http().get("/rules?path=/typo").status()).isEqualTo(404);
+    String annotated = "{'x-owner':'shop','$comment':'','title':'','definitions':{},'examples':[]}";
+    assertThat(setRules("path=/typo", "{'schema':" + annotated + "}").has("ignoredKeywords"))
+        .isFalse();
+  }
+
+  @Test
+  void storedSchemaKeepsItsUnknownKeywords() {
+    var rules = List.of(new Rule(null, null, "{\"requierd\":[]}", false, 0));
+    var command =
+        new Command.SetRules(new RuleScope.Subtree(ZPath.of("/stored")), rules, Precondition.NONE);
+    server.member.coordinator().submit(Submission.of(Submission.Author.CLUSTER, command)).join();
+
+    JsonNode set = setRules("path=/stored", "{'schema':{'requierd':[]},'secret':true}");
+
+    assertThat(set.path("ignoredKeywords").toString()).isEqualTo("[\"requierd\"]");
   }
 
   @Test
