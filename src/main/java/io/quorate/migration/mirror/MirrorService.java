@@ -300,7 +300,7 @@ final class MirrorService {
   /** The source is not contacted, so any of its later revisions may be in use. */
   void stop() {
     State state = linearizableState();
-    boolean bumps = requireMirror(state).hasKeys() && !state.keys().isEmpty();
+    boolean bumps = requireMirror(state).hasKeys();
     submit(removal(state, List.of(bumps ? bump(state) : new KeyStep.AbortLoad())));
   }
 

@@ -327,6 +327,23 @@ class MirrorKeysHttpTest {
 
   @Test
   @Tag("campaign")
+  void deletedMirrorWithoutKeysExceedsLostRevisionsAndCanStartAgain() {
+    submit(source, put("a", "1", 0));
+    submit(
+        source,
+        new KeyCommand.Transact(Txn.of(new Txn.DeleteRange(KeyRange.ALL, Txn.Previous.OMIT))));
+    startMirrorAndAwaitFollowing();
+
+    assertThat(standby.http().delete("/mirror").status()).isEqualTo(204);
+
+    submit(source, put("a", "not mirrored", 0));
+    assertThat(keys(standby).compactRevision()).isGreaterThan(keys(source).revision() + 1_000_000);
+    startMirrorAndAwaitFollowing();
+    awaitSameKeys();
+  }
+
+  @Test
+  @Tag("campaign")
   void subtreeMirrorReportsKeysAsNotMirrored() {
     source.http().put("/znodes/app", "1");
     submit(source, put("a", "1", 0));
