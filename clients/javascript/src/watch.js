@@ -77,7 +77,7 @@ export class Watch {
     this.#yieldsBookmarks = bookmarks;
     this.#origin = new Origin(path, untilAccessChange);
     this.#query = { path, depth, include: data ? 'data' : undefined, initial: snapshot ? 'snapshot' : undefined };
-    this.#position = since;
+    this.#position = since || undefined;
     if (members.connection && !members.connection.isOptional) {
       this.#subscription = this.#subscribe();
       this.#closed.signal.addEventListener('abort', () => this.#subscription.end());

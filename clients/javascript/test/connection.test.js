@@ -138,6 +138,22 @@ test('a watch fails when its credentials are rejected', async () => {
   await q.close();
 });
 
+test('a watch with an empty position resumes where it has started', async (t) => {
+  const q = await client();
+  t.after(() => q.close());
+  const watch = q.watch('/lamps', { since: '' });
+  const [first] = sockets;
+  first.open();
+  first.receive({ id: first.subscription('/lamps').id, op: 'subscribed', zxid: '0x6' });
+  await watch.ready;
+
+  first.break();
+  const second = await nextSocket();
+  second.open();
+
+  assert.equal(second.subscription('/lamps').since, '0x6');
+});
+
 test('a watch fails with GONE when its position has left the history', async () => {
   const q = await client();
   const watch = q.watch('/old', { since: '0x1' });

@@ -116,12 +116,13 @@ final class Subscriptions {
       throw Problem.tooLarge("too many subscriptions on one socket", MAX_SUBSCRIPTIONS);
     }
     Detail detail = detail(message.path("include"));
+    boolean isSnapshot = WatchMessages.isSnapshot(message.path("initial").asString(null));
     var interest =
         new ZnodeWatchStream.WatchSpec(
             ZPath.of(message.path("path").asString("")),
             detail.scope(WatchMessages.scope(message.path("depth").asString("0"))),
-            WatchRequest.position(message.path("since").asString(null)),
-            WatchMessages.isSnapshot(message.path("initial").asString(null)));
+            WatchRequest.position(message.path("since").asString(null), isSnapshot),
+            isSnapshot);
     subscribe(
         id,
         new WatchRequest(interest, detail, message.path("cluster").asString(null)),

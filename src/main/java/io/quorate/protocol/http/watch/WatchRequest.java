@@ -26,8 +26,8 @@ record WatchRequest(
   }
 
   static WatchRequest of(HttpServletRequest request, RequestTarget target) {
-
     Detail detail = Detail.of(target.parameter("include"));
+    boolean isSnapshot = WatchMessages.isSnapshot(target.parameter("initial"));
     return new WatchRequest(
         new ZnodeWatchStream.WatchSpec(
             target.znode("/watch"),
@@ -35,8 +35,9 @@ record WatchRequest(
             position(
                 isReconnect(request)
                     ? request.getHeader("Last-Event-ID").trim()
-                    : target.parameter("since")),
-            WatchMessages.isSnapshot(target.parameter("initial"))),
+                    : target.parameter("since"),
+                isSnapshot),
+            isSnapshot),
         detail,
         target.parameter("cluster"));
   }
@@ -50,15 +51,19 @@ record WatchRequest(
     return lastEventId != null && !lastEventId.isBlank();
   }
 
-  /** Parses {@code since}; returns null if it is absent. */
-  static @Nullable EventPosition position(@Nullable String text) {
-    if (text == null || text.isEmpty()) {
+  /**
+   * Parses {@code since}; returns null if it is absent. An empty one may be a lost position, so it
+   * counts as absent only if a snapshot makes up for the earlier events.
+   */
+  static @Nullable EventPosition position(@Nullable String text, boolean isSnapshot) {
+    if (text == null || (text.isEmpty() && isSnapshot)) {
       return null;
     }
     return EventPosition.parse(text)
         .orElseThrow(
             () ->
                 Problem.badArguments(
-                    "\"since\" must be a zxid or an event position, such as 0x1f or 0x1f.2"));
+                    "\"since\" must be a zxid or an event position, such as 0x1f or 0x1f.2;"
+                        + " omit it to start from now"));
   }
 }

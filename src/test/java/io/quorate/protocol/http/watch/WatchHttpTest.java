@@ -268,6 +268,17 @@ class WatchHttpTest extends WatchTestBase {
   }
 
   @Test
+  void emptyPositionIsRejectedUnlessASnapshotCoversTheGap() {
+    String watch = "/watch?path=/a&duration=0s&since=";
+
+    RawResponse rejected = http().get(watch);
+
+    assertThat(rejected.status()).isEqualTo(400);
+    assertThat(rejected.text()).contains("omit it");
+    assertThat(http().get(watch + "&initial=snapshot").status()).isEqualTo(200);
+  }
+
+  @Test
   void slowReaderReceivesEveryEventInOrder() throws Exception {
     String path = uniquePath();
     http().put("/znodes" + path, "");
