@@ -7,6 +7,7 @@ import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.EtagHash;
 import io.quorate.protocol.http.exchange.HttpCaller;
+import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
@@ -140,9 +141,13 @@ class RuleController implements RuleApi {
    * @return the unknown keywords of the stored schemas
    */
   private List<String> checkSchemas(List<Rule> rules, @Nullable RuleSet stored) {
-    List<String> storedSchemas = stored == null ? List.of() : schemasOf(stored.rules());
+    List<JsonNode> storedSchemas =
+        stored == null
+            ? List.of()
+            : schemasOf(stored.rules()).stream().map(Json.MAPPER::readTree).toList();
+    Predicate<String> isStored = schema -> storedSchemas.contains(Json.MAPPER.readTree(schema));
     Map<Boolean, List<String>> byIsStored =
-        schemasOf(rules).stream().collect(Collectors.partitioningBy(storedSchemas::contains));
+        schemasOf(rules).stream().collect(Collectors.partitioningBy(isStored));
     List<String> unknown = unknownKeywords(byIsStored.getOrDefault(false, List.of()));
     if (!unknown.isEmpty()) {
       throw Problem.badArguments(

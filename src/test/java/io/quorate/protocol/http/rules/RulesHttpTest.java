@@ -122,6 +122,21 @@ class RulesHttpTest extends WebServerTestBase {
     assertThat(set.path("ignoredKeywords").toString()).isEqualTo("[\"requierd\"]");
   }
 
+  /** JavaScript sorts numeric field names, so the console reorders them. */
+  @Test
+  void storedSchemaMayBeSentInAnotherOrder() {
+    String schema = "{\"properties\":{\"404\":{},\"200\":{}},\"owner\":\"shop\"}";
+    var rules = List.of(new Rule(null, null, schema, false, 0));
+    var command =
+        new Command.SetRules(new RuleScope.Subtree(ZPath.of("/sorted")), rules, Precondition.NONE);
+    server.member.coordinator().submit(Submission.of(Submission.Author.CLUSTER, command)).join();
+
+    JsonNode set =
+        setRules("path=/sorted", "{'schema':{'properties':{'200':{},'404':{}},'owner':'shop'}}");
+
+    assertThat(set.path("ignoredKeywords").toString()).isEqualTo("[\"owner\"]");
+  }
+
   @Test
   void rejectedWriteChangesNothing() {
     setRules("path=/put", RULE);
