@@ -160,6 +160,27 @@ class ConsolePagesIT extends ConsoleTestBase {
   }
 
   @Test
+  void restoreNamesTheQueueThatItSkips() throws Exception {
+    put("/bakery", "bread");
+    send(post("/queues/bakery/orders", "1"));
+    put("/bakery", "cake");
+    send(post("/queues/bakery/orders", "2"));
+    put("/bakery", "typo");
+    open("#/bakery");
+    browser.await("document.querySelector('.timeline')");
+    browser.run("document.querySelector('.timeline').open = true;");
+    browser.await("document.querySelector('.change.changed')");
+    browser.run(
+        "[...document.querySelectorAll('.change.changed .change-end button:last-child')].at(-1).click();");
+
+    browser.await("document.querySelector('#restore-skipped')");
+
+    assertThat(browser.text("document.querySelector('#restore-skipped').textContent"))
+        .endsWith("are not restored: /bakery/orders");
+    captureAndCheckLayout("restore-skipped");
+  }
+
+  @Test
   void subtreeIsMovedAndImported() throws Exception {
     put("/old/a/b", "deep");
     open("#/old");
