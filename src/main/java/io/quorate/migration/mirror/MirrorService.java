@@ -21,7 +21,10 @@ import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
+import io.quorate.state.mvcc.KeyCursor;
+import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeyStep;
+import io.quorate.state.mvcc.KeyValue;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
@@ -424,8 +427,20 @@ final class MirrorService {
   /** A bump also drops the history. */
   private KeyStep bump(State state) {
     return new KeyStep.Loaded(
-        NewClusterDirectory.revisionAfterLoss(state.keys().revision(), clock.wallMs()),
+        NewClusterDirectory.revisionAfterLoss(highestRevision(state), clock.wallMs()),
         OptionalLong.empty());
+  }
+
+  /** The keys of an incomplete snapshot are ahead of the key space's revision. */
+  private static long highestRevision(State state) {
+    long revision = state.keys().revision();
+    if (requireMirror(state).keys() == Mirror.KeyPhase.COPYING) {
+      KeyCursor cursor = state.keys().keys().cursor(KeyRange.ALL);
+      for (KeyValue key = cursor.next(); key != null; key = cursor.next()) {
+        revision = Math.max(revision, key.modRevision());
+      }
+    }
+    return revision;
   }
 
   /** Raises the zxid above the source's. */

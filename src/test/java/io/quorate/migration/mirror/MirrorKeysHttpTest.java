@@ -344,6 +344,24 @@ class MirrorKeysHttpTest {
 
   @Test
   @Tag("campaign")
+  void mirrorDeletedDuringKeyLoadExceedsRevisionsAheadOfTheClock() {
+    startMirrorAndAwaitFollowing();
+    stopLeading();
+    long sourceRevision = 90_000_000_000_000L;
+    var key = new KeyValue(Bytes.utf8("a"), Bytes.EMPTY, sourceRevision, sourceRevision, 1, 0);
+    State state = standby.member.coordinator().state();
+    var reload = new MirrorBatch(state, Mirror.of(state).orElseThrow());
+    reload.add(new KeyStep.Load(KeyRange.ALL, List.of(key)), 0);
+    standby.member.coordinator().submit(Submission.of(Author.CLUSTER, reload.toCommand())).join();
+    assertThat(keys(standby).keys().size()).isOne();
+
+    assertThat(standby.http().delete("/mirror").status()).isEqualTo(204);
+
+    assertThat(keys(standby).revision()).isGreaterThan(sourceRevision + 1_000_000);
+  }
+
+  @Test
+  @Tag("campaign")
   void subtreeMirrorReportsKeysAsNotMirrored() {
     source.http().put("/znodes/app", "1");
     submit(source, put("a", "1", 0));
