@@ -153,7 +153,9 @@ class FullHeapTest {
   @Test
   @Tag("campaign")
   void oldStateIsReleasedBeforeASnapshotLoads() throws Exception {
-
+    // The snapshot would undo a later write of the leader's own, and so block all further batches.
+    await().until(() -> coordinator.state().settings().revision() > 0);
+    replicator.setLeading(false);
     byte[] snapshot = fillAndTakeSnapshot(0);
     server
         .logConsumer()
