@@ -1,10 +1,10 @@
 package io.quorate.migration.http;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 
@@ -33,7 +33,7 @@ interface ExportApi {
       description = "The tar archive, or with format=etcd the snapshot (application/octet-stream).",
       file = "application/x-tar",
       name = "an archive")
-  Response export(HttpServletRequest request);
+  Response export(ApiRequest request);
 
   @PostMapping("/export")
   @Operation(
@@ -53,5 +53,5 @@ interface ExportApi {
       description = "The tar archive, or with format=etcd the snapshot (application/octet-stream).",
       file = "application/x-tar",
       name = "an archive")
-  Response leave(HttpServletRequest request);
+  Response leave(ApiRequest request);
 }

@@ -10,6 +10,7 @@ import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.migration.zookeeper.ZooKeeperExport;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -23,7 +24,6 @@ import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.auth.Accounts;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
@@ -62,13 +62,13 @@ class ExportController implements ExportApi {
   }
 
   @Override
-  public Response export(HttpServletRequest request) {
+  public Response export(ApiRequest request) {
     Format format = validateRequest(request);
     return respond(format, authorize(request, format, stateReader.linearizableState()));
   }
 
   @Override
-  public Response leave(HttpServletRequest request) {
+  public Response leave(ApiRequest request) {
     Format format = validateRequest(request);
     State state = authorize(request, format, stateReader.linearizableState());
     if (format == Format.ETCD) {
@@ -83,7 +83,7 @@ class ExportController implements ExportApi {
   }
 
   /** Returns the state that the caller may export. */
-  private State authorize(HttpServletRequest request, Format format, State state) {
+  private State authorize(ApiRequest request, Format format, State state) {
     State exported = operators.requireForBackup(request, "exports the cluster", state);
     var decision = WiderAccessDecision.of(RequestTarget.of(request));
     switch (format) {
@@ -101,7 +101,7 @@ class ExportController implements ExportApi {
     return exported;
   }
 
-  private Format validateRequest(HttpServletRequest request) {
+  private Format validateRequest(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     operators.requireForControl(request, "exports the cluster");
     if (request.getMethod().equals("HEAD")) {

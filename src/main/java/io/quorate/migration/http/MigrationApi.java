@@ -1,10 +1,10 @@
 package io.quorate.migration.http;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -32,7 +32,7 @@ interface MigrationApi {
       status = 202,
       description = "The migration has started.",
       json = MigrationSchemas.MigrationStatus.class)
-  Response start(HttpServletRequest request);
+  Response start(ApiRequest request);
 
   @GetMapping("/migration")
   @Operation(
@@ -50,7 +50,7 @@ interface MigrationApi {
   @Api.Returns(
       status = 204,
       description = "There is no migration, and the optional parameter was set.")
-  Response status(HttpServletRequest request);
+  Response status(ApiRequest request);
 
   @PostMapping("/migration/finish")
   @Operation(
@@ -72,7 +72,7 @@ interface MigrationApi {
       description =
           "Some of the source's servers are still running. Repeat the request to keep waiting.",
       json = MigrationSchemas.MigrationStatus.class)
-  Response finish(HttpServletRequest request);
+  Response finish(ApiRequest request);
 
   @DeleteMapping("/migration")
   @Operation(
@@ -90,5 +90,5 @@ interface MigrationApi {
       status = 202,
       description = "The leader cannot reach etcd to unfreeze it, and keeps trying.",
       json = MigrationSchemas.MigrationStatus.class)
-  Response abandon(HttpServletRequest request);
+  Response abandon(ApiRequest request);
 }

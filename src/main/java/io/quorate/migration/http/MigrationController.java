@@ -14,6 +14,7 @@ import io.quorate.migration.http.MigrationSchemas.QuorumLogin;
 import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.Https;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.ContentTypes;
@@ -37,7 +38,6 @@ import io.quorate.state.Migration.Stage;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,7 +107,7 @@ class MigrationController implements MigrationApi {
   }
 
   @Override
-  public Response start(HttpServletRequest request) {
+  public Response start(ApiRequest request) {
     requireOperator(request);
     var decision = WiderAccessDecision.of(RequestTarget.of(request));
     JsonNode json = readBody(request);
@@ -179,7 +179,7 @@ class MigrationController implements MigrationApi {
   }
 
   @Override
-  public Response status(HttpServletRequest request) {
+  public Response status(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     operators.require(request, "migrates the cluster");
     Migration migration = coordinator.state().migration();
@@ -194,7 +194,7 @@ class MigrationController implements MigrationApi {
   }
 
   @Override
-  public Response abandon(HttpServletRequest request) {
+  public Response abandon(ApiRequest request) {
     boolean release = RequestTarget.of(request).flag("release");
     operators.require(request, "migrates the cluster");
     Migration migration = latestMigration();
@@ -230,7 +230,7 @@ class MigrationController implements MigrationApi {
   }
 
   @Override
-  public Response finish(HttpServletRequest request) {
+  public Response finish(ApiRequest request) {
     requireOperator(request);
     var end = JsonRecords.read(readBody(request), "the body", MigrationSchemas.MigrationEnd.class);
     boolean unproven = end.unproven();
@@ -322,11 +322,11 @@ class MigrationController implements MigrationApi {
     return String.format(Locale.ROOT, "%.1fs", ms / 1000.0);
   }
 
-  private void requireOperator(HttpServletRequest request) {
+  private void requireOperator(ApiRequest request) {
     operators.require(request, "migrates the cluster");
   }
 
-  private JsonNode readBody(HttpServletRequest request) {
+  private JsonNode readBody(ApiRequest request) {
     byte[] body = bodyReader.read(request, MAX_BODY_BYTES);
     if (body.length > 0) {
       ContentTypes.requireJson(request);
@@ -334,7 +334,7 @@ class MigrationController implements MigrationApi {
     return JsonFields.dropNulls(JsonFields.parse(body));
   }
 
-  private void requireAccepted(HttpServletRequest request, WriteResult result) {
+  private void requireAccepted(ApiRequest request, WriteResult result) {
     if (result.outcome() instanceof Outcome.Rejected rejected) {
       throw Problems.of(rejected, authenticator.authenticate(request), result.state().settings());
     }

@@ -1,11 +1,11 @@
 package io.quorate.migration.mirror;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -27,7 +27,7 @@ interface KeyFeedApi {
       type = "integer")
   @Api.Param(name = "digest", description = "The digest of the standby's keys.")
   @Api.Returns(description = "The key feed.", file = KeyFeed.CONTENT_TYPE, name = "a stream")
-  Response keys(HttpServletRequest request);
+  Response keys(ApiRequest request);
 
   @GetMapping("/mirror/purges")
   @Operation(
@@ -40,7 +40,7 @@ interface KeyFeedApi {
       description = "Lists only the purges after this zxid.",
       type = "integer")
   @Api.Returns(description = "The purges, oldest first.", json = PurgeList.class)
-  Response purges(HttpServletRequest request);
+  Response purges(ApiRequest request);
 
   @GetMapping("/mirror/policies")
   @Operation(
@@ -50,7 +50,7 @@ interface KeyFeedApi {
           "Called by a standby cluster on its source. The format is internal. Operators only.")
   @Api.Param(name = "digest", description = "Omits the policies if they still have this digest.")
   @Api.Returns(description = "The policies at one zxid.", json = SourcePolicies.class)
-  Response policies(HttpServletRequest request);
+  Response policies(ApiRequest request);
 
   @Api.Sample(
       name = "none",

@@ -4,6 +4,7 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.connection.TimeSlice;
 import io.quorate.protocol.http.exchange.Problem;
@@ -16,7 +17,6 @@ import io.quorate.server.Coordinator;
 import io.quorate.server.NotAppliedException;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.auth.Accounts;
-import jakarta.servlet.http.HttpServletRequest;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -64,7 +64,7 @@ class KeyFeedController implements KeyFeedApi, SmartLifecycle {
   }
 
   @Override
-  public Response purges(HttpServletRequest request) {
+  public Response purges(ApiRequest request) {
     long after = longOption(RequestTarget.of(request), "after");
     State state = stateReader.linearizableState();
     authorize(request, state);
@@ -74,7 +74,7 @@ class KeyFeedController implements KeyFeedApi, SmartLifecycle {
   }
 
   @Override
-  public Response policies(HttpServletRequest request) {
+  public Response policies(ApiRequest request) {
     String digest = RequestTarget.of(request).parameter("digest");
     State state = stateReader.linearizableState();
     operators.requireForPolicies(request, "mirrors policies", state);
@@ -82,7 +82,7 @@ class KeyFeedController implements KeyFeedApi, SmartLifecycle {
   }
 
   @Override
-  public Response keys(HttpServletRequest request) {
+  public Response keys(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     long revision = longOption(target, "revision");
     long digest = longOption(target, "digest");
@@ -112,13 +112,12 @@ class KeyFeedController implements KeyFeedApi, SmartLifecycle {
     }
   }
 
-  private void authorize(HttpServletRequest request, State state) {
+  private void authorize(ApiRequest request, State state) {
     operators.requireForKeys(request, "mirrors keys and users", state);
     authenticator.requireUnexpiredToken(authenticator.authenticate(request));
   }
 
-  private void streamFeed(
-      HttpServletRequest request, long revision, long digest, DataOutputStream out)
+  private void streamFeed(ApiRequest request, long revision, long digest, DataOutputStream out)
       throws IOException {
     var timeSlice = new TimeSlice();
     var sender =

@@ -1,10 +1,10 @@
 package io.quorate.migration.mirror;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -31,7 +31,7 @@ interface MirrorApi {
       status = 202,
       description = "Mirroring has started.",
       json = MirrorSchemas.MirrorStatus.class)
-  Response mirror(HttpServletRequest request);
+  Response mirror(ApiRequest request);
 
   @GetMapping("/mirror")
   @Operation(operationId = "mirrorStatus", summary = "Get the mirror's status and replication lag")
@@ -39,7 +39,7 @@ interface MirrorApi {
       description = "The mirror's status. lagMs is an upper bound on the replication lag.",
       json = MirrorSchemas.MirrorStatus.class,
       name = "caught up")
-  Response status(HttpServletRequest request);
+  Response status(ApiRequest request);
 
   @GetMapping("/mirror/policy-differences")
   @Operation(
@@ -47,7 +47,7 @@ interface MirrorApi {
       summary = "Compare the standby's policies with the source's",
       description = "The comparison that quorate doctor reports. Operators only.")
   @Api.Returns(description = "The differences.", json = MirrorSchemas.PolicyDifferences.class)
-  Response policyDifferences(HttpServletRequest request);
+  Response policyDifferences(ApiRequest request);
 
   @PostMapping("/mirror/resync")
   @Operation(
@@ -65,7 +65,7 @@ interface MirrorApi {
       status = 202,
       description = "The resync has started.",
       json = MirrorSchemas.MirrorStatus.class)
-  Response resync(HttpServletRequest request);
+  Response resync(ApiRequest request);
 
   @PostMapping("/mirror/promote")
   @Operation(
@@ -90,7 +90,7 @@ interface MirrorApi {
               + " missing: the number of later zxids on the source; null if the source does not"
               + " respond or no longer continues the mirrored data, if the mirror cannot read everything, or if phase is copying.",
       json = MirrorSchemas.PromotedMirror.class)
-  Response promote(HttpServletRequest request);
+  Response promote(ApiRequest request);
 
   @DeleteMapping("/mirror")
   @Operation(
@@ -102,5 +102,5 @@ interface MirrorApi {
               + " not, so a failover needs a promotion instead."
               + " Operators only.")
   @Api.Returns(status = 204, description = "Mirroring has stopped.")
-  Response end(HttpServletRequest request);
+  Response end(ApiRequest request);
 }

@@ -3,6 +3,7 @@ package io.quorate.migration.mirror;
 import io.quorate.migration.mirror.MirrorService.IfCopying;
 import io.quorate.migration.mirror.MirrorService.NextRevision;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.JsonFields;
 import io.quorate.protocol.http.exchange.JsonRecords;
@@ -16,7 +17,6 @@ import io.quorate.server.QuorateServer;
 import io.quorate.state.State;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
 
@@ -42,7 +42,7 @@ class MirrorController implements MirrorApi {
   }
 
   @Override
-  public Response mirror(HttpServletRequest request) {
+  public Response mirror(ApiRequest request) {
     operators.require(request, "mirrors other clusters");
     JsonNode body = JsonFields.parse(bodyReader.readJson(request, MAX_BODY_BYTES));
     var source = JsonRecords.read(body, "the body", MirrorSchemas.MirrorRequest.class);
@@ -66,7 +66,7 @@ class MirrorController implements MirrorApi {
     return respond(202, mirrors.start(mirror));
   }
 
-  private void requirePolicyAccess(HttpServletRequest request) {
+  private void requirePolicyAccess(ApiRequest request) {
     operators.requireForPolicies(
         request, "replaces the policies with another cluster's", linearizableState());
   }
@@ -97,20 +97,20 @@ class MirrorController implements MirrorApi {
   }
 
   @Override
-  public Response status(HttpServletRequest request) {
+  public Response status(ApiRequest request) {
     operators.requireForControl(request, "views the mirror's status");
     return respond(200, mirrors.status());
   }
 
   @Override
-  public Response policyDifferences(HttpServletRequest request) {
+  public Response policyDifferences(ApiRequest request) {
     operators.requireForPolicies(
         request, "compares the policies of a standby", linearizableState());
     return respond(200, mirrors.policyDifferences());
   }
 
   @Override
-  public Response resync(HttpServletRequest request) {
+  public Response resync(ApiRequest request) {
     boolean addsPolicies = RequestTarget.of(request).flag(ADD_POLICIES);
     operators.require(request, "resyncs a standby");
     if (addsPolicies) {
@@ -120,7 +120,7 @@ class MirrorController implements MirrorApi {
   }
 
   @Override
-  public Response promote(HttpServletRequest request) {
+  public Response promote(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     NextRevision nextRevision = nextRevision(target);
     IfCopying ifCopying = target.flag(FORCE) ? IfCopying.PROMOTE : IfCopying.REJECT;
@@ -136,7 +136,7 @@ class MirrorController implements MirrorApi {
   }
 
   @Override
-  public Response end(HttpServletRequest request) {
+  public Response end(ApiRequest request) {
     operators.requireForControl(request, "stops a mirror");
     mirrors.stop();
     return Response.of(204);

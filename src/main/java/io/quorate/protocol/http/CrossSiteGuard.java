@@ -1,6 +1,7 @@
 package io.quorate.protocol.http;
 
 import io.quorate.config.MemberConfiguration;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.ResponseWriter;
 import jakarta.servlet.Filter;
@@ -56,7 +57,8 @@ public final class CrossSiteGuard implements Filter {
               403,
               "NOAUTH",
               "cross-origin request denied; add the origin to quorate.allowed-origins to allow it");
-      writer.write(problem.response(httpRequest.getRequestURI()), httpRequest, httpResponse);
+      writer.write(
+          problem.response(httpRequest.getRequestURI()), ApiRequest.of(httpRequest), httpResponse);
       return;
     }
     chain.doFilter(request, response);

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.exchange.ResponseWriter;
@@ -112,7 +113,7 @@ class ErrorPages implements ErrorController {
         response.setContentType(problem.contentType());
         response.setCharacterEncoding((String) null);
         problem.headers().forEach(response::setHeader);
-        if (ResponseWriter.isHead(request)) {
+        if (ResponseWriter.isHead(ApiRequest.of(request))) {
           problem.encodedReason().ifPresent(reason -> response.setHeader(Response.PROBLEM, reason));
         }
         Response.Body body = problem.body();

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http;
 
 import io.quorate.config.MemberConfiguration;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.Https;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.ResponseWriter;
@@ -66,7 +67,7 @@ final class HostGuard extends HttpFilter {
                 "the Host \""
                     + host
                     + "\" is not a name of this member; add it to quorate.allowed-hosts");
-        writer.write(problem.response(request.getRequestURI()), request, response);
+        writer.write(problem.response(request.getRequestURI()), ApiRequest.of(request), response);
         return;
       }
       lastAllowedHost = host;

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.Response;
 import jakarta.servlet.http.HttpServletRequest;
@@ -23,6 +24,6 @@ final class ProblemAdvice {
       String allow = error.getHeaders().getFirst(HttpHeaders.ALLOW);
       return allow == null ? response : response.header(HttpHeaders.ALLOW, allow);
     }
-    return Problems.of(failure, request).response(request.getRequestURI());
+    return Problems.of(failure, ApiRequest.of(request)).response(request.getRequestURI());
   }
 }

@@ -2,6 +2,7 @@ package io.quorate.protocol.http;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.ApiRoutes;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
@@ -44,8 +45,8 @@ final class ResponseHandlerAdapter extends RequestMappingHandlerAdapter {
     @Override
     public @Nullable Object invokeForRequest(
         NativeWebRequest request, @Nullable ModelAndViewContainer container, Object... provided) {
-      HttpServletRequest httpRequest =
-          requireNonNull(request.getNativeRequest(HttpServletRequest.class));
+      ApiRequest httpRequest =
+          ApiRequest.of(requireNonNull(request.getNativeRequest(HttpServletRequest.class)));
       return responder.respond(
           httpRequest,
           String.valueOf(httpRequest.getAttribute(HandlerMapping.BEST_MATCHING_PATTERN_ATTRIBUTE)),
@@ -54,7 +55,8 @@ final class ResponseHandlerAdapter extends RequestMappingHandlerAdapter {
                 Operation.class)) { // ZooKeeper's admin commands ignore the query
               RequestTarget.parse(httpRequest, ApiRoutes.of(getMethod()));
             }
-            return requireNonNull((Response) super.invokeForRequest(request, container, provided));
+            return requireNonNull(
+                (Response) super.invokeForRequest(request, container, httpRequest));
           });
     }
   }

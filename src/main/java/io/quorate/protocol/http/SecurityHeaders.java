@@ -1,6 +1,7 @@
 package io.quorate.protocol.http;
 
 import io.quorate.config.MemberConfiguration;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problems;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
@@ -45,7 +46,7 @@ final class SecurityHeaders implements Filter {
       httpResponse.setHeader("X-Content-Type-Options", "nosniff");
       httpResponse.setHeader("X-Frame-Options", "DENY");
       httpResponse.setHeader("Content-Security-Policy", "frame-ancestors 'none'");
-      if (Problems.isRead(httpRequest)) {
+      if (Problems.isRead(ApiRequest.of(httpRequest))) {
         // Stops other sites from loading a znode as a script. Not set on writes, where it would
         // make a successful write look failed to a page that is allowed to write.
         httpResponse.setHeader("Cross-Origin-Resource-Policy", "same-origin");

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.ResponseWriter;
 import io.quorate.server.Coordinator;
@@ -52,6 +53,6 @@ final class StartupGuard extends HttpFilter {
     // Without a zxid, the writer would wait for that of the state.
     Problem problem =
         new Problem(503, "CONNECTIONLOSS", detail).header("Retry-After", "1").atZxid(0);
-    writer.write(problem.response(request.getRequestURI()), request, response);
+    writer.write(problem.response(request.getRequestURI()), ApiRequest.of(request), response);
   }
 }

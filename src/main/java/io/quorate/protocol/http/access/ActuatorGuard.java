@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.access;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.ResponseWriter;
@@ -64,8 +65,10 @@ class ActuatorGuard implements HandlerInterceptor {
   }
 
   @Override
-  public boolean preHandle(HttpServletRequest request, HttpServletResponse response, Object handler)
+  public boolean preHandle(
+      HttpServletRequest servletRequest, HttpServletResponse response, Object handler)
       throws IOException {
+    ApiRequest request = ApiRequest.of(servletRequest);
     boolean isActuator =
         handler instanceof HandlerMethod method
             && method.getBeanType().getPackageName().equals(ACTUATOR_PACKAGE);
@@ -83,16 +86,16 @@ class ActuatorGuard implements HandlerInterceptor {
   }
 
   /** Reads need no operator, except those of a closed cluster's private endpoints. */
-  private boolean isPublicRead(HttpServletRequest request) {
+  private boolean isPublicRead(ApiRequest request) {
     return Problems.isRead(request) && !(coordinator.isClosed() && isPrivate(request));
   }
 
-  private boolean isLocalManagementRequest(HttpServletRequest request) throws IOException {
+  private boolean isLocalManagementRequest(ApiRequest request) throws IOException {
     return hasManagementPort && InetAddress.getByName(request.getRemoteAddr()).isLoopbackAddress();
   }
 
   /** Compares the matched route, because a request's path has many spellings. */
-  private boolean isPrivate(HttpServletRequest request) {
+  private boolean isPrivate(ApiRequest request) {
     String route = request.getAttribute(HandlerMapping.BEST_MATCHING_PATTERN_ATTRIBUTE) + "/";
     PathMappedEndpoints exposed = endpoints.getObject();
     return exposed.stream()

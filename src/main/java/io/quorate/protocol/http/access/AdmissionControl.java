@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.access;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.ParkedRequest;
 import io.quorate.protocol.http.connection.RequestClassifier;
 import io.quorate.protocol.http.exchange.HttpCaller;
@@ -12,7 +13,6 @@ import io.quorate.server.overload.ConnectionLimiter;
 import io.quorate.server.overload.RateLimiter;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.tree.Identity;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -71,12 +71,12 @@ public final class AdmissionControl {
    *
    * @throws Problem 429 if the client is over a limit
    */
-  void admit(HttpServletRequest request) {
+  void admit(ApiRequest request) {
     if (RequestClassifier.classOf(request).isUrgent() || ParkedRequest.isResumed(request)) {
       return;
     }
     String client = HttpCaller.client(request);
-    if (!connections.tryReassign(request.getServletConnection().getConnectionId(), client)) {
+    if (!connections.tryReassign(request.getConnectionId(), client)) {
       throw new Problem(
               429, "THROTTLEDOP", "per-client connection limit exceeded; see quorate.limits")
           .header("Retry-After", "1")
@@ -123,7 +123,7 @@ public final class AdmissionControl {
   }
 
   /** Records a successful request in the audit log, if its kind is audited. */
-  public void auditSuccess(HttpServletRequest request) {
+  public void auditSuccess(ApiRequest request) {
     boolean isRead =
         Problems.isRead(request) || RequestTarget.rawPath(request).startsWith("/query");
     if (!auditLog.isOff() && isAdministrative(request) || auditLog.logsReads() && isRead) {
@@ -132,7 +132,7 @@ public final class AdmissionControl {
   }
 
   /** Records a rejected request in the audit log, if its kind is audited. */
-  public void auditRejection(HttpServletRequest request, Problem problem) {
+  public void auditRejection(ApiRequest request, Problem problem) {
     if (isAdministrative(request)
         || (!problem.isCommitted()
             && (auditLog.logsReads() || AuditLog.isDenial(problem.code())))) {
@@ -152,7 +152,7 @@ public final class AdmissionControl {
         AuditLog.Protocol.HTTP, caller.identities(), 0, "GET /watch", "", ErrorCode.NOAUTH.name());
   }
 
-  private void writeAuditRecord(HttpServletRequest request, String outcome) {
+  private void writeAuditRecord(ApiRequest request, String outcome) {
     HttpCaller caller = HttpCaller.cachedIn(request);
     AuditedRequest audited = AuditedRequest.of(request);
     List<Identity> identities =
@@ -176,7 +176,7 @@ public final class AdmissionControl {
    * the whole state. These are audited here because no replicated command names their caller. Uses
    * the matched route, since many URLs map to the same one.
    */
-  private static boolean isAdministrative(HttpServletRequest request) {
+  private static boolean isAdministrative(ApiRequest request) {
     return request.getAttribute(HandlerMapping.BEST_MATCHING_PATTERN_ATTRIBUTE)
             instanceof String route
         && (ADMIN_ROUTES.contains(route)

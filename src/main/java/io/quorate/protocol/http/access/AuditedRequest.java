@@ -1,9 +1,9 @@
 package io.quorate.protocol.http.access;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.QueryParameters;
 import io.quorate.protocol.http.exchange.RequestTarget;
-import jakarta.servlet.http.HttpServletRequest;
 
 /**
  * The operation, path and session of a request, for the audit log. Tolerates malformed requests.
@@ -14,7 +14,7 @@ record AuditedRequest(String operation, String path, long session) {
   /** Limits field length, because audit records are queued in memory until they are written. */
   private static final int MAX_CHARS = 1_000;
 
-  static AuditedRequest of(HttpServletRequest request) {
+  static AuditedRequest of(ApiRequest request) {
     String uri = decodeLeniently(RequestTarget.rawPath(request));
     int end = uri.indexOf('/', 1);
     String resource = end < 0 ? uri : uri.substring(0, end);

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.access;
 
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.QueryParameters;
@@ -11,7 +12,6 @@ import io.quorate.state.Clearance;
 import io.quorate.state.HiddenPaths;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.Set;
 import org.springframework.stereotype.Component;
 
@@ -51,7 +51,7 @@ public final class ClearanceGuard {
   }
 
   /** Authorizes a request by the pattern of the route that it has matched. */
-  public void requireForRoute(HttpServletRequest request, String route) {
+  public void requireForRoute(ApiRequest request, String route) {
     if (!UNRESTRICTED_ROUTES.contains(route)) {
       boolean readsData =
           Problems.isRead(request)
@@ -62,7 +62,7 @@ public final class ClearanceGuard {
   }
 
   /** Admits the default operators too, so that a member without configured ones can be managed. */
-  public void require(HttpServletRequest request, Clearance required) {
+  public void require(ApiRequest request, Clearance required) {
     if (!coordinator.isClosed()) {
       return;
     }

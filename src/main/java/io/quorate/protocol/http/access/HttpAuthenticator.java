@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.access;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
@@ -8,9 +9,7 @@ import io.quorate.security.auth.CertificateUser;
 import io.quorate.server.Coordinator;
 import io.quorate.state.State;
 import io.quorate.state.tree.Identity;
-import jakarta.servlet.http.HttpServletRequest;
 import java.nio.charset.StandardCharsets;
-import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashSet;
@@ -47,7 +46,7 @@ public final class HttpAuthenticator {
    *
    * @throws Problem 401 if the credentials are invalid, 429 if the client is over its limits
    */
-  public HttpCaller authenticateAndAdmit(HttpServletRequest request) {
+  public HttpCaller authenticateAndAdmit(ApiRequest request) {
     HttpCaller caller;
     try {
       caller = authenticate(request);
@@ -66,17 +65,16 @@ public final class HttpAuthenticator {
    *
    * @throws Problem 401 if the credentials are invalid
    */
-  public HttpCaller authenticate(HttpServletRequest request) {
+  public HttpCaller authenticate(ApiRequest request) {
     HttpCaller cached = HttpCaller.cachedIn(request);
     if (cached != null) {
       return cached;
     }
     var identities = new ArrayList<Identity>(authenticator.ip(request.getRemoteAddr()));
     boolean hasCredentials = false;
-    if (request.getAttribute("jakarta.servlet.request.X509Certificate")
-            instanceof X509Certificate[] chain
-        && chain.length > 0) {
-      identities.addAll(authenticator.x509(chain[0].getSubjectX500Principal().getName()));
+    String subject = request.getCertificateSubject();
+    if (subject != null) {
+      identities.addAll(authenticator.x509(subject));
       hasCredentials = true;
     }
     String authorization = request.getHeader("Authorization");

@@ -3,6 +3,7 @@ package io.quorate.protocol.http.access;
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.config.MemberConfiguration;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
@@ -15,7 +16,6 @@ import io.quorate.state.KeyPermissions;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
-import jakarta.servlet.http.HttpServletRequest;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
@@ -55,7 +55,7 @@ public final class OperatorAuthorizer {
    * @param action completes the error message "only an operator …", such as "lists sessions"
    * @throws Problem if the caller is not an operator
    */
-  public void require(HttpServletRequest request, String action) {
+  public void require(ApiRequest request, String action) {
     requireWithZnodeAccess(request, action, stateFor(request));
   }
 
@@ -64,7 +64,7 @@ public final class OperatorAuthorizer {
    *
    * @return the state to write into the backup or export
    */
-  public State requireForBackup(HttpServletRequest request, String action, State state) {
+  public State requireForBackup(ApiRequest request, String action, State state) {
     requireInState(request, action, state);
     return new BackupPermissions(state, readerOf(request))
         .fullCopy()
@@ -72,7 +72,7 @@ public final class OperatorAuthorizer {
   }
 
   /** Requires an operator who may read all etcd keys of {@code state}. */
-  public void requireForKeys(HttpServletRequest request, String action, State state) {
+  public void requireForKeys(ApiRequest request, String action, State state) {
     requireWithZnodeAccess(request, action, state);
     if (!new BackupPermissions(state, readerOf(request)).mayCopyKeys()) {
       throw restrictedData(action);
@@ -80,7 +80,7 @@ public final class OperatorAuthorizer {
   }
 
   /** Requires an operator who may see and replace all policies of {@code state}. */
-  public void requireForPolicies(HttpServletRequest request, String action, State state) {
+  public void requireForPolicies(ApiRequest request, String action, State state) {
     requireWithZnodeAccess(request, action, state);
     List<Identity> reader = readerOf(request);
     if (!state.policies().all().stream()
@@ -93,7 +93,7 @@ public final class OperatorAuthorizer {
    * Returns the identities that decide what an operator's request may reveal. Only for a caller
    * that one of the {@code require} methods has accepted.
    */
-  public List<Identity> readerOf(HttpServletRequest request) {
+  public List<Identity> readerOf(ApiRequest request) {
     return hasConfiguredOperators
         ? List.of(Identity.SUPER)
         : httpAuthenticator.authenticate(request).identities();
@@ -103,7 +103,7 @@ public final class OperatorAuthorizer {
     return new Problem(403, "NOAUTH", BackupPermissions.denialDetail(action));
   }
 
-  private void requireWithZnodeAccess(HttpServletRequest request, String action, State state) {
+  private void requireWithZnodeAccess(ApiRequest request, String action, State state) {
     requireInState(request, action, state);
     if (isRootRestrictedByPolicies(state)) {
       throw new Problem(
@@ -119,7 +119,7 @@ public final class OperatorAuthorizer {
    * Requires an operator for a request that exposes no znodes, such as a membership change or a
    * standby promotion.
    */
-  public void requireForControl(HttpServletRequest request, String action) {
+  public void requireForControl(ApiRequest request, String action) {
     requireInState(request, action, stateFor(request));
   }
 
@@ -127,12 +127,12 @@ public final class OperatorAuthorizer {
    * Requires an operator for health and metrics, which a member serves even before it has caught
    * up.
    */
-  public void requireForDiagnostics(HttpServletRequest request, String action) {
+  public void requireForDiagnostics(ApiRequest request, String action) {
     requireInState(request, action, coordinator.state());
   }
 
   /** Whether {@link #require} would accept the caller. */
-  public boolean isOperator(HttpServletRequest request) {
+  public boolean isOperator(ApiRequest request) {
     State state = stateFor(request);
     return denial(request, "", state) == null && !isRootRestrictedByPolicies(state);
   }
@@ -141,7 +141,7 @@ public final class OperatorAuthorizer {
    * Reads use local state, so that monitoring works without a quorum. Changes use a linearizable
    * read, so that a revoked permission is never honored.
    */
-  private State stateFor(HttpServletRequest request) {
+  private State stateFor(ApiRequest request) {
     return hasConfiguredOperators && !isOperatorByEtcdUser(httpAuthenticator.authenticate(request))
         ? coordinator.state()
         : await(
@@ -173,14 +173,14 @@ public final class OperatorAuthorizer {
     return state.keys().accounts().enabled() && !state.migration().locksOutEtcdClients();
   }
 
-  private void requireInState(HttpServletRequest request, String action, State state) {
+  private void requireInState(ApiRequest request, String action, State state) {
     Problem denial = denial(request, action, state);
     if (denial != null) {
       throw denial;
     }
   }
 
-  private @Nullable Problem denial(HttpServletRequest request, String action, State state) {
+  private @Nullable Problem denial(ApiRequest request, String action, State state) {
     HttpCaller caller = httpAuthenticator.authenticate(request);
     Optional<Identity> certificateUser =
         certificateUser(caller)

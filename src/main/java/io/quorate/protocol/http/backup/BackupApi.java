@@ -1,10 +1,10 @@
 package io.quorate.protocol.http.backup;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.GetMapping;
 
 /** Route and OpenAPI description of {@code GET /backup}. */
@@ -23,5 +23,5 @@ interface BackupApi {
       description = "The checksummed backup file. Quorate-Backup-Bytes gives its size.",
       file = "application/octet-stream",
       name = "backup file")
-  Response backup(HttpServletRequest request);
+  Response backup(ApiRequest request);
 }

@@ -3,12 +3,12 @@ package io.quorate.protocol.http.backup;
 import io.quorate.backup.BackupService;
 import io.quorate.backup.BackupService.Backup;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.state.State;
-import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import org.springframework.stereotype.Controller;
@@ -36,7 +36,7 @@ class BackupController implements BackupApi {
   }
 
   @Override
-  public Response backup(HttpServletRequest request) {
+  public Response backup(ApiRequest request) {
     operatorAuthorizer.requireForControl(request, "takes backups");
     if (request.getMethod().equals("HEAD")) {
       throw Problem.badArguments(

@@ -1,10 +1,10 @@
 package io.quorate.protocol.http.cluster;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.GetMapping;
 
 /** Route and OpenAPI description of {@code GET /activity}. */
@@ -21,5 +21,5 @@ interface ActivityApi {
   @Api.Returns(
       description = "Paths and clients, busiest first, and slow requests, newest first.",
       json = ClusterSchemas.ActivityDocument.class)
-  Response activity(HttpServletRequest request);
+  Response activity(ApiRequest request);
 }

@@ -5,6 +5,7 @@ import io.quorate.protocol.http.cluster.ClusterSchemas.ActivityDocument;
 import io.quorate.protocol.http.cluster.ClusterSchemas.Busy;
 import io.quorate.protocol.http.cluster.ClusterSchemas.LargeScope;
 import io.quorate.protocol.http.cluster.ClusterSchemas.RecentSpan;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.server.Coordinator;
@@ -17,7 +18,6 @@ import io.quorate.server.monitoring.RequestRateHistory;
 import io.quorate.state.State;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Identity;
-import jakarta.servlet.http.HttpServletRequest;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -43,7 +43,7 @@ class ActivityController implements ActivityApi {
   }
 
   @Override
-  public Response activity(HttpServletRequest request) {
+  public Response activity(ApiRequest request) {
     operatorAuthorizer.require(request, "views client activity");
     List<Identity> reader = operatorAuthorizer.readerOf(request);
     State state = coordinator.state();

@@ -1,12 +1,12 @@
 package io.quorate.protocol.http.cluster;
 
 import io.quorate.protocol.http.access.ClearanceGuard;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.server.monitoring.AdminCommands;
 import io.quorate.state.Clearance;
 import io.quorate.state.tree.Bytes;
 import io.swagger.v3.oas.annotations.Hidden;
-import jakarta.servlet.http.HttpServletRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,7 +39,7 @@ class AdminController {
   }
 
   @GetMapping("/commands")
-  Response names(HttpServletRequest request) {
+  Response names(ApiRequest request) {
     String links =
         COMMAND_NAMES.stream()
             .map(name -> "<a href=\"commands/" + name + "\">" + name + "</a>\n<br/>\n")
@@ -49,7 +49,7 @@ class AdminController {
   }
 
   @GetMapping("/commands/{name}")
-  Response command(HttpServletRequest request, @PathVariable String name) {
+  Response command(ApiRequest request, @PathVariable String name) {
     if (name.startsWith("conf")) {
       clearanceGuard.require(request, Clearance.GRANTED);
     }

@@ -1,10 +1,10 @@
 package io.quorate.protocol.http.cluster;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PatchMapping;
@@ -24,7 +24,7 @@ interface ClusterApi {
   @Api.Returns(
       description = "The membership as seen by the responding member.",
       json = ClusterSchemas.ClusterDocument.class)
-  Response cluster(HttpServletRequest request);
+  Response cluster(ApiRequest request);
 
   @GetMapping("/cluster/safe-to-stop")
   @Operation(
@@ -38,7 +38,7 @@ interface ClusterApi {
       status = 204,
       description =
           "The other voters are a quorum, or the cluster has none or fewer than 3 voters.")
-  Response awaitSafeToStop(HttpServletRequest request);
+  Response awaitSafeToStop(ApiRequest request);
 
   @PostMapping("/cluster/members")
   @Operation(operationId = "addMember", summary = "Add a member")
@@ -48,7 +48,7 @@ interface ClusterApi {
       description = "The member was added. A new voter starts voting once it has caught up.",
       json = ClusterSchemas.ClusterDocument.class,
       name = "members")
-  Response add(HttpServletRequest request);
+  Response add(ApiRequest request);
 
   @PatchMapping("/cluster/members/{id}")
   @Operation(operationId = "updateMember", summary = "Change a member's replication address")
@@ -57,12 +57,12 @@ interface ClusterApi {
       description = "The address was changed. A running member binds it at its next start.",
       json = ClusterSchemas.ClusterDocument.class,
       name = "members")
-  Response update(HttpServletRequest request, @PathVariable String id);
+  Response update(ApiRequest request, @PathVariable String id);
 
   @DeleteMapping("/cluster/members/{id}")
   @Operation(operationId = "removeMember", summary = "Remove a member")
   @Api.Returns(status = 204, description = "The member was removed.")
-  Response remove(HttpServletRequest request, @PathVariable String id);
+  Response remove(ApiRequest request, @PathVariable String id);
 
   @PostMapping("/cluster/upgrade")
   @Operation(operationId = "finalizeUpgrade", summary = "Finalize an upgrade")
@@ -70,7 +70,7 @@ interface ClusterApi {
       description = "The cluster uses the members' format level. No member can be rolled back.",
       json = ClusterSchemas.ClusterDocument.class,
       name = "members")
-  Response finalizeUpgrade(HttpServletRequest request);
+  Response finalizeUpgrade(ApiRequest request);
 
   @PostMapping("/cluster/leader")
   @Operation(operationId = "transferLeadership", summary = "Transfer leadership to another member")
@@ -79,5 +79,5 @@ interface ClusterApi {
       description = "Leadership was transferred to the requested member.",
       json = ClusterSchemas.ClusterDocument.class,
       name = "members")
-  Response lead(HttpServletRequest request);
+  Response lead(ApiRequest request);
 }

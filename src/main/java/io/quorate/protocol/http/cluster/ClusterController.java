@@ -9,6 +9,7 @@ import io.quorate.protocol.http.cluster.ClusterSchemas.Addresses;
 import io.quorate.protocol.http.cluster.ClusterSchemas.ClusterDocument;
 import io.quorate.protocol.http.cluster.ClusterSchemas.Heap;
 import io.quorate.protocol.http.cluster.ClusterSchemas.Member;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.LimitedHttpProtocol;
 import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.connection.RequestThread;
@@ -25,7 +26,6 @@ import io.quorate.server.cluster.MemberStatusTable;
 import io.quorate.server.cluster.StopIntent;
 import io.quorate.server.cluster.StopRequester;
 import io.quorate.server.limit.HeapUsage;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -66,12 +66,12 @@ class ClusterController implements ClusterApi {
   }
 
   @Override
-  public Response cluster(HttpServletRequest request) {
+  public Response cluster(ApiRequest request) {
     return clusterResponse(cluster.view(), 200);
   }
 
   @Override
-  public Response awaitSafeToStop(HttpServletRequest request) {
+  public Response awaitSafeToStop(ApiRequest request) {
     StopRequester requester = stopAuthorizer.requesterOf(request);
     boolean yieldsConnection = requester == StopRequester.UNAUTHORIZED;
     if (cluster.view().members().size() >= 3
@@ -158,7 +158,7 @@ class ClusterController implements ClusterApi {
   }
 
   @Override
-  public Response add(HttpServletRequest request) {
+  public Response add(ApiRequest request) {
     requireOperator(request);
     var member = JsonRecords.read(readBody(request), "the body", ClusterSchemas.NewMember.class);
     String address = parseAddress(member.address());
@@ -173,7 +173,7 @@ class ClusterController implements ClusterApi {
   }
 
   @Override
-  public Response update(HttpServletRequest request, String id) {
+  public Response update(ApiRequest request, String id) {
     requireOperator(request);
     JsonNode body = readBody(request);
     String address =
@@ -185,7 +185,7 @@ class ClusterController implements ClusterApi {
   }
 
   @Override
-  public Response remove(HttpServletRequest request, String id) {
+  public Response remove(ApiRequest request, String id) {
     requireOperator(request);
     awaitChange(cluster.remove(existingMemberId(id)));
     return Response.of(204);
@@ -200,7 +200,7 @@ class ClusterController implements ClusterApi {
   }
 
   @Override
-  public Response lead(HttpServletRequest request) {
+  public Response lead(ApiRequest request) {
     requireOperator(request);
     var leader = JsonRecords.read(readBody(request), "the body", ClusterSchemas.Leader.class);
     return clusterResponse(
@@ -208,13 +208,13 @@ class ClusterController implements ClusterApi {
   }
 
   @Override
-  public Response finalizeUpgrade(HttpServletRequest request) {
+  public Response finalizeUpgrade(ApiRequest request) {
     operatorAuthorizer.requireForControl(request, "finalizes an upgrade");
     return clusterResponse(
         awaitChange(cluster.upgrade().finalizeUpgrade().thenApply(done -> cluster.view())), 200);
   }
 
-  private void requireOperator(HttpServletRequest request) {
+  private void requireOperator(ApiRequest request) {
     operatorAuthorizer.requireForControl(request, "changes the membership or the leader");
   }
 
@@ -234,7 +234,7 @@ class ClusterController implements ClusterApi {
     }
   }
 
-  private JsonNode readBody(HttpServletRequest request) {
+  private JsonNode readBody(ApiRequest request) {
     return JsonFields.dropNulls(Json.parse(bodyReader.readJson(request, MAX_BODY_BYTES)));
   }
 

@@ -1,10 +1,10 @@
 package io.quorate.protocol.http.cluster;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PatchMapping;
 
@@ -18,7 +18,7 @@ interface SettingsApi {
       description = "Has no effect: the response has every setting.",
       oneOf = {"limits", "all"})
   @Api.Returns(description = "The settings.", json = ClusterSchemas.ClusterSettings.class)
-  Response settings(HttpServletRequest request);
+  Response settings(ApiRequest request);
 
   @PatchMapping("/cluster/settings")
   @Operation(
@@ -34,5 +34,5 @@ interface SettingsApi {
       description = "The updated settings, which apply to every member.",
       json = ClusterSchemas.ClusterSettings.class,
       name = "settings")
-  Response change(HttpServletRequest request);
+  Response change(ApiRequest request);
 }

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.quorate.config.ByteSize;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -19,7 +20,6 @@ import io.quorate.state.ClusterSettings.Access;
 import io.quorate.state.Command;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
@@ -59,14 +59,14 @@ class SettingsController implements SettingsApi {
   }
 
   @Override
-  public Response settings(HttpServletRequest request) {
+  public Response settings(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     target.choice("view", "all"); // validates the parameter, which has no effect
     return Response.of(200).json(document(stateReader.state(request, target)));
   }
 
   @Override
-  public Response change(HttpServletRequest request) {
+  public Response change(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     operatorAuthorizer.require(request, "changes the cluster settings");
     byte[] body = bodyReader.readJson(request, MAX_BODY_BYTES);

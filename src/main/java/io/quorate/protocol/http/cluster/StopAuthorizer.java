@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.server.cluster.StopRequester;
-import jakarta.servlet.http.HttpServletRequest;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
@@ -31,7 +31,7 @@ final class StopAuthorizer {
   }
 
   /** A wrong token is no error, because Kubernetes stops a pod at once if its hook fails. */
-  StopRequester requesterOf(HttpServletRequest request) {
+  StopRequester requesterOf(ApiRequest request) {
     String sent = request.getHeader(TOKEN_HEADER);
     if (sent != null
         && token.isPresent()

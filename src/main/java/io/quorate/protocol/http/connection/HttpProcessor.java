@@ -1,7 +1,6 @@
 package io.quorate.protocol.http.connection;
 
 import io.quorate.security.auth.ClientName;
-import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpUpgradeHandler;
 import jakarta.servlet.http.WebConnection;
 import java.io.IOException;
@@ -63,7 +62,7 @@ final class HttpProcessor extends Http11Processor {
   }
 
   /** Returns null for a request of another protocol handler, such as HTTP/2. */
-  static @Nullable HttpProcessor of(HttpServletRequest request) {
+  static @Nullable HttpProcessor of(ApiRequest request) {
     return request.getAttribute(ATTRIBUTE) instanceof HttpProcessor processor ? processor : null;
   }
 

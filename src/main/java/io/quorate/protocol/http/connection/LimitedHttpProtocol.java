@@ -11,7 +11,6 @@ import io.quorate.server.overload.OverloadCause;
 import io.quorate.server.overload.OverloadState;
 import io.quorate.server.overload.RateLimiter;
 import io.quorate.storage.files.FileDescriptorBudget;
-import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.channels.SocketChannel;
@@ -62,7 +61,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
   }
 
   /** Whether more than 75 % of the port's connections or of the client memory are in use. */
-  public static boolean isNearLimit(HttpServletRequest request) {
+  public static boolean isNearLimit(ApiRequest request) {
     HttpProcessor processor = HttpProcessor.of(request);
     return processor != null && processor.budget().isNearLimit();
   }
@@ -73,7 +72,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
    *
    * @return empty if Tomcat must encode the body, as with HTTP/2 or compression
    */
-  public static Optional<DetachedResponse> detachResponse(HttpServletRequest request) {
+  public static Optional<DetachedResponse> detachResponse(ApiRequest request) {
     HttpProcessor processor = HttpProcessor.of(request);
     return processor == null ? Optional.empty() : processor.detachResponse();
   }
@@ -82,7 +81,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
    * Returns a check for whether the client has disconnected. Other threads than the request's may
    * use it only while the request waits.
    */
-  public static BooleanSupplier disconnectCheck(HttpServletRequest request) {
+  public static BooleanSupplier disconnectCheck(ApiRequest request) {
     HttpProcessor processor = HttpProcessor.of(request);
     HttpConnection connection = processor == null ? null : processor.connection();
     return connection == null ? () -> processor != null : connection::isDisconnected;

@@ -8,8 +8,6 @@ import io.quorate.state.State;
 import io.quorate.state.history.TreeEvent;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -156,14 +154,14 @@ public final class LongPoll implements SmartLifecycle {
   }
 
   /** Returns the wait of a conditional read; empty if the read is no long poll. */
-  public static Optional<Integer> pollSeconds(HttpServletRequest request) {
+  public static Optional<Integer> pollSeconds(ApiRequest request) {
     return request.getHeader("If-None-Match") == null
         ? Optional.empty()
         : requestedWaitSeconds(request);
   }
 
   /** Returns the seconds in {@code Prefer: wait=}, capped at the maximum; empty if absent. */
-  public static Optional<Integer> requestedWaitSeconds(HttpServletRequest request) {
+  public static Optional<Integer> requestedWaitSeconds(ApiRequest request) {
     return preference(request, WAIT_PREFERENCE).map(seconds -> Math.min(MAX_WAIT_SECONDS, seconds));
   }
 
@@ -171,15 +169,15 @@ public final class LongPoll implements SmartLifecycle {
    * Returns the milliseconds in {@code Prefer: wait-ms=}, which shorten a recipe's {@code wait}.
    * RFC 7240 allows only whole seconds there.
    */
-  public static Optional<Integer> requestedWaitMs(HttpServletRequest request) {
+  public static Optional<Integer> requestedWaitMs(ApiRequest request) {
     return preference(request, WAIT_MS_PREFERENCE);
   }
 
-  private static Optional<Integer> preference(HttpServletRequest request, Pattern form) {
+  private static Optional<Integer> preference(ApiRequest request, Pattern form) {
     if (request.getHeader("Prefer") == null) {
       return Optional.empty();
     }
-    List<String> preferences = Collections.list(request.getHeaders("Prefer"));
+    List<String> preferences = request.getHeaders("Prefer");
     Matcher matcher = form.matcher(String.join(",", preferences));
     return matcher.find() ? Optional.of(Integer.parseInt(matcher.group(1))) : Optional.empty();
   }
@@ -194,7 +192,7 @@ public final class LongPoll implements SmartLifecycle {
    * @throws ParkedRequest.ParkedException if the handler will be called again for this request
    */
   public State awaitState(
-      HttpServletRequest request, ZPath path, int depth, Predicate<State> condition, int seconds) {
+      ApiRequest request, ZPath path, int depth, Predicate<State> condition, int seconds) {
     return awaitState(request, path, depth, List.of(), condition, seconds);
   }
 
@@ -202,7 +200,7 @@ public final class LongPoll implements SmartLifecycle {
    * @param others further subtrees on which the condition depends, to the same absolute depth
    */
   public State awaitState(
-      HttpServletRequest request,
+      ApiRequest request,
       ZPath path,
       int depth,
       List<ZPath> others,
@@ -259,7 +257,7 @@ public final class LongPoll implements SmartLifecycle {
   }
 
   private boolean tryPark(
-      HttpServletRequest request, Waiter waiter, long deadlineNanos, Runnable unsubscribe) {
+      ApiRequest request, Waiter waiter, long deadlineNanos, Runnable unsubscribe) {
     var parkedDeadlineNanos = new AtomicLong(deadlineNanos);
     ParkedRequest parked = parking.tryPark(request, waiters.size(), parkedDeadlineNanos);
     if (parked == null) {

@@ -1,6 +1,5 @@
 package io.quorate.protocol.http.connection;
 
-import jakarta.servlet.http.HttpServletRequest;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -69,12 +68,12 @@ public final class ParkedRequest {
   }
 
   /** Whether the request has already passed the rate limit and met its consistency level. */
-  public static boolean isResumed(HttpServletRequest request) {
+  public static boolean isResumed(ApiRequest request) {
     return request.getAttribute(ATTRIBUTE) != null;
   }
 
   /** Returns what the handler of a resumed request has saved, or null for any other request. */
-  public static @Nullable Object progressOf(HttpServletRequest request) {
+  public static @Nullable Object progressOf(ApiRequest request) {
     return request.getAttribute(ATTRIBUTE) instanceof ParkedRequest resumed
         ? resumed.progress
         : null;

@@ -1,7 +1,6 @@
 package io.quorate.protocol.http.connection;
 
 import io.quorate.server.overload.RequestClass;
-import jakarta.servlet.http.HttpServletRequest;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -19,7 +18,7 @@ public final class RequestClassifier {
 
   private RequestClassifier() {}
 
-  public static RequestClass classOf(HttpServletRequest request) {
+  public static RequestClass classOf(ApiRequest request) {
     String path = request.getRequestURI().substring(request.getContextPath().length());
     return classOf(request.getMethod(), path, LongPoll.requestedWaitSeconds(request).orElse(0) > 0);
   }

@@ -1,6 +1,5 @@
 package io.quorate.protocol.http.connection;
 
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -62,7 +61,7 @@ public final class RequestParking implements SmartLifecycle {
    * Returns how many of {@code seconds} a new request may wait. The wait is short if it could lock
    * out the requests that end waits.
    */
-  public static int limitWait(HttpServletRequest request, int seconds) {
+  public static int limitWait(ApiRequest request, int seconds) {
     HttpProcessor processor = HttpProcessor.of(request);
     HttpConnection connection = processor == null ? null : processor.connection();
     if (processor == null
@@ -76,7 +75,7 @@ public final class RequestParking implements SmartLifecycle {
   }
 
   /** Returns the result of {@link #limitWait} if that has found no capacity, else 0. */
-  public static int shortWaitSeconds(HttpServletRequest request) {
+  public static int shortWaitSeconds(ApiRequest request) {
     if (request.getAttribute(ParkedRequest.ATTRIBUTE) instanceof ParkedRequest resumed) {
       return resumed.shortWaitSeconds;
     }
@@ -87,7 +86,7 @@ public final class RequestParking implements SmartLifecycle {
    * Returns false if even a short wait would take one of the last connections. Clients repeat a
    * short wait at once, so together they would keep the port full.
    */
-  public static boolean hasCapacityFor(HttpServletRequest request) {
+  public static boolean hasCapacityFor(ApiRequest request) {
     HttpProcessor processor = HttpProcessor.of(request);
     HttpConnection connection = processor == null ? null : processor.connection();
     if (processor == null || connection == null) {
@@ -102,7 +101,7 @@ public final class RequestParking implements SmartLifecycle {
    *
    * @throws NoCapacityException if it would take the memory of requests that need no wait
    */
-  public static void requireMemoryToWait(HttpServletRequest request) {
+  public static void requireMemoryToWait(ApiRequest request) {
     HttpProcessor processor = HttpProcessor.of(request);
     HttpConnection connection = processor == null ? null : processor.connection();
     if (processor != null
@@ -120,8 +119,7 @@ public final class RequestParking implements SmartLifecycle {
    * @param progress what the resumed request needs; it must not refer to {@code request}
    * @return null if the request must wait on its thread
    */
-  public @Nullable ParkedRequest tryPark(
-      HttpServletRequest request, int waitingCount, Object progress) {
+  public @Nullable ParkedRequest tryPark(ApiRequest request, int waitingCount, Object progress) {
     HttpProcessor processor = HttpProcessor.of(request);
     HttpConnection connection = processor == null ? null : processor.connection();
     if (processor == null || connection == null) {
@@ -146,7 +144,7 @@ public final class RequestParking implements SmartLifecycle {
    *
    * @return false if the client has disconnected first
    */
-  public boolean awaitWhileConnected(HttpServletRequest request, CompletableFuture<?> result) {
+  public boolean awaitWhileConnected(ApiRequest request, CompletableFuture<?> result) {
     while (!result.isDone()) {
       var check = new CompletableFuture<Boolean>();
       threadChecks.add(check);

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.description;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.core.converter.ModelConverters;
 import io.swagger.v3.oas.models.Components;
@@ -28,7 +29,9 @@ import org.springframework.context.annotation.Configuration;
 @Configuration(proxyBeanMethods = false)
 class ApiDescription {
   static {
-    SpringDocUtils.getConfig().addResponseTypeToIgnore(Response.class);
+    SpringDocUtils.getConfig()
+        .addResponseTypeToIgnore(Response.class)
+        .addRequestWrapperToIgnore(ApiRequest.class);
   }
 
   @Bean

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.description;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.exchange.Route;
@@ -43,7 +44,10 @@ public final class ApiRoutes {
     return of(find(api, operationId));
   }
 
-  /** Returns the controller's handlers of {@code resource} by HTTP method, for a direct filter. */
+  /**
+   * Returns the controller's handlers of {@code resource} by HTTP method. A handler that declares a
+   * path variable gets the last segment of the path.
+   */
   public static Map<String, Responder.Handler> handlers(Object controller, String resource) {
     var handlers = new HashMap<String, Responder.Handler>();
     for (Method method : controller.getClass().getMethods()) {
@@ -55,12 +59,21 @@ public final class ApiRoutes {
             mapping.method()[0].name(),
             request -> {
               RequestTarget.parse(request, route);
+              Object[] arguments =
+                  method.getParameterCount() == 1
+                      ? new Object[] {request}
+                      : new Object[] {request, lastSegment(request)};
               return (Response)
-                  requireNonNull(ReflectionUtils.invokeMethod(method, controller, request));
+                  requireNonNull(ReflectionUtils.invokeMethod(method, controller, arguments));
             });
       }
     }
     return handlers;
+  }
+
+  private static String lastSegment(ApiRequest request) {
+    String path = request.getRequestURI();
+    return RequestTarget.decode(path.substring(path.lastIndexOf('/') + 1));
   }
 
   /** Returns the method's own annotations, followed by those from its meta-annotations. */

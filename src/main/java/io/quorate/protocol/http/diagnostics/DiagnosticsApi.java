@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.diagnostics;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
@@ -7,7 +8,6 @@ import io.swagger.v3.oas.annotations.media.Content;
 import io.swagger.v3.oas.annotations.media.ExampleObject;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +25,7 @@ interface DiagnosticsApi {
               + " moves the actuator to another port. The status is 200 even if the member is"
               + " unhealthy. Operators only.")
   @Api.Returns(description = "The result of each health check.", json = MemberHealth.class)
-  Response health(HttpServletRequest request);
+  Response health(ApiRequest request);
 
   @GetMapping("/diagnostics/metrics")
   @Operation(
@@ -41,7 +41,7 @@ interface DiagnosticsApi {
               mediaType = "text/plain",
               schema = @Schema(type = "string"),
               examples = @ExampleObject(name = "one metric", value = "quorate_znodes 12.0")))
-  Response metrics(HttpServletRequest request);
+  Response metrics(ApiRequest request);
 
   @GetMapping("/diagnostics/setup")
   @Operation(
@@ -49,7 +49,7 @@ interface DiagnosticsApi {
       summary = "Get this member's security and backup setup",
       description = "The facts that quorate doctor --production checks. Operators only.")
   @Api.Returns(description = "The setup of the responding member.", json = MemberSetup.class)
-  Response setup(HttpServletRequest request);
+  Response setup(ApiRequest request);
 
   @GetMapping("/diagnostics/security")
   @Operation(
@@ -57,7 +57,7 @@ interface DiagnosticsApi {
       summary = "Get this member's operators, revocations and audit log size",
       description = "The facts that quorate doctor compares between members. Operators only.")
   @Api.Returns(description = "The facts of the responding member.", json = MemberSecurity.class)
-  Response security(HttpServletRequest request);
+  Response security(ApiRequest request);
 
   @GetMapping("/diagnostics/overload")
   @Operation(
@@ -68,7 +68,7 @@ interface DiagnosticsApi {
               + " knows them. Without a leader, only the responding member is covered. Operators"
               + " only.")
   @Api.Returns(description = "The overloaded members and their causes.", json = Overload.class)
-  Response overload(HttpServletRequest request);
+  Response overload(ApiRequest request);
 
   @GetMapping("/diagnostics/doctor")
   @Operation(
@@ -82,7 +82,7 @@ interface DiagnosticsApi {
   @Api.Returns(
       description = "The results, also if there are problems.",
       json = DoctorChecks.Report.class)
-  Response doctor(HttpServletRequest request);
+  Response doctor(ApiRequest request);
 
   @Api.Sample(
       name = "full port",

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.diagnostics;
 
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
@@ -9,7 +10,6 @@ import io.quorate.server.Coordinator;
 import io.quorate.server.cluster.OverloadSummary;
 import io.quorate.server.overload.OverloadCause;
 import io.quorate.state.tree.Bytes;
-import jakarta.servlet.http.HttpServletRequest;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,13 +58,13 @@ class DiagnosticsController implements DiagnosticsApi {
   }
 
   @Override
-  public Response health(HttpServletRequest request) {
+  public Response health(ApiRequest request) {
     var checks = requireEndpoint(request, health, "health").health();
     return Response.of(200).json(Json.MAPPER.convertValue(checks, MemberHealth.class));
   }
 
   @Override
-  public Response metrics(HttpServletRequest request) {
+  public Response metrics(ApiRequest request) {
     byte[] text =
         requireEndpoint(request, metrics, "prometheus")
             .scrape(PrometheusOutputFormat.CONTENT_TYPE_004, null)
@@ -74,20 +74,20 @@ class DiagnosticsController implements DiagnosticsApi {
   }
 
   @Override
-  public Response setup(HttpServletRequest request) {
+  public Response setup(ApiRequest request) {
     operatorAuthorizer.requireForDiagnostics(request, "reads a member's setup");
     return Response.of(200)
         .json(inspector.describe(coordinator.state(), operatorAuthorizer.readerOf(request)));
   }
 
   @Override
-  public Response security(HttpServletRequest request) {
+  public Response security(ApiRequest request) {
     operatorAuthorizer.requireForDiagnostics(request, "reads a member's security settings");
     return Response.of(200).json(inspector.describeSecurity());
   }
 
   @Override
-  public Response overload(HttpServletRequest request) {
+  public Response overload(ApiRequest request) {
     operatorAuthorizer.requireForDiagnostics(request, "lists the overloaded members");
     OverloadSummary summary = RequestThread.await(OverloadSummary.request(coordinator));
     var members = new ArrayList<OverloadedMember>();
@@ -103,22 +103,19 @@ class DiagnosticsController implements DiagnosticsApi {
   }
 
   @Override
-  public Response doctor(HttpServletRequest request) {
+  public Response doctor(ApiRequest request) {
     operatorAuthorizer.requireForDiagnostics(request, "runs the checks of quorate doctor");
     DoctorChecks checks = doctor.getIfAvailable();
     if (checks == null) {
       throw new Problem(404, "NONODE", "this server does not include the checks");
     }
-    URI member =
-        URI.create(
-            request.getScheme() + "://" + request.getServerName() + ":" + request.getServerPort());
+    URI member = URI.create(request.getServerUrl());
     DoctorChecks.CallerApi api =
-        (method, target, json) ->
-            dispatcher.dispatch(new Subrequest(request, method, target, json));
+        (method, target, json) -> dispatcher.dispatch(request, method, target, json);
     return Response.of(200).json(doctorLimiter.run(() -> checks.run(member, api)));
   }
 
-  private <T> T requireEndpoint(HttpServletRequest request, ObjectProvider<T> provider, String id) {
+  private <T> T requireEndpoint(ApiRequest request, ObjectProvider<T> provider, String id) {
     operatorAuthorizer.requireForDiagnostics(request, "reads health and metrics on this port");
     T endpoint = provider.getIfAvailable();
     if (endpoint == null) {

@@ -1,47 +1,49 @@
 package io.quorate.protocol.http.diagnostics;
 
-import io.quorate.protocol.http.description.ApiRoutes;
+import io.quorate.protocol.http.connection.ApiRequest;
+import io.quorate.protocol.http.connection.InMemoryRequest;
+import io.quorate.protocol.http.connection.InMemoryRequest.Header;
+import io.quorate.protocol.http.description.Api;
+import io.quorate.protocol.http.description.RouteHandlers;
+import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.Responder;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import org.springframework.beans.factory.ListableBeanFactory;
+import java.util.List;
 import org.springframework.stereotype.Component;
-import org.springframework.stereotype.Controller;
 
 /**
- * Passes a {@link Subrequest} to its handler, which authorizes, limits and audits it like any other
- * request. Supports only routes without a path variable. Thread-safe.
+ * Makes a request on behalf of a handler's client, with its address and credentials. It is
+ * authorized, limited and audited like any other. Supports only routes without a path variable.
+ * Thread-safe.
  */
 @Component
 class SubrequestDispatcher {
-  private final ListableBeanFactory beans;
+  private final RouteHandlers handlers;
   private final Responder responder;
 
-  /** By route, then by HTTP method. */
-  private final Map<String, Map<String, Responder.Handler>> handlers = new ConcurrentHashMap<>();
-
-  SubrequestDispatcher(ListableBeanFactory beans, Responder responder) {
-    this.beans = beans;
+  SubrequestDispatcher(RouteHandlers handlers, Responder responder) {
+    this.handlers = handlers;
     this.responder = responder;
   }
 
-  Response dispatch(Subrequest request) {
-    String route = request.route();
-    Responder.Handler handler =
-        handlers.computeIfAbsent(route, this::findHandlers).get(request.getMethod());
+  Response dispatch(ApiRequest parent, String method, String target, byte[] json) {
+    var request =
+        new InMemoryRequest(
+            InMemoryRequest.Parent.of(parent, List.of("Authorization")),
+            method,
+            target,
+            json.length == 0 ? List.of() : List.of(new Header("Content-Type", Api.JSON)),
+            json);
+    HttpCaller caller = HttpCaller.cachedIn(parent);
+    if (caller != null) {
+      caller.cacheIn(request);
+    }
+    String route = RequestTarget.rawPath(request).replaceFirst("/$", "");
+    Responder.Handler handler = handlers.find(route, method);
     return handler == null
         ? new Problem(404, "NONODE", "no handler for " + route).response(route)
         : responder.respond(request, route, handler);
-  }
-
-  private Map<String, Responder.Handler> findHandlers(String route) {
-    var found = new HashMap<String, Responder.Handler>();
-    for (Object controller : beans.getBeansWithAnnotation(Controller.class).values()) {
-      found.putAll(ApiRoutes.handlers(controller, route));
-    }
-    return found;
   }
 }

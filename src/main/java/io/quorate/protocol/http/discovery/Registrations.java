@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import io.quorate.config.MemberConfiguration;
 import io.quorate.config.ServicesConfiguration;
 import io.quorate.protocol.http.access.DefaultAcls;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.description.ApiSchemas.OpenedSession;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
@@ -42,7 +43,6 @@ import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.Stat;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -108,7 +108,7 @@ final class Registrations {
    * @param process the ID by which a process differs from its predecessor and its successor
    */
   private record Registration(
-      HttpServletRequest request,
+      ApiRequest request,
       ZPath path,
       ServiceInstance instance,
       boolean hasAddress,
@@ -146,7 +146,7 @@ final class Registrations {
   /** The instance as it was written. */
   private record Registered(WriteResult result, ServiceInstance instance) {}
 
-  Response register(HttpServletRequest request, ZPath path) {
+  Response register(ApiRequest request, ZPath path) {
     RequestTarget target = RequestTarget.of(request);
     Precondition precondition = ConditionalHeaders.writePrecondition(request, target);
     byte[] body = bodyReader.readJson(request, MAX_BODY_BYTES);
@@ -168,7 +168,7 @@ final class Registrations {
             register(registration, options.withSession(session.id()), OpenedSession.of(session)));
   }
 
-  Response reportFailure(HttpServletRequest request, ZPath path) {
+  Response reportFailure(ApiRequest request, ZPath path) {
     byte[] body = bodyReader.readJson(request, 2 * MAX_BODY_BYTES);
     var fields = JsonRecords.read(body, ServiceSchemas.FailureRequest.class);
     // Without a time, a repeated report equals the stored one.
@@ -219,7 +219,7 @@ final class Registrations {
   }
 
   private static Registration parse(
-      HttpServletRequest request,
+      ApiRequest request,
       ZPath path,
       ServiceSchemas.InstanceRequest fields,
       long nowMs,

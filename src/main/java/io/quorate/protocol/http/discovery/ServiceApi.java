@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.discovery;
 
 import io.quorate.protocol.http.access.SecretMasks;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
@@ -10,7 +11,6 @@ import io.swagger.v3.oas.annotations.media.Content;
 import io.swagger.v3.oas.annotations.media.ExampleObject;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import org.springframework.web.bind.annotation.DeleteMapping;
@@ -109,7 +109,7 @@ interface ServiceApi {
   @Api.Returns(
       description = "The instance replaced one with the same ID.",
       json = ServiceSchemas.RegisteredInstance.class)
-  Response register(HttpServletRequest request);
+  Response register(ApiRequest request);
 
   @PutMapping("/services/{name}/{id}/failure")
   @Operation(
@@ -131,7 +131,7 @@ interface ServiceApi {
   @Api.Param(name = "acl", description = "ACL of the instance, as in its registrations.")
   @Api.Accepts(json = ServiceSchemas.FailureRequest.class, required = true)
   @Api.Returns(status = 204, description = "The report is stored.")
-  Response reportFailure(HttpServletRequest request);
+  Response reportFailure(ApiRequest request);
 
   @PatchMapping("/services/{name}/{id}")
   @Operation(
@@ -151,7 +151,7 @@ interface ServiceApi {
   @Api.Returns(
       description = "The instance, whose lifetime is unchanged.",
       json = ServiceSchemas.Instance.class)
-  Response update(HttpServletRequest request);
+  Response update(ApiRequest request);
 
   @DeleteMapping("/services/{name}/{id}")
   @Operation(
@@ -162,7 +162,7 @@ interface ServiceApi {
   @InstanceId
   @WriteParams
   @Api.Returns(status = 204, description = "The instance was deregistered.")
-  Response deregister(HttpServletRequest request);
+  Response deregister(ApiRequest request);
 
   @GetMapping("/services/{name}/{id}")
   @Operation(operationId = "readInstance", summary = "Get an instance")
@@ -173,7 +173,7 @@ interface ServiceApi {
   @Api.Returns(
       description = "The instance, enabled or drained.",
       json = ServiceSchemas.Instance.class)
-  Response readInstance(HttpServletRequest request);
+  Response readInstance(ApiRequest request);
 
   @GetMapping("/services/{name}")
   @Operation(
@@ -190,7 +190,7 @@ interface ServiceApi {
   @Api.Returns(
       description = "The instances, sorted by ID. An unknown service has none.",
       json = ServiceSchemas.Service.class)
-  Response readService(HttpServletRequest request);
+  Response readService(ApiRequest request);
 
   @GetMapping("/services")
   @Operation(
@@ -206,7 +206,7 @@ interface ServiceApi {
   @Api.Returns(
       description = "The services that are not empty, sorted by name.",
       json = ServiceSchemas.ServiceList.class)
-  Response list(HttpServletRequest request);
+  Response list(ApiRequest request);
 
   @GetMapping("/service-health/{name}")
   @Operation(
@@ -219,7 +219,7 @@ interface ServiceApi {
   @Api.Returns(
       description = "The passing, failing and drained instances, sorted by ID.",
       json = ServiceSchemas.HealthOfService.class)
-  Response readHealth(HttpServletRequest request);
+  Response readHealth(ApiRequest request);
 
   @GetMapping("/service-health")
   @Operation(
@@ -230,7 +230,7 @@ interface ServiceApi {
   @Api.Returns(
       description = "The services that are not empty, sorted by name.",
       json = ServiceSchemas.HealthList.class)
-  Response listHealth(HttpServletRequest request);
+  Response listHealth(ApiRequest request);
 
   @GetMapping("/service-targets")
   @Operation(operationId = "listServiceTargets", summary = "List all instances for Prometheus")
@@ -246,5 +246,5 @@ interface ServiceApi {
                   @ArraySchema(
                       schema = @Schema(implementation = ServiceSchemas.PrometheusTarget.class)),
               examples = @ExampleObject(name = "targets", value = ServiceSchemas.TARGETS)))
-  Response listTargets(HttpServletRequest request);
+  Response listTargets(ApiRequest request);
 }

@@ -3,6 +3,7 @@ package io.quorate.protocol.http.discovery;
 import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.SecretMasks;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.EtagHash;
 import io.quorate.protocol.http.exchange.HttpCaller;
@@ -22,7 +23,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
@@ -59,34 +59,34 @@ class ServiceController implements ServiceApi {
   }
 
   @Override
-  public Response register(HttpServletRequest request) {
+  public Response register(ApiRequest request) {
     return registrations.register(request, znode(request, 2));
   }
 
   @Override
-  public Response reportFailure(HttpServletRequest request) {
+  public Response reportFailure(ApiRequest request) {
     return registrations.reportFailure(request, znode(request, 3).parent());
   }
 
   @Override
-  public Response update(HttpServletRequest request) {
+  public Response update(ApiRequest request) {
     return writes.update(request, znode(request, 2));
   }
 
   @Override
-  public Response deregister(HttpServletRequest request) {
+  public Response deregister(ApiRequest request) {
     return writes.deregister(request, znode(request, 2));
   }
 
   @Override
-  public Response readInstance(HttpServletRequest request) {
+  public Response readInstance(ApiRequest request) {
     ZPath path = znode(request, 2);
     return viewReader.read(
         request, RequestTarget.of(request), path, state -> 0, state -> instanceView(state, path));
   }
 
   @Override
-  public Response readService(HttpServletRequest request) {
+  public Response readService(ApiRequest request) {
     ZPath path = znode(request, 1);
     if (RequestTarget.of(request).choice("view", "").equals("health")) {
       return health(request, path);
@@ -96,7 +96,7 @@ class ServiceController implements ServiceApi {
   }
 
   @Override
-  public Response list(HttpServletRequest request) {
+  public Response list(ApiRequest request) {
     return switch (RequestTarget.of(request).choice("view", "")) {
       case "prometheus" -> listTargets(request);
       case "health" -> listHealth(request);
@@ -105,11 +105,11 @@ class ServiceController implements ServiceApi {
   }
 
   @Override
-  public Response readHealth(HttpServletRequest request) {
+  public Response readHealth(ApiRequest request) {
     return health(request, znode(request, HEALTH_RESOURCE, 1));
   }
 
-  private Response health(HttpServletRequest request, ZPath path) {
+  private Response health(ApiRequest request, ZPath path) {
     Predicate<ServiceInstance> filter = metadataFilter(request);
     return listing(
         request,
@@ -119,7 +119,7 @@ class ServiceController implements ServiceApi {
   }
 
   @Override
-  public Response listHealth(HttpServletRequest request) {
+  public Response listHealth(ApiRequest request) {
     return listing(
         request,
         base,
@@ -128,17 +128,17 @@ class ServiceController implements ServiceApi {
   }
 
   @Override
-  public Response listTargets(HttpServletRequest request) {
+  public Response listTargets(ApiRequest request) {
     Predicate<ServiceInstance> filter = filter(request);
     return listing(request, base, catalog -> ServiceDocuments.targets(catalog, base, filter));
   }
 
-  private ZPath znode(HttpServletRequest request, int depth) {
+  private ZPath znode(ApiRequest request, int depth) {
     return znode(request, RESOURCE, depth);
   }
 
   /** Spring's path variables are not used, because they end at a semicolon. */
-  private ZPath znode(HttpServletRequest request, String resource, int depth) {
+  private ZPath znode(ApiRequest request, String resource, int depth) {
     ZPath relative = RequestTarget.of(request).znode(resource);
     if (relative.depth() != depth) {
       throw Problem.badArguments("a service name or instance ID must not contain \"/\"");
@@ -156,12 +156,12 @@ class ServiceController implements ServiceApi {
             Precondition.Etags.data(node));
   }
 
-  private static Predicate<ServiceInstance> filter(HttpServletRequest request) {
+  private static Predicate<ServiceInstance> filter(ApiRequest request) {
     Predicate<ServiceInstance> matches = metadataFilter(request);
     return RequestTarget.of(request).flag("all") ? matches : matches.and(ServiceInstance::enabled);
   }
 
-  private static Predicate<ServiceInstance> metadataFilter(HttpServletRequest request) {
+  private static Predicate<ServiceInstance> metadataFilter(ApiRequest request) {
     Predicate<ServiceInstance> filter = instance -> true;
     for (String entry : QueryParameters.values(request.getQueryString(), "metadata")) {
       String[] pair = entry.split("=", 2);
@@ -175,7 +175,7 @@ class ServiceController implements ServiceApi {
   }
 
   private Response listing(
-      HttpServletRequest request, ZPath path, Function<ServiceCatalog, Object> builder) {
+      ApiRequest request, ZPath path, Function<ServiceCatalog, Object> builder) {
     return listing(request, path, List.of(), builder);
   }
 
@@ -183,7 +183,7 @@ class ServiceController implements ServiceApi {
    * @param others the subtrees outside {@code path} on which the listing depends
    */
   private Response listing(
-      HttpServletRequest request,
+      ApiRequest request,
       ZPath path,
       List<ZPath> others,
       Function<ServiceCatalog, Object> builder) {

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.discovery;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonRecords;
@@ -28,7 +29,6 @@ import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +47,7 @@ final class ServiceWrites {
     this.commands = commands;
   }
 
-  Response update(HttpServletRequest request, ZPath path) {
+  Response update(ApiRequest request, ZPath path) {
     byte[] body = bodyReader.readJson(request, Registrations.MAX_BODY_BYTES);
     Boolean enabled = JsonRecords.read(body, ServiceSchemas.InstanceChange.class).enabled();
     if (enabled == null) {
@@ -60,11 +60,7 @@ final class ServiceWrites {
   }
 
   private Optional<Response> tryUpdate(
-      HttpServletRequest request,
-      ZPath path,
-      boolean requested,
-      WriteOptions options,
-      State state) {
+      ApiRequest request, ZPath path, boolean requested, WriteOptions options, State state) {
     ViewReader.requireRead(options.caller(), path, state);
     Znode node = state.find(path);
     if (node == null) {
@@ -111,7 +107,7 @@ final class ServiceWrites {
   }
 
   private static StatusChange statusChange(
-      HttpServletRequest request, ZPath path, boolean enabled, WriteOptions options, State state) {
+      ApiRequest request, ZPath path, boolean enabled, WriteOptions options, State state) {
     var drain = new DrainStateMachine(state, path);
     var statusRequest =
         new StatusRequest(
@@ -123,17 +119,13 @@ final class ServiceWrites {
     return drain.changeFor(statusRequest);
   }
 
-  private static boolean namesMaintenance(HttpServletRequest request) {
+  private static boolean namesMaintenance(ApiRequest request) {
     return RequestTarget.of(request).flag(ServiceApi.MAINTENANCE);
   }
 
   /** A failing or absent instance has no znode, so only its drain record changes. */
   private Optional<Response> updateUnregistered(
-      HttpServletRequest request,
-      ZPath path,
-      boolean requested,
-      WriteOptions options,
-      State state) {
+      ApiRequest request, ZPath path, boolean requested, WriteOptions options, State state) {
     FailureReport report = findReport(options, state, path);
     InstanceSnapshot last =
         report == null
@@ -166,7 +158,7 @@ final class ServiceWrites {
   }
 
   private static @Nullable InstanceSnapshot findAbsent(
-      HttpServletRequest request, WriteOptions options, State state, ZPath path) {
+      ApiRequest request, WriteOptions options, State state, ZPath path) {
     if (!namesMaintenance(request)
         || options.session() != 0
         || FailureReport.latest(state, path).isPresent()) {
@@ -189,7 +181,7 @@ final class ServiceWrites {
         .orElse(null);
   }
 
-  Response deregister(HttpServletRequest request, ZPath path) {
+  Response deregister(ApiRequest request, ZPath path) {
     RequestTarget target = RequestTarget.of(request);
     byte[] body = bodyReader.read(request, Registrations.MAX_BODY_BYTES);
     if (request.getHeader("Quorate-Session") != null) {
@@ -205,7 +197,7 @@ final class ServiceWrites {
   }
 
   private Optional<WriteResult> tryDeleteOwn(
-      HttpServletRequest request, ZPath path, WriteOptions options, State state) {
+      ApiRequest request, ZPath path, WriteOptions options, State state) {
     ViewReader.requireRead(options.caller(), path, state);
     if (InstanceCommands.isReplay(options, state)) {
       return commands.replay(options, path);
@@ -218,7 +210,7 @@ final class ServiceWrites {
         options, new Command.Delete(path, requireOwnerAndMatch(request, options, path, node)));
   }
 
-  private WriteOptions writeOptions(HttpServletRequest request, byte[] body) {
+  private WriteOptions writeOptions(ApiRequest request, byte[] body) {
     if (ConditionalHeaders.hasHeader(request, "If-None-Match")) {
       throw Problem.badArguments("If-None-Match applies only to a registration; use If-Match");
     }
@@ -227,7 +219,7 @@ final class ServiceWrites {
 
   /** Returns the condition that {@code node} is unchanged. */
   private static Precondition requireOwnerAndMatch(
-      HttpServletRequest request, WriteOptions options, ZPath path, Znode node) {
+      ApiRequest request, WriteOptions options, ZPath path, Znode node) {
     if (options.session() != 0 && node.ephemeralOwner() != options.session()) {
       throw conflict(
           path, "does not belong to this session; omit Quorate-Session to change it anyway");

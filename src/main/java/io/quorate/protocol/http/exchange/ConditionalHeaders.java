@@ -1,14 +1,14 @@
 package io.quorate.protocol.http.exchange;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.state.Command;
 import io.quorate.state.Precondition;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.tomcat.util.http.FastHttpDateFormat;
 
 /**
  * Parses and evaluates the headers of conditional requests.
@@ -35,7 +35,7 @@ public final class ConditionalHeaders {
    * Returns a write's precondition, from {@code If-Match}, {@code If-None-Match: *} or {@code
    * ?version=}.
    */
-  public static Precondition writePrecondition(HttpServletRequest request, RequestTarget target) {
+  public static Precondition writePrecondition(ApiRequest request, RequestTarget target) {
     rejectPartialWrite(request);
     Optional<String> match = header(request, "If-Match");
     Optional<String> noneMatch = header(request, "If-None-Match");
@@ -64,12 +64,12 @@ public final class ConditionalHeaders {
    * Whether {@code If-Unmodified-Since} applies. It is ignored if {@code If-Match} is present or if
    * it is not a valid date.
    */
-  public static boolean hasDatePrecondition(HttpServletRequest request) {
+  public static boolean hasDatePrecondition(ApiRequest request) {
     return !hasHeader(request, "If-Match") && date(request, "If-Unmodified-Since") >= 0;
   }
 
   /** Rejects a request whose {@code If-Unmodified-Since} is earlier than {@code mtimeMs}. */
-  public static void requireUnmodified(HttpServletRequest request, long mtimeMs) {
+  public static void requireUnmodified(ApiRequest request, long mtimeMs) {
     if (hasDatePrecondition(request) && isLater(mtimeMs, date(request, "If-Unmodified-Since"))) {
       throw new Problem(
           412, "BADVERSION", "the znode was modified after the time of If-Unmodified-Since");
@@ -80,7 +80,7 @@ public final class ConditionalHeaders {
    * Whether {@code If-Modified-Since} shows that the client's copy is current. {@code
    * If-None-Match} takes precedence.
    */
-  public static boolean isUnmodified(HttpServletRequest request, long mtimeMs) {
+  public static boolean isUnmodified(ApiRequest request, long mtimeMs) {
     long since = date(request, "If-Modified-Since");
     return !hasHeader(request, "If-None-Match") && since >= 0 && !isLater(mtimeMs, since);
   }
@@ -91,16 +91,13 @@ public final class ConditionalHeaders {
   }
 
   /** Returns a date header in epoch milliseconds; -1 if it is absent or invalid. */
-  private static long date(HttpServletRequest request, String header) {
-    try {
-      return request.getDateHeader(header);
-    } catch (IllegalArgumentException e) {
-      return -1;
-    }
+  private static long date(ApiRequest request, String header) {
+    String value = request.getHeader(header);
+    return value == null ? -1 : FastHttpDateFormat.parseDate(value);
   }
 
   /** Rejects a partial write. Source: RFC 9110 §14.5. */
-  public static void rejectPartialWrite(HttpServletRequest request) {
+  public static void rejectPartialWrite(ApiRequest request) {
     if (hasHeader(request, "Content-Range")) {
       throw Problem.badArguments(
           "partial writes with Content-Range are not supported; send the znode's entire data");
@@ -111,12 +108,12 @@ public final class ConditionalHeaders {
    * Parses each {@code Quorate-Holding: /path@0x2a} header, a lock path and a fencing token or a
    * comma-separated list of them, into conditions.
    */
-  public static List<Command.Condition> fencingConditions(HttpServletRequest request) {
+  public static List<Command.Condition> fencingConditions(ApiRequest request) {
     if (request.getHeader("Quorate-Holding") == null) {
       return List.of();
     }
     var conditions = new ArrayList<Command.Condition>();
-    for (String field : Collections.list(request.getHeaders("Quorate-Holding"))) {
+    for (String field : request.getHeaders("Quorate-Holding")) {
       HOLDING_SEPARATOR
           .splitAsStream(field)
           .forEach(lock -> conditions.add(fencingCondition(lock)));
@@ -140,13 +137,13 @@ public final class ConditionalHeaders {
    * Whether {@code If-None-Match} matches {@code etag}, which means that the client has this
    * version.
    */
-  public static boolean isCached(HttpServletRequest request, String etag) {
+  public static boolean isCached(ApiRequest request, String etag) {
     String value = header(request, "If-None-Match").orElse("");
     return value.equals("*") || parseEtags(value).contains(etag);
   }
 
   /** Rejects a read whose {@code If-Match} does not match {@code etag}. */
-  public static void requireMatch(HttpServletRequest request, String etag) {
+  public static void requireMatch(ApiRequest request, String etag) {
     String value = header(request, "If-Match").orElse("*");
     if (!value.equals("*") && !parseEtags(value).contains(etag)) {
       throw new Problem(412, "BADVERSION", "the znode has changed: its ETag is \"" + etag + "\"");
@@ -158,17 +155,17 @@ public final class ConditionalHeaders {
     return notFound.header("ETag", '"' + ABSENT_ETAG + '"');
   }
 
-  public static boolean hasHeader(HttpServletRequest request, String header) {
+  public static boolean hasHeader(ApiRequest request, String header) {
     return header(request, header).isPresent();
   }
 
   /** Joins all header fields with this name into one list, per RFC 9110 §5.3. */
-  private static Optional<String> header(HttpServletRequest request, String name) {
+  private static Optional<String> header(ApiRequest request, String name) {
     if (request.getHeader(name) == null) {
       return Optional.empty(); // the common case
     }
     var fields = new ArrayList<String>();
-    request.getHeaders(name).asIterator().forEachRemaining(field -> fields.add(field.trim()));
+    request.getHeaders(name).forEach(field -> fields.add(field.trim()));
     return Optional.of(String.join(", ", fields));
   }
 

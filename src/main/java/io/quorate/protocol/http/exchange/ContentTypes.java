@@ -1,7 +1,6 @@
 package io.quorate.protocol.http.exchange;
 
-import jakarta.servlet.http.HttpServletRequest;
-import java.util.Collections;
+import io.quorate.protocol.http.connection.ApiRequest;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -20,7 +19,7 @@ public final class ContentTypes {
   private ContentTypes() {}
 
   /** Rejects with 415 a body whose Content-Type is neither JSON nor a form type. */
-  public static void requireJson(HttpServletRequest request) {
+  public static void requireJson(ApiRequest request) {
     String type = request.getContentType();
     if (type != null
         && !type.toLowerCase(Locale.ROOT).startsWith("application/json")
@@ -36,7 +35,7 @@ public final class ContentTypes {
    *
    * <p>Source: RFC 9110 §8.4 and §12.5.3.
    */
-  public static void requireUnencoded(HttpServletRequest request) {
+  public static void requireUnencoded(ApiRequest request) {
     String type = request.getContentType();
     if (type != null && isMultipart(type)) {
       throw new Problem(
@@ -64,10 +63,10 @@ public final class ContentTypes {
    *
    * <p>Source: RFC 9110 §12.5.1.
    */
-  public static boolean isPreferred(HttpServletRequest request, MediaType type) {
+  public static boolean isPreferred(ApiRequest request, MediaType type) {
     List<MediaType> accepted;
     try {
-      accepted = MediaType.parseMediaTypes(Collections.list(request.getHeaders("Accept")));
+      accepted = MediaType.parseMediaTypes(request.getHeaders("Accept"));
     } catch (InvalidMediaTypeException e) {
       return false;
     }
@@ -107,7 +106,7 @@ public final class ContentTypes {
    * Returns the Content-Type to store with the data; null if it is absent or a form type, which is
    * curl's default.
    */
-  public static @Nullable String typeToStore(HttpServletRequest request) {
+  public static @Nullable String typeToStore(ApiRequest request) {
     String type = request.getContentType();
     if (type == null || type.isBlank() || isForm(type)) {
       return null;

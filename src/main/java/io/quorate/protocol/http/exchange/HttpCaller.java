@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.exchange;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.security.auth.ClientName;
 import io.quorate.state.EtcdIdentities;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.Submission.DefaultAcl;
 import io.quorate.state.tree.Identity;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -77,17 +77,17 @@ public record HttpCaller(
   }
 
   /** Caches this caller in {@code request}, so that its credentials are verified only once. */
-  public void cacheIn(HttpServletRequest request) {
+  public void cacheIn(ApiRequest request) {
     request.setAttribute(CALLER_ATTRIBUTE, this);
   }
 
   /** Returns the caller cached in {@code request}, or null. */
-  public static @Nullable HttpCaller cachedIn(HttpServletRequest request) {
+  public static @Nullable HttpCaller cachedIn(ApiRequest request) {
     return request.getAttribute(CALLER_ATTRIBUTE) instanceof HttpCaller caller ? caller : null;
   }
 
   /** Returns {@link #client()} of the cached caller, or else a name based on the remote address. */
-  public static String client(HttpServletRequest request) {
+  public static String client(ApiRequest request) {
     HttpCaller caller = cachedIn(request);
     return caller == null ? ClientName.network(request.getRemoteAddr()) : caller.client();
   }

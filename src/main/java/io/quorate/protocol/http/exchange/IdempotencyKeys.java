@@ -1,12 +1,12 @@
 package io.quorate.protocol.http.exchange;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.state.Command;
 import io.quorate.state.IdempotencyCache;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission.IdempotencyKey;
-import jakarta.servlet.http.HttpServletRequest;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -29,7 +29,7 @@ public final class IdempotencyKeys {
    * null without the header.
    */
   public static @Nullable IdempotencyKey of(
-      HttpServletRequest request, RequestTarget target, byte[] body, HttpCaller caller) {
+      ApiRequest request, RequestTarget target, byte[] body, HttpCaller caller) {
     String key = request.getHeader("Idempotency-Key");
     if (key == null) {
       return null;
@@ -58,7 +58,7 @@ public final class IdempotencyKeys {
    * it because the key is stale. If the request has failed before its fingerprint was known, any
    * request with its key counts.
    */
-  public static boolean mayHaveBeenApplied(HttpServletRequest request, State state) {
+  public static boolean mayHaveBeenApplied(ApiRequest request, State state) {
     IdempotencyCache cache = state.idempotencyCache();
     if (request.getAttribute(KEY_ATTRIBUTE) instanceof IdempotencyKey key) {
       return cachedOutcome(key, state).filter(outcome -> !outcome.isRejection()).isPresent()
@@ -81,11 +81,7 @@ public final class IdempotencyKeys {
    * key returns the original result, or is rejected as stale.
    */
   public static boolean isRetry(
-      HttpServletRequest request,
-      RequestTarget target,
-      byte[] body,
-      HttpCaller caller,
-      State state) {
+      ApiRequest request, RequestTarget target, byte[] body, HttpCaller caller, State state) {
     return isRetry(of(request, target, body, caller), state);
   }
 
@@ -99,7 +95,7 @@ public final class IdempotencyKeys {
    * Hashes the method, path, query parameters, preconditions, session and body. The hash is stored
    * in the replicated state, so its inputs must not change between releases.
    */
-  private static String fingerprint(HttpServletRequest request, RequestTarget target, byte[] body) {
+  private static String fingerprint(ApiRequest request, RequestTarget target, byte[] body) {
     MessageDigest sha;
     try {
       sha = MessageDigest.getInstance("SHA-256");

@@ -1,12 +1,12 @@
 package io.quorate.protocol.http.exchange;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.state.tree.Bytes;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.Base64;
 
 /** Parses the query parameters of a request that names etcd keys. */
-public record KeyOptions(HttpServletRequest request, RequestTarget target) {
-  public static KeyOptions of(HttpServletRequest request) {
+public record KeyOptions(ApiRequest request, RequestTarget target) {
+  public static KeyOptions of(ApiRequest request) {
     return new KeyOptions(request, RequestTarget.of(request));
   }
 

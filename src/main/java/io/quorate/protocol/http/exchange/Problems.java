@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.exchange;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.server.Failures;
 import io.quorate.server.IndeterminateException;
 import io.quorate.server.NotAppliedException;
@@ -11,7 +12,6 @@ import io.quorate.state.IdempotencyCache;
 import io.quorate.state.Outcome;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.Objects;
 import java.util.OptionalLong;
 import org.slf4j.Logger;
@@ -160,7 +160,7 @@ public final class Problems {
   }
 
   /** Maps an exception to a problem, and logs it if it is unexpected. */
-  public static Problem of(Throwable thrown, HttpServletRequest request) {
+  public static Problem of(Throwable thrown, ApiRequest request) {
     Throwable failure = Failures.causeOf(thrown);
     String detail = String.valueOf(failure.getMessage());
     return switch (failure) {
@@ -188,7 +188,7 @@ public final class Problems {
     };
   }
 
-  public static boolean isRead(HttpServletRequest request) {
+  public static boolean isRead(ApiRequest request) {
     return request.getMethod().equals("GET") || request.getMethod().equals("HEAD");
   }
 

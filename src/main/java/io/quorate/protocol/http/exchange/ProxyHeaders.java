@@ -1,6 +1,6 @@
 package io.quorate.protocol.http.exchange;
 
-import jakarta.servlet.http.HttpServletRequest;
+import io.quorate.protocol.http.connection.ApiRequest;
 import java.util.List;
 
 /** Recognizes a request whose remote address is that of an HTTP proxy. */
@@ -18,7 +18,7 @@ public final class ProxyHeaders {
   private ProxyHeaders() {}
 
   /** Any client can send or omit these headers, so the result must not grant anything. */
-  public static boolean isProxied(HttpServletRequest request) {
+  public static boolean isProxied(ApiRequest request) {
     return NAMES.stream().anyMatch(name -> request.getHeader(name) != null);
   }
 }

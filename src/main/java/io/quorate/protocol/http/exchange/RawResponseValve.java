@@ -1,7 +1,7 @@
 package io.quorate.protocol.http.exchange;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import jakarta.servlet.ServletException;
-import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import org.apache.catalina.connector.Request;
@@ -25,8 +25,7 @@ public final class RawResponseValve extends ValveBase {
     getNext().invoke(request, response);
   }
 
-  static void setContentType(
-      HttpServletRequest request, HttpServletResponse response, String type) {
+  static void setContentType(ApiRequest request, HttpServletResponse response, String type) {
     if (request.getAttribute(RESPONSE_ATTRIBUTE) instanceof org.apache.coyote.Response raw) {
       raw.setContentTypeNoCharset(type);
     } else {

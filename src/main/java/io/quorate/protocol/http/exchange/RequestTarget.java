@@ -4,9 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.config.BooleanText;
 import io.quorate.config.TimeSpan;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -37,7 +37,7 @@ public final class RequestTarget {
   }
 
   /** Parses and validates the target of {@code request}, before its handler runs. */
-  public static RequestTarget parse(HttpServletRequest request, Route route) {
+  public static RequestTarget parse(ApiRequest request, Route route) {
     Map<String, String> parameters =
         QueryParameters.parse(route.ignoresQuery() ? null : request.getQueryString());
     var target =
@@ -48,7 +48,7 @@ public final class RequestTarget {
   }
 
   /** Returns the target that {@link #parse} has validated. */
-  public static RequestTarget of(HttpServletRequest request) {
+  public static RequestTarget of(ApiRequest request) {
     return (RequestTarget) requireNonNull(request.getAttribute(ATTRIBUTE));
   }
 
@@ -69,7 +69,7 @@ public final class RequestTarget {
   }
 
   /** Returns the undecoded request path without the context path. */
-  public static String rawPath(HttpServletRequest request) {
+  public static String rawPath(ApiRequest request) {
     return request.getRequestURI().substring(request.getContextPath().length());
   }
 

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.exchange;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.LimitedHttpProtocol;
 import io.quorate.server.Coordinator;
 import io.quorate.server.overload.ClientMemory.Kind;
@@ -66,11 +67,11 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
     if (returned instanceof Response response
         && servletResponse != null
         && servletRequest != null) {
-      write(response, servletRequest, servletResponse);
+      write(response, ApiRequest.of(servletRequest), servletResponse);
     }
   }
 
-  public void write(Response response, HttpServletRequest request, HttpServletResponse out)
+  public void write(Response response, ApiRequest request, HttpServletResponse out)
       throws IOException {
     try (ClientMemoryBudget.Account account =
         memoryBudget.open(HttpCaller.client(request), Kind.RESPONSES)) {
@@ -83,7 +84,7 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
    * exhausted.
    */
   static Response reserveAndBuild(
-      Response response, HttpServletRequest request, ClientMemoryBudget.Account account) {
+      Response response, ApiRequest request, ClientMemoryBudget.Account account) {
     long expected = response.retainedBytes();
     if (expected > UNBUDGETED_BYTES && !account.tryReserve(expected)) {
       return reject(response, request);
@@ -98,13 +99,13 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
     return extraBytes > 0 && !account.tryReserve(extraBytes) ? reject(response, request) : response;
   }
 
-  private static Response reject(Response response, HttpServletRequest request) {
+  private static Response reject(Response response, ApiRequest request) {
     response.dropBody(); // the client may not read the error either
     response.onUndelivered();
     return overBudgetResponse(request);
   }
 
-  private static Response overBudgetResponse(HttpServletRequest request) {
+  private static Response overBudgetResponse(ApiRequest request) {
     boolean isRead = request.getMethod().equals("GET") || request.getMethod().equals("HEAD");
     Problem problem =
         isRead
@@ -121,14 +122,14 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
    * Whether the original method is HEAD. The container dispatches to the error page as a GET, and a
    * request with an unparsable request line has no method.
    */
-  public static boolean isHead(HttpServletRequest request) {
+  public static boolean isHead(ApiRequest request) {
     return "HEAD".equals(request.getMethod())
         || "HEAD".equals(request.getAttribute(RequestDispatcher.ERROR_METHOD));
   }
 
   private void send(
       Response response,
-      HttpServletRequest request,
+      ApiRequest request,
       HttpServletResponse out,
       ClientMemoryBudget.Account account)
       throws IOException {
@@ -184,8 +185,8 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
     }
   }
 
-  private OutputStream bodyStream(
-      Response response, HttpServletRequest request, HttpServletResponse out) throws IOException {
+  private OutputStream bodyStream(Response response, ApiRequest request, HttpServletResponse out)
+      throws IOException {
     OutputStream stream = out.getOutputStream();
     if (response.hasRollback()
         && response.length() > 0

@@ -1,7 +1,7 @@
 package io.quorate.protocol.http.exchange;
 
 import io.quorate.config.BooleanText;
-import jakarta.servlet.http.HttpServletRequest;
+import io.quorate.protocol.http.connection.ApiRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -48,7 +48,7 @@ public record Route(
   }
 
   /** Returns the operation that {@code query} selects, if it accepts the request. */
-  Route validate(HttpServletRequest request, Map<String, String> query) {
+  Route validate(ApiRequest request, Map<String, String> query) {
     Route selected = select(query);
     for (String name : query.keySet()) {
       boolean isIgnored = ignoresUnknown && !isDryRun(name);
@@ -72,7 +72,7 @@ public record Route(
    * An empty value usually comes from an unset variable in a script. It must neither switch an
    * option on nor select the whole tree.
    */
-  private void validateValue(HttpServletRequest request, String name, String value) {
+  private void validateValue(ApiRequest request, String name, String value) {
     Parameter declared = parameters.get(name);
     if (declared == null) {
       return;

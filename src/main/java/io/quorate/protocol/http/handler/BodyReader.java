@@ -1,13 +1,13 @@
 package io.quorate.protocol.http.handler;
 
 import io.quorate.protocol.http.access.AdmissionControl;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.server.Coordinator;
 import io.quorate.server.limit.HeapSize;
 import io.quorate.server.overload.ClientMemoryBudget;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.stereotype.Component;
 import tools.jackson.databind.JsonNode;
 
@@ -30,7 +30,7 @@ public final class BodyReader {
    *
    * @param limit the maximum size in bytes; a larger body is rejected with 413
    */
-  public byte[] read(HttpServletRequest request, int limit) {
+  public byte[] read(ApiRequest request, int limit) {
     String client = HttpCaller.client(request);
     byte[] body = requestBody.read(request, client, limit);
     admissionControl.chargeBytes(client, body.length);
@@ -41,13 +41,13 @@ public final class BodyReader {
   }
 
   /** Like {@link #read}, for a body whose media type must be JSON. */
-  public byte[] readJson(HttpServletRequest request, int limit) {
+  public byte[] readJson(ApiRequest request, int limit) {
     ContentTypes.requireJson(request);
     return read(request, limit);
   }
 
   /** Reads a body that is a znode's data. */
-  public byte[] readData(HttpServletRequest request) {
+  public byte[] readData(ApiRequest request) {
     return read(request, maxDataBytes());
   }
 
@@ -57,7 +57,7 @@ public final class BodyReader {
   }
 
   /** Parses a JSON body. */
-  public JsonNode json(HttpServletRequest request, byte[] body) {
+  public JsonNode json(ApiRequest request, byte[] body) {
     requestBody.reserveForJson(request, HttpCaller.client(request), body);
     return Json.parse(body);
   }

@@ -4,6 +4,7 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.protocol.http.access.DefaultAcls;
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.IdempotencyKeys;
@@ -18,7 +19,6 @@ import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.IdempotencyKey;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
@@ -74,7 +74,7 @@ public final class CommandSubmitter {
     }
   }
 
-  public WriteOptions writeOptions(HttpServletRequest request, RequestTarget target, byte[] body) {
+  public WriteOptions writeOptions(ApiRequest request, RequestTarget target, byte[] body) {
     HttpCaller caller = httpAuthenticator.authenticate(request);
     IdempotencyKey idempotencyKey = IdempotencyKeys.of(request, target, body, caller);
     List<Command.Condition> fencingConditions = ConditionalHeaders.fencingConditions(request);
@@ -87,7 +87,7 @@ public final class CommandSubmitter {
 
   /** Submits a command that does not depend on the session. */
   public WriteResult submit(
-      HttpServletRequest request, RequestTarget target, byte[] body, Command command) {
+      ApiRequest request, RequestTarget target, byte[] body, Command command) {
     return submit(writeOptions(request, target, body), command);
   }
 
@@ -101,7 +101,7 @@ public final class CommandSubmitter {
   }
 
   /** Like {@link #submit}, but only predicts the result in {@code state}. */
-  public WriteResult dryRun(HttpServletRequest request, State state, Command command) {
+  public WriteResult dryRun(ApiRequest request, State state, Command command) {
     var options =
         new WriteOptions(
             httpAuthenticator.authenticate(request),

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.handler;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.ResponseWriter;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
@@ -43,7 +44,7 @@ public final class DirectFilter extends HttpFilter {
   /** Selects the requests that a filter serves. */
   public interface Router {
     /** Returns the route's pattern, for the metrics; null leaves the request to the dispatcher. */
-    @Nullable String route(HttpServletRequest request);
+    @Nullable String route(ApiRequest request);
   }
 
   /** Creates the filter for a resource. */
@@ -82,12 +83,13 @@ public final class DirectFilter extends HttpFilter {
 
   @Override
   protected void doFilter(
-      HttpServletRequest request, HttpServletResponse response, FilterChain chain)
+      HttpServletRequest servletRequest, HttpServletResponse response, FilterChain chain)
       throws IOException, ServletException {
+    ApiRequest request = ApiRequest.of(servletRequest);
     Responder.Handler handler = handlers.get(request.getMethod());
     String route = router.route(request);
     if (handler == null || route == null) {
-      chain.doFilter(request, response);
+      chain.doFilter(servletRequest, response);
       return;
     }
     long startNanos = System.nanoTime();

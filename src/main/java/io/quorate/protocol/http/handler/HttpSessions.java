@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.handler;
 
 import io.quorate.config.MemberConfiguration;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.connection.VirtualThreadExecutor;
 import io.quorate.protocol.http.exchange.HttpCaller;
@@ -11,7 +12,6 @@ import io.quorate.server.IndeterminateException;
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.server.session.SessionService;
 import io.quorate.state.Submission;
-import jakarta.servlet.http.HttpServletRequest;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -84,7 +84,7 @@ public final class HttpSessions {
 
   /** Opens a session for a blocking write, and calls {@link #abandonLater} if that fails. */
   public Response withNewSession(
-      HttpServletRequest request,
+      ApiRequest request,
       CommandSubmitter.WriteOptions options,
       Duration ttl,
       Function<SessionService.SessionHandle, Response> write) {

@@ -2,13 +2,13 @@ package io.quorate.protocol.http.handler;
 
 import io.quorate.protocol.http.access.BearerTokens;
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.springframework.stereotype.Component;
 
@@ -42,8 +42,7 @@ public final class LockoutGuard {
    * @param acl the ACL that will replace that of {@code path}
    * @throws Problem 409 if the caller would lock itself out
    */
-  public void requireNoLockout(
-      HttpServletRequest request, RequestTarget target, ZPath path, Acl acl) {
+  public void requireNoLockout(ApiRequest request, RequestTarget target, ZPath path, Acl acl) {
     boolean isExempt =
         !httpAuthenticator.authenticate(request).hasCredentials() || isWorldOnly(acl);
     if (!isExempt && dropsAdmin(request, target, acl)) {
@@ -57,7 +56,7 @@ public final class LockoutGuard {
 
   /** Checks the grants of a new policy. */
   public void requireNoPolicyLockout(
-      HttpServletRequest request, RequestTarget target, ZPath path, Acl grants) {
+      ApiRequest request, RequestTarget target, ZPath path, Acl grants) {
     boolean delegatesAdmin =
         !httpAuthenticator.authenticate(request).hasCredentials()
             && grants.entries().stream()
@@ -69,7 +68,7 @@ public final class LockoutGuard {
   }
 
   /** Whether {@code acl} denies the caller admin permission and the request has no override. */
-  private boolean dropsAdmin(HttpServletRequest request, RequestTarget target, Acl acl) {
+  private boolean dropsAdmin(ApiRequest request, RequestTarget target, Acl acl) {
     List<Identity> identities = httpAuthenticator.authenticate(request).identities();
     List<Acl.Entry> resolved = acl.resolveFor(identities, Acl.ExternalSchemes.SUPPORTED);
     // An empty or malformed ACL is rejected elsewhere, with its own error.
@@ -78,7 +77,7 @@ public final class LockoutGuard {
         && !new Acl(resolved).allows(Acl.ADMIN, identities);
   }
 
-  private void requireNoLockout(HttpServletRequest request, ZPath path, State state) {
+  private void requireNoLockout(ApiRequest request, ZPath path, State state) {
     if (state.isAllowedAt(Acl.ADMIN, httpAuthenticator.authenticate(request).identities(), path)) {
       throw lockoutProblem(path, state);
     }

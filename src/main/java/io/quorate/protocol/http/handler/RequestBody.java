@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.handler;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.RequestClassifier;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
@@ -7,7 +8,6 @@ import io.quorate.server.limit.HeapSize;
 import io.quorate.server.limit.HeapUsage;
 import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.ClientMemoryBudget;
-import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -45,7 +45,7 @@ final class RequestBody {
   }
 
   /** Reads the entire body, unmodified. */
-  byte[] read(HttpServletRequest request, String client, int limit) {
+  byte[] read(ApiRequest request, String client, int limit) {
     long length = request.getContentLengthLong();
     if (length > limit) {
       throw tooLarge(limit);
@@ -63,8 +63,7 @@ final class RequestBody {
     }
   }
 
-  private byte[] readFixedLength(HttpServletRequest request, String client, int length)
-      throws IOException {
+  private byte[] readFixedLength(ApiRequest request, String client, int length) throws IOException {
     reserve(request, client, HeapUsage.arrayBytes(length, heap));
     byte[] body = new byte[length];
     int filled = fill(request.getInputStream(), body, 0, nanoTime.getAsLong());
@@ -72,8 +71,7 @@ final class RequestBody {
   }
 
   /** Reads a chunked body into an array that doubles as needed. */
-  private byte[] readChunked(HttpServletRequest request, String client, int limit)
-      throws IOException {
+  private byte[] readChunked(ApiRequest request, String client, int limit) throws IOException {
     long startNanos = nanoTime.getAsLong();
     InputStream in = request.getInputStream();
     byte[] body = new byte[Math.min(UNBUDGETED_BYTES, limit + 1)];
@@ -118,7 +116,7 @@ final class RequestBody {
     return filled;
   }
 
-  private void reserve(HttpServletRequest request, String client, long bytes) {
+  private void reserve(ApiRequest request, String client, long bytes) {
     if (bytes < UNBUDGETED_BYTES) {
       return;
     }
@@ -138,7 +136,7 @@ final class RequestBody {
    * Reserves the estimated heap usage of the parsed {@code body}: 1 MB of brackets becomes 50 MB of
    * objects.
    */
-  void reserveForJson(HttpServletRequest request, String client, byte[] body) {
+  void reserveForJson(ApiRequest request, String client, byte[] body) {
     if (body.length < UNBUDGETED_BYTES) {
       return;
     }
@@ -152,7 +150,7 @@ final class RequestBody {
   }
 
   /** Releases the request's reserved memory. Call when the request completes. */
-  static void release(HttpServletRequest request) {
+  static void release(ApiRequest request) {
     if (request.getAttribute(ACCOUNT_ATTRIBUTE) instanceof ClientMemoryBudget.Account account) {
       account.close();
     }

@@ -3,6 +3,7 @@ package io.quorate.protocol.http.handler;
 import io.quorate.protocol.http.access.AdmissionControl;
 import io.quorate.protocol.http.access.ClearanceGuard;
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.ParkedRequest;
 import io.quorate.protocol.http.connection.RequestParking;
 import io.quorate.protocol.http.exchange.IdempotencyKeys;
@@ -14,7 +15,6 @@ import io.quorate.server.Coordinator;
 import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.server.overload.ClientProtocol;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.stereotype.Component;
 
 /**
@@ -48,10 +48,10 @@ public final class Responder {
 
   /** Produces the response to a request. Runs on the request's thread and may block. */
   public interface Handler {
-    Response handle(HttpServletRequest request) throws Exception;
+    Response handle(ApiRequest request) throws Exception;
   }
 
-  public Response respond(HttpServletRequest request, String route, Handler handler) {
+  public Response respond(ApiRequest request, String route, Handler handler) {
     Response response;
     RequestWarnings warnings = RequestWarnings.open();
     try {
@@ -86,7 +86,7 @@ public final class Responder {
     return stateReader.withStaleness(request, response);
   }
 
-  private static void addShortWaitHeaders(HttpServletRequest request, Response response) {
+  private static void addShortWaitHeaders(ApiRequest request, Response response) {
     int seconds = RequestParking.shortWaitSeconds(request);
     if (seconds == 0) {
       return;
@@ -99,7 +99,7 @@ public final class Responder {
     }
   }
 
-  private void admit(HttpServletRequest request, String route) {
+  private void admit(ApiRequest request, String route) {
     if (request.getHeader("Authorization") != null
         || request.isSecure()
         || admissionControl.hasLimits()) {
@@ -110,7 +110,7 @@ public final class Responder {
   }
 
   /** Maps a failure to its error response and records it in the audit log. */
-  public Response errorResponse(HttpServletRequest request, Throwable failure) {
+  public Response errorResponse(ApiRequest request, Throwable failure) {
     Problem problem = Problems.of(failure, request);
     if (IdempotencyKeys.mayHaveBeenApplied(request, coordinator.state())) {
       problem.markAppliedEarlier();

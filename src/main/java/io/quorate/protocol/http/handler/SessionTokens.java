@@ -1,7 +1,9 @@
 package io.quorate.protocol.http.handler;
 
 import static io.quorate.protocol.http.connection.RequestThread.await;
+import static java.util.Objects.requireNonNull;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.VirtualThreadExecutor;
 import io.quorate.protocol.http.exchange.IdempotencyKeys;
 import io.quorate.protocol.http.exchange.Problem;
@@ -15,7 +17,6 @@ import io.quorate.state.Session;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -43,7 +44,7 @@ public final class SessionTokens {
    *
    * @throws Problem 401 if the token is invalid, 410 if the session has expired or was closed
    */
-  public long sessionOf(HttpServletRequest request) {
+  public long sessionOf(ApiRequest request) {
     String header = request.getHeader("Quorate-Session");
     if (header == null) {
       return 0;
@@ -58,7 +59,7 @@ public final class SessionTokens {
    * ended. Its fingerprint covers the token, which the first attempt has verified. A write whose
    * effect ended with the session still gets 410, on which clients repeat it in a new session.
    */
-  long sessionOfWrite(HttpServletRequest request, Submission.@Nullable IdempotencyKey key) {
+  long sessionOfWrite(ApiRequest request, Submission.@Nullable IdempotencyKey key) {
     try {
       return sessionOf(request);
     } catch (Problem e) {
@@ -66,7 +67,9 @@ public final class SessionTokens {
         throw e;
       }
       long session =
-          SessionSecret.Token.parse(request.getHeader("Quorate-Session")).orElseThrow().sessionId();
+          SessionSecret.Token.parse(requireNonNull(request.getHeader("Quorate-Session")))
+              .orElseThrow()
+              .sessionId();
       Optional<Outcome> cached = IdempotencyKeys.cachedOutcome(key, coordinator.state());
       if (cached.isEmpty() || endedWith(session, cached.get())) {
         throw e;

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.handler;
 
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.ParkedRequest;
 import io.quorate.protocol.http.connection.RequestParking;
 import io.quorate.protocol.http.exchange.HttpCaller;
@@ -14,7 +15,6 @@ import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
@@ -42,7 +42,7 @@ public final class StateReader {
    * Waits for a state that meets the request's consistency level, and keeps the request's session
    * alive.
    */
-  public State state(HttpServletRequest request, RequestTarget target) {
+  public State state(ApiRequest request, RequestTarget target) {
     Consistency consistency = consistency(request, target);
     boolean isLinearizable = consistency instanceof Consistency.Linearizable;
     if (!isLinearizable) {
@@ -72,13 +72,13 @@ public final class StateReader {
    * Returns the latest state for a request that has passed {@link #state}, without another wait.
    * Its limit on staleness applies again.
    */
-  public State latestState(HttpServletRequest request, RequestTarget target) {
+  public State latestState(ApiRequest request, RequestTarget target) {
     return consistency(request, target) instanceof Consistency.Linearizable
         ? await(coordinator.read(Consistency.LOCAL))
         : state(request, target);
   }
 
-  private static Consistency consistency(HttpServletRequest request, RequestTarget target) {
+  private static Consistency consistency(ApiRequest request, RequestTarget target) {
     String header = request.getHeader("Quorate-Min-Zxid");
     long minZxid = header == null ? 0 : RequestTarget.zxid("Quorate-Min-Zxid", header.trim());
     return switch (target.choice("consistency", "linearizable")) {
@@ -118,7 +118,7 @@ public final class StateReader {
   }
 
   /** Adds the staleness header if the response may be stale. */
-  Response withStaleness(HttpServletRequest request, Response response) {
+  Response withStaleness(ApiRequest request, Response response) {
     if (response.zxid() >= 0
         && (isObserver.getAsBoolean()
             || request.getAttribute(REPORT_STALENESS_ATTRIBUTE) != null)) {

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.handler;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.HttpCaller;
@@ -12,7 +13,6 @@ import io.quorate.server.history.ReadView;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import jakarta.servlet.http.HttpServletRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -69,7 +69,7 @@ public final class ViewReader {
    * may long-poll thousands of znodes.
    */
   public Response read(
-      HttpServletRequest request,
+      ApiRequest request,
       RequestTarget target,
       ZPath path,
       ToLongFunction<State> estimatedBytes,
@@ -81,7 +81,7 @@ public final class ViewReader {
    * @param others the subtrees outside {@code path} on which the view depends
    */
   public Response read(
-      HttpServletRequest request,
+      ApiRequest request,
       RequestTarget target,
       ZPath path,
       List<ZPath> others,
@@ -110,7 +110,7 @@ public final class ViewReader {
   }
 
   private static Response respond(
-      HttpServletRequest request,
+      ApiRequest request,
       HttpCaller caller,
       ZPath path,
       State state,

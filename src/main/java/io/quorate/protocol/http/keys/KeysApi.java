@@ -1,10 +1,10 @@
 package io.quorate.protocol.http.keys;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 
@@ -41,7 +41,7 @@ interface KeysApi {
       description = "Page token from the next field of the previous response.")
   @Api.ConsistencyParams
   @Api.Returns(description = "One page of keys.", json = KeySchemas.KeyList.class)
-  Response list(HttpServletRequest request);
+  Response list(ApiRequest request);
 
   @GetMapping("/keys/entry")
   @Operation(operationId = "getKey", summary = "Read an etcd key with its value and lease")
@@ -56,7 +56,7 @@ interface KeysApi {
       type = "boolean")
   @Api.ConsistencyParams
   @Api.Returns(description = "The key.", json = KeySchemas.KeyEntry.class)
-  Response entry(HttpServletRequest request);
+  Response entry(ApiRequest request);
 
   @GetMapping("/keys/history")
   @Operation(
@@ -74,7 +74,7 @@ interface KeysApi {
       max = 1_000)
   @Api.ConsistencyParams
   @Api.Returns(description = "The changes.", json = KeySchemas.KeyHistory.class)
-  Response history(HttpServletRequest request);
+  Response history(ApiRequest request);
 
   @GetMapping("/keys/status")
   @Operation(
@@ -83,7 +83,7 @@ interface KeysApi {
       description = "Requires read permission on all keys.")
   @Api.ConsistencyParams
   @Api.Returns(description = "The summary.", json = KeySchemas.KeyStatus.class)
-  Response status(HttpServletRequest request);
+  Response status(ApiRequest request);
 
   @PostMapping("/keys/login")
   @Operation(
@@ -95,5 +95,5 @@ interface KeysApi {
               + " not enabled.")
   @Api.Accepts(required = true, json = KeySchemas.EtcdLogin.class)
   @Api.Returns(description = "The token.", json = KeySchemas.EtcdToken.class)
-  Response login(HttpServletRequest request);
+  Response login(ApiRequest request);
 }

@@ -5,6 +5,7 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.SecretMasks;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.KeyOptions;
@@ -24,7 +25,6 @@ import io.quorate.state.mvcc.KeyError;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeyValue;
 import io.quorate.state.tree.Bytes;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.springframework.stereotype.Controller;
 
@@ -64,7 +64,7 @@ class KeysController implements KeysApi {
   }
 
   @Override
-  public Response list(HttpServletRequest request) {
+  public Response list(ApiRequest request) {
     KeyOptions options = KeyOptions.of(request);
     Bytes prefix = options.bytes("prefix");
     KeyRange range = KeyRange.ofPrefix(prefix);
@@ -83,7 +83,7 @@ class KeysController implements KeysApi {
   }
 
   @Override
-  public Response entry(HttpServletRequest request) {
+  public Response entry(ApiRequest request) {
     KeyOptions options = KeyOptions.of(request);
     Bytes key = options.key();
     long revision = options.revision();
@@ -120,7 +120,7 @@ class KeysController implements KeysApi {
   }
 
   @Override
-  public Response history(HttpServletRequest request) {
+  public Response history(ApiRequest request) {
     KeyOptions options = KeyOptions.of(request);
     Bytes key = options.key();
     int limit = limit(options);
@@ -134,7 +134,7 @@ class KeysController implements KeysApi {
   }
 
   @Override
-  public Response status(HttpServletRequest request) {
+  public Response status(ApiRequest request) {
     KeyOptions options = KeyOptions.of(request);
     State state = authorizeRead(options, KeyRange.ALL, "all keys");
     KeyPermissions anonymous = KeyPermissions.of(state, List.of());
@@ -146,7 +146,7 @@ class KeysController implements KeysApi {
   }
 
   @Override
-  public Response login(HttpServletRequest request) {
+  public Response login(ApiRequest request) {
     var user =
         JsonRecords.read(bodyReader.readJson(request, MAX_LOGIN_BYTES), KeySchemas.EtcdLogin.class);
     try {

@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.keys;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.jspecify.annotations.Nullable;
 import org.springframework.web.bind.annotation.DeleteMapping;
 
@@ -26,7 +26,7 @@ interface PurgeApi {
   @Api.Param(name = "prefix", description = "A prefix of etcd keys.")
   @Api.Param(name = "prefixBase64", description = "A prefix of etcd keys, in Base64.")
   @Api.Returns(description = "The old values were purged.", json = Purged.class)
-  Response purge(HttpServletRequest request);
+  Response purge(ApiRequest request);
 
   @Api.Sample(
       name = "a znode",

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.keys;
 
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.KeyOptions;
 import io.quorate.protocol.http.exchange.Problem;
@@ -16,7 +17,6 @@ import io.quorate.state.history.History;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeySpace;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Objects;
 import org.springframework.stereotype.Controller;
@@ -45,7 +45,7 @@ class PurgeController implements PurgeApi {
   }
 
   @Override
-  public Response purge(HttpServletRequest request) {
+  public Response purge(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     List<String> given = TARGETS.stream().filter(name -> target.parameter(name) != null).toList();
     if (given.size() != 1 || "".equals(target.parameter(given.getFirst()))) {

@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.policy;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -25,7 +25,7 @@ interface AccessApi {
   @Api.Param(name = "keyBase64", description = "The key in Base64, if it is not text.")
   @Api.ConsistencyParams
   @Api.Returns(description = "The caller's identity and permissions.", json = CallerAccess.class)
-  Response access(HttpServletRequest request);
+  Response access(ApiRequest request);
 
   @Api.Sample(
       name = "service",

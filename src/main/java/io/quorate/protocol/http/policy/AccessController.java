@@ -3,6 +3,7 @@ package io.quorate.protocol.http.policy;
 import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.KeyOptions;
@@ -21,7 +22,6 @@ import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -53,7 +53,7 @@ class AccessController implements AccessApi {
   }
 
   @Override
-  public Response access(HttpServletRequest request) {
+  public Response access(ApiRequest request) {
     State state = stateReader.state(request, RequestTarget.of(request));
     HttpCaller caller = httpAuthenticator.authenticate(request);
     boolean isOperator = operatorAuthorizer.isOperator(request);

@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.policy;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.PostMapping;
 
 /** Route and OpenAPI description of {@code POST /digests}. */
@@ -21,7 +21,7 @@ interface DigestApi {
               + " nor the password is stored.")
   @Api.Accepts(required = true, json = Login.class)
   @Api.Returns(description = "The user's identity, for use in an ACL.", json = Digest.class)
-  Response digest(HttpServletRequest request);
+  Response digest(ApiRequest request);
 
   @Api.Sample(name = "alice", value = "{\"user\":\"alice\",\"password\":\"secret\"}")
   @Schema(

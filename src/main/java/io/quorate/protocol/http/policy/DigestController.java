@@ -1,12 +1,12 @@
 package io.quorate.protocol.http.policy;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.state.tree.Identity;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.stereotype.Controller;
 
 /**
@@ -27,7 +27,7 @@ class DigestController implements DigestApi {
   }
 
   @Override
-  public Response digest(HttpServletRequest request) {
+  public Response digest(ApiRequest request) {
 
     Login login = JsonRecords.read(bodyReader.readJson(request, MAX_BODY_BYTES), Login.class);
     String user = login.user();

@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.policy;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.springframework.web.bind.annotation.GetMapping;
 
@@ -25,7 +25,7 @@ interface IdentityApi {
       description = "Consistency level of the read.",
       oneOf = {"linearizable", "session", "local"})
   @Api.Returns(description = "The caller's authenticated identities.", json = Identified.class)
-  Response identity(HttpServletRequest request);
+  Response identity(ApiRequest request);
 
   @Api.Sample(
       name = "digest user",

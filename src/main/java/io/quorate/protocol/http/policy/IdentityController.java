@@ -2,6 +2,7 @@ package io.quorate.protocol.http.policy;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
@@ -12,7 +13,6 @@ import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.security.auth.Authenticator;
 import io.quorate.state.State;
 import io.quorate.state.tree.Identity;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.function.Predicate;
 import org.springframework.stereotype.Controller;
@@ -40,7 +40,7 @@ class IdentityController implements IdentityApi {
   }
 
   @Override
-  public Response identity(HttpServletRequest request) {
+  public Response identity(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.state(request, target);

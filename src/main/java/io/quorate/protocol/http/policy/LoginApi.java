@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.policy;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.springframework.web.bind.annotation.GetMapping;
 
@@ -19,7 +19,7 @@ interface LoginApi {
       description =
           "Requires no authentication. Returns 404 unless quorate.login.client-id is set.")
   @Api.Returns(description = "The provider and its public client.", json = LoginProvider.class)
-  Response loginProvider(HttpServletRequest request);
+  Response loginProvider(ApiRequest request);
 
   @Api.Sample(
       name = "provider",

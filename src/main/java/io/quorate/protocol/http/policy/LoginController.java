@@ -1,9 +1,9 @@
 package io.quorate.protocol.http.policy;
 
 import io.quorate.protocol.http.access.LoginSettings;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Response;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.Map;
 import org.springframework.stereotype.Controller;
 
@@ -17,7 +17,7 @@ class LoginController implements LoginApi {
   }
 
   @Override
-  public Response loginProvider(HttpServletRequest request) {
+  public Response loginProvider(ApiRequest request) {
     LoginSettings.PublicClient client =
         settings
             .client()

@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.policy;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.responses.ApiResponse;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PatchMapping;
@@ -35,7 +35,7 @@ interface PolicyApi {
   @Api.Returns(
       description = "The policy, in effect from the response's zxid.",
       json = PolicySchemas.Policy.class)
-  Response set(HttpServletRequest request);
+  Response set(ApiRequest request);
 
   @PatchMapping("/policies")
   @Operation(
@@ -51,7 +51,7 @@ interface PolicyApi {
   @Api.AllowLockout
   @Api.Accepts(required = true, json = PolicySchemas.GrantChange.class)
   @ApiResponse(responseCode = "204", description = "The grants were changed.")
-  Response change(HttpServletRequest request);
+  Response change(ApiRequest request);
 
   @DeleteMapping("/policies")
   @Operation(operationId = "removePolicy", summary = "Remove a policy")
@@ -59,7 +59,7 @@ interface PolicyApi {
   @Api.Param(name = "dryRun", description = DRY_RUN, type = "boolean")
   @Api.AllowWiderAccess
   @ApiResponse(responseCode = "204", description = "The policy was removed.")
-  Response remove(HttpServletRequest request);
+  Response remove(ApiRequest request);
 
   @GetMapping("/policies")
   @Operation(
@@ -71,7 +71,7 @@ interface PolicyApi {
   @Api.Variant(name = "path", of = "explainPermissions")
   @Api.ConsistencyParams
   @Api.Returns(description = "The policies.", json = PolicySchemas.PolicyList.class)
-  Response policies(HttpServletRequest request);
+  Response policies(ApiRequest request);
 
   @GetMapping("/permissions")
   @Operation(
@@ -92,5 +92,5 @@ interface PolicyApi {
   @Api.Returns(
       description = "The effective permissions and the grants that they come from.",
       json = PolicySchemas.PolicyExplained.class)
-  Response permissions(HttpServletRequest request);
+  Response permissions(ApiRequest request);
 }

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.policy;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonRecords;
@@ -33,7 +34,6 @@ import io.quorate.state.Submission;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -86,7 +86,7 @@ class PolicyController implements PolicyApi {
   }
 
   @Override
-  public Response set(HttpServletRequest request) {
+  public Response set(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = requirePath(target);
     byte[] body = bodyReader.readJson(request, MAX_BODY_BYTES);
@@ -105,7 +105,7 @@ class PolicyController implements PolicyApi {
   }
 
   @Override
-  public Response change(HttpServletRequest request) {
+  public Response change(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = requirePath(target);
     byte[] body = bodyReader.readJson(request, MAX_BODY_BYTES);
@@ -136,7 +136,7 @@ class PolicyController implements PolicyApi {
   }
 
   @Override
-  public Response remove(HttpServletRequest request) {
+  public Response remove(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     var remove = new Command.RemovePolicy(requirePath(target));
     byte[] body = bodyReader.read(request, MAX_BODY_BYTES);
@@ -145,7 +145,7 @@ class PolicyController implements PolicyApi {
   }
 
   @Override
-  public Response policies(HttpServletRequest request) {
+  public Response policies(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     if (target.parameter("path") == null) {
 
@@ -155,7 +155,7 @@ class PolicyController implements PolicyApi {
   }
 
   @Override
-  public Response permissions(HttpServletRequest request) {
+  public Response permissions(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     String subject = target.parameter("who");
@@ -177,7 +177,7 @@ class PolicyController implements PolicyApi {
 
   /** Applies or predicts a change of the policy at {@code path}, and warns of new readers. */
   private WriteResult submit(
-      HttpServletRequest request, byte[] body, ZPath path, Command.OfPolicy command) {
+      ApiRequest request, byte[] body, ZPath path, Command.OfPolicy command) {
     RequestTarget target = RequestTarget.of(request);
     CommandSubmitter.WriteOptions options = submitter.writeOptions(request, target, body);
     accessGuard.checkGrant(target, options, command, new AccessChange.OfPolicy(path));
@@ -201,7 +201,7 @@ class PolicyController implements PolicyApi {
   }
 
   /** The mirror would overwrite the change. A caller without the permission is denied later. */
-  private void requireNotMirrored(HttpServletRequest request, ZPath path) {
+  private void requireNotMirrored(ApiRequest request, ZPath path) {
     State state = coordinator.state();
     if (MirroredTree.isPolicyMirrored(state, path)
         && state.isAllowedAt(Acl.ADMIN, httpAuthenticator.authenticate(request).identities(), path)

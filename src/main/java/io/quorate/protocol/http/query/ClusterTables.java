@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.query;
 
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.query.QuerySource;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.cluster.ClusterAdmin.MemberView;
 import io.quorate.server.session.SessionService;
-import jakarta.servlet.http.HttpServletRequest;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ class ClusterTables {
     this.sessions = sessions;
   }
 
-  QuerySource.Cluster forCaller(HttpServletRequest request) {
+  QuerySource.Cluster forCaller(ApiRequest request) {
     return new QuerySource.Cluster() {
       @Override
       public QuerySource.Contacts contacts() {

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.query;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
@@ -7,7 +8,6 @@ import io.swagger.v3.oas.annotations.media.Content;
 import io.swagger.v3.oas.annotations.media.ExampleObject;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -45,7 +45,7 @@ interface QueryApi {
       json = QuerySchemas.QueryAnswer.class,
       name = "largest znodes",
       example = QuerySchemas.RESULT_EXAMPLE)
-  Response query(HttpServletRequest request);
+  Response query(ApiRequest request);
 
   @PostMapping("/query/csv")
   @Operation(operationId = "queryCsv", summary = "Run a SQL query and return CSV")
@@ -60,5 +60,5 @@ interface QueryApi {
               schema = @Schema(type = "string"),
               examples =
                   @ExampleObject(name = "largest znodes", value = "path,size\n/app/config,5\n")))
-  Response csv(HttpServletRequest request);
+  Response csv(ApiRequest request);
 }

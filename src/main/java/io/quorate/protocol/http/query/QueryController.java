@@ -3,6 +3,7 @@ package io.quorate.protocol.http.query;
 import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.SecretMasks;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.JsonFields;
@@ -19,7 +20,6 @@ import io.quorate.security.auth.SecretMask;
 import io.quorate.server.discovery.InstanceChanges;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -64,16 +64,16 @@ class QueryController implements QueryApi {
   }
 
   @Override
-  public Response query(HttpServletRequest request) {
+  public Response query(ApiRequest request) {
     return run(request, ContentTypes.isPreferred(request, CSV));
   }
 
   @Override
-  public Response csv(HttpServletRequest request) {
+  public Response csv(ApiRequest request) {
     return run(request, true);
   }
 
-  private Response run(HttpServletRequest request, boolean isCsv) {
+  private Response run(ApiRequest request, boolean isCsv) {
     RequestTarget target = RequestTarget.of(request);
     Query query = parseQuery(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
@@ -92,7 +92,7 @@ class QueryController implements QueryApi {
       State state,
       HttpCaller caller,
       SecretMask mask,
-      HttpServletRequest request,
+      ApiRequest request,
       boolean isCsv) {
     Result result =
         executor.execute(
@@ -123,7 +123,7 @@ class QueryController implements QueryApi {
    * Parses the body, which is either SQL text or a JSON object that contains it. No SQL statement
    * begins with a brace.
    */
-  private Query parseQuery(HttpServletRequest request) {
+  private Query parseQuery(ApiRequest request) {
     byte[] body = bodyReader.read(request, MAX_BODY_BYTES);
     String text = new String(body, StandardCharsets.UTF_8).strip();
     if (!text.startsWith("{")) {

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.query;
 
 import io.quorate.config.MemberConfiguration;
 import io.quorate.config.QueryConfiguration;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.RequestParking;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.HttpCaller;
@@ -19,7 +20,6 @@ import io.quorate.server.overload.ClientMemory;
 import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.server.overload.RequestClass;
-import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -61,7 +61,7 @@ class QueryExecutor {
    * Runs {@code task} once a permit is free, waiting at most the query timeout. Blocks the calling
    * thread.
    */
-  Response runWithPermit(HttpServletRequest request, Supplier<Response> task) {
+  Response runWithPermit(ApiRequest request, Supplier<Response> task) {
     if (permits.availablePermits() == 0) {
       RequestParking.requireMemoryToWait(request);
     }

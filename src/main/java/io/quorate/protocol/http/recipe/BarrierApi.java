@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.recipe;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.enums.ParameterIn;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 
@@ -38,12 +38,12 @@ interface BarrierApi {
       json = RecipeSchemas.Barrier.class,
       name = "waiting",
       example = "{\"present\":3,\"timeoutMs\":15000}")
-  Response enter(HttpServletRequest request);
+  Response enter(ApiRequest request);
 
   @DeleteMapping({"/barriers", "/barriers/**"})
   @Operation(operationId = "leaveBarrier", summary = "Leave a barrier without passing")
   @RecipeOptions.BarrierPath
   @Api.SessionToken
   @Api.Returns(status = 204, description = "The client left the barrier.")
-  Response leave(HttpServletRequest request);
+  Response leave(ApiRequest request);
 }

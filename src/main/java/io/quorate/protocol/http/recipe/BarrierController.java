@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.recipe;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -11,7 +12,6 @@ import io.quorate.server.recipes.RecipeService.BarrierResult;
 import io.quorate.state.Command;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.Optional;
 import org.springframework.stereotype.Controller;
 
@@ -31,7 +31,7 @@ class BarrierController implements BarrierApi {
   }
 
   @Override
-  public Response enter(HttpServletRequest request) {
+  public Response enter(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     byte[] body = bodyReader.readJson(request, LockRequests.MAX_BODY_BYTES);
@@ -79,7 +79,7 @@ class BarrierController implements BarrierApi {
   }
 
   @Override
-  public Response leave(HttpServletRequest request) {
+  public Response leave(ApiRequest request) {
     return lockRequests.leave(request, RESOURCE);
   }
 }

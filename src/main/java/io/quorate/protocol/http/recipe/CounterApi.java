@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.recipe;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.enums.ParameterIn;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.PutMapping;
@@ -22,7 +22,7 @@ interface CounterApi {
   @RecipeOptions.CounterPath
   @Api.Accepts(json = RecipeSchemas.CounterRequest.class)
   @Api.Returns(description = "The new and the previous value.", json = RecipeSchemas.Counter.class)
-  Response add(HttpServletRequest request);
+  Response add(ApiRequest request);
 
   @PutMapping({"/counters", "/counters/**"})
   @Operation(operationId = "setCounter", summary = "Set a counter")
@@ -37,7 +37,7 @@ interface CounterApi {
       json = RecipeSchemas.Counter.class,
       name = "set",
       example = "{\"value\":0,\"previous\":42}")
-  Response set(HttpServletRequest request);
+  Response set(ApiRequest request);
 
   @GetMapping({"/counters", "/counters/**"})
   @Operation(operationId = "readCounter", summary = "Read a counter")
@@ -49,5 +49,5 @@ interface CounterApi {
       json = RecipeSchemas.CounterValue.class,
       name = "value",
       example = "{\"value\":47}")
-  Response read(HttpServletRequest request);
+  Response read(ApiRequest request);
 }

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.recipe;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonRecords;
@@ -19,7 +20,6 @@ import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.function.ToLongFunction;
 import org.springframework.stereotype.Controller;
 
@@ -39,19 +39,19 @@ class CounterController implements CounterApi {
   }
 
   @Override
-  public Response add(HttpServletRequest request) {
+  public Response add(ApiRequest request) {
     return update(
         request, body -> JsonRecords.read(body, CounterRequest.class).add(), Command.CountMode.ADD);
   }
 
   @Override
-  public Response set(HttpServletRequest request) {
+  public Response set(ApiRequest request) {
     return update(
         request, body -> JsonRecords.read(body, CounterValue.class).value(), Command.CountMode.SET);
   }
 
   private Response update(
-      HttpServletRequest request, ToLongFunction<byte[]> operandOf, Command.CountMode mode) {
+      ApiRequest request, ToLongFunction<byte[]> operandOf, Command.CountMode mode) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     byte[] body = bodyReader.readJson(request, LockRequests.MAX_BODY_BYTES);
@@ -63,7 +63,7 @@ class CounterController implements CounterApi {
   }
 
   @Override
-  public Response read(HttpServletRequest request) {
+  public Response read(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     return lockRequests.read(request, target, path, state -> view(state, path));

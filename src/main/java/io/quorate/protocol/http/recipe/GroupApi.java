@@ -1,10 +1,10 @@
 package io.quorate.protocol.http.recipe;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -20,7 +20,7 @@ interface GroupApi {
       status = 201,
       description = "The client joined the group; leader is true if it is the group's leader.",
       json = RecipeSchemas.JoinedGroup.class)
-  Response join(HttpServletRequest request);
+  Response join(ApiRequest request);
 
   @GetMapping({"/groups", "/groups/**"})
   @Operation(operationId = "readGroup", summary = "Get the leader and the members of a group")
@@ -36,12 +36,12 @@ interface GroupApi {
   @Api.Returns(
       description = "The leader, and the members in join order.",
       json = RecipeSchemas.Group.class)
-  Response read(HttpServletRequest request);
+  Response read(ApiRequest request);
 
   @DeleteMapping({"/groups", "/groups/**"})
   @Operation(operationId = "leaveGroup", summary = "Leave a group")
   @RecipeOptions.GroupPath
   @Api.SessionToken
   @Api.Returns(status = 204, description = "The client left the group.")
-  Response leave(HttpServletRequest request);
+  Response leave(ApiRequest request);
 }

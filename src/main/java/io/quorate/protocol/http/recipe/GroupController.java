@@ -4,6 +4,7 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 import static java.util.Objects.requireNonNullElse;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonRecords;
@@ -21,7 +22,6 @@ import io.quorate.state.WaitQueue;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.Optional;
 import org.springframework.stereotype.Controller;
 
@@ -59,7 +59,7 @@ class GroupController implements GroupApi {
   }
 
   @Override
-  public Response join(HttpServletRequest request) {
+  public Response join(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     byte[] body = bodyReader.readJson(request, LockRequests.MAX_BODY_BYTES);
@@ -127,7 +127,7 @@ class GroupController implements GroupApi {
   }
 
   @Override
-  public Response read(HttpServletRequest request) {
+  public Response read(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     boolean leaderOnly = target.choice("view", "members").equals("leader");
@@ -147,7 +147,7 @@ class GroupController implements GroupApi {
   }
 
   @Override
-  public Response leave(HttpServletRequest request) {
+  public Response leave(ApiRequest request) {
     return lockRequests.leave(request, RESOURCE);
   }
 }

@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.recipe;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.enums.ParameterIn;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -45,7 +45,7 @@ interface LockApi {
       json = RecipeSchemas.HeldLock.class,
       name = "waiting",
       example = RecipeSchemas.WAITING_EXAMPLE)
-  Response lock(HttpServletRequest request);
+  Response lock(ApiRequest request);
 
   @GetMapping({"/locks", "/locks/**"})
   @Operation(
@@ -60,7 +60,7 @@ interface LockApi {
   @Api.Returns(
       description = "The holders and the waiters, each in arrival order.",
       json = RecipeSchemas.Lock.class)
-  Response read(HttpServletRequest request);
+  Response read(ApiRequest request);
 
   @DeleteMapping({"/locks", "/locks/**"})
   @Operation(
@@ -74,5 +74,5 @@ interface LockApi {
   @Api.Returns(
       status = 204,
       description = "The lock was released, or the client left the wait queue.")
-  Response unlock(HttpServletRequest request);
+  Response unlock(ApiRequest request);
 }

@@ -3,6 +3,7 @@ package io.quorate.protocol.http.recipe;
 import static java.util.Objects.requireNonNullElse;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonRecords;
@@ -22,7 +23,6 @@ import io.quorate.state.LockNode;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.Optional;
 import org.springframework.stereotype.Controller;
@@ -55,7 +55,7 @@ class LockController implements LockApi {
   }
 
   @Override
-  public Response lock(HttpServletRequest request) {
+  public Response lock(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     byte[] body = bodyReader.readJson(request, LockRequests.MAX_BODY_BYTES);
@@ -157,7 +157,7 @@ class LockController implements LockApi {
   }
 
   @Override
-  public Response read(HttpServletRequest request) {
+  public Response read(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     HttpCaller caller = httpAuthenticator.authenticate(request);
@@ -172,7 +172,7 @@ class LockController implements LockApi {
   }
 
   @Override
-  public Response unlock(HttpServletRequest request) {
+  public Response unlock(ApiRequest request) {
     return lockRequests.leave(request, RESOURCE);
   }
 }

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.recipe;
 
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.ApiSchemas.OpenedSession;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
@@ -24,7 +25,6 @@ import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -108,7 +108,7 @@ final class LockRequests {
    * @param toResponse see {@link RecipeWaits#respond}
    */
   <T> Response respond(
-      HttpServletRequest request,
+      ApiRequest request,
       RecipeService.Wait wait,
       Submitted<T> submitted,
       BiFunction<Requester, T, Response> toResponse) {
@@ -136,7 +136,7 @@ final class LockRequests {
    * @throws Problem 401 if the request has neither a session token nor a {@code ttl}
    */
   <T> Submitted<T> submit(
-      HttpServletRequest request,
+      ApiRequest request,
       RequestTarget target,
       byte[] body,
       Optional<Duration> ttl,
@@ -178,7 +178,7 @@ final class LockRequests {
   }
 
   private Requester requesterFor(
-      HttpServletRequest request,
+      ApiRequest request,
       CommandSubmitter.WriteOptions writeContext,
       SessionService.SessionHandle session) {
     sessions.diagnostics().recordContact(session.id(), "http", request.getRemoteAddr());
@@ -190,7 +190,7 @@ final class LockRequests {
    * order.
    */
   private <T> Submitted<T> submitPipelined(
-      HttpServletRequest request,
+      ApiRequest request,
       CommandSubmitter.WriteOptions writeContext,
       SessionService.PendingOpen opening,
       Function<Requester, CompletableFuture<T>> submitFn) {
@@ -223,7 +223,7 @@ final class LockRequests {
    * Whether the URL is the bare resource, with or without {@code ?path=}. Such a read also lists
    * the recipes below the path.
    */
-  static boolean isListRequest(HttpServletRequest request, String resource) {
+  static boolean isListRequest(ApiRequest request, String resource) {
     String path = request.getRequestURI().substring(request.getContextPath().length());
     return path.equals(resource) || path.equals(resource + "/");
   }
@@ -247,7 +247,7 @@ final class LockRequests {
   }
 
   /** Deletes the lock node owned by the request's session. */
-  Response leave(HttpServletRequest request, String resource) {
+  Response leave(ApiRequest request, String resource) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(resource);
     if (request.getHeader("Quorate-Session") == null) {
@@ -265,7 +265,7 @@ final class LockRequests {
    * changes.
    */
   Response read(
-      HttpServletRequest request, RequestTarget target, ZPath path, Function<State, View<?>> view) {
+      ApiRequest request, RequestTarget target, ZPath path, Function<State, View<?>> view) {
     return viewReader.read(request, target, path, state -> waitQueueBytes(state, path), view);
   }
 

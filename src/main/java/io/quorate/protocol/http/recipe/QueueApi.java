@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.recipe;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.state.ItemQueue;
@@ -10,7 +11,6 @@ import io.swagger.v3.oas.annotations.media.Content;
 import io.swagger.v3.oas.annotations.media.ExampleObject;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -44,7 +44,7 @@ interface QueueApi {
       status = 201,
       description = "The item was added. The Quorate-Item header contains its name.",
       json = RecipeSchemas.AddedItem.class)
-  Response post(HttpServletRequest request);
+  Response post(ApiRequest request);
 
   @PostMapping("/queue-items/take")
   @Operation(operationId = "takeItems", summary = "Lease the next items of a queue")
@@ -79,7 +79,7 @@ interface QueueApi {
                   @ArraySchema(schema = @Schema(implementation = RecipeSchemas.QueueItem.class)),
               examples =
                   @ExampleObject(name = "one item", value = RecipeSchemas.LEASED_ITEMS_EXAMPLE)))
-  Response takeItems(HttpServletRequest request);
+  Response takeItems(ApiRequest request);
 
   @PutMapping("/queue-items/lease")
   @Operation(
@@ -91,14 +91,14 @@ interface QueueApi {
       name = "lease",
       description = "New lease duration, counted from now; 0s returns the item to the queue.")
   @Api.Returns(description = "The new lease.", json = RecipeSchemas.ItemLease.class)
-  Response extendLease(HttpServletRequest request);
+  Response extendLease(ApiRequest request);
 
   @DeleteMapping({"/queues", "/queues/**"})
   @Operation(operationId = "endItem", summary = "Acknowledge and delete a leased item")
   @RecipeOptions.QueuePath
   @RecipeOptions.TakenItem
   @Api.Returns(status = 204, description = "The item was deleted.")
-  Response done(HttpServletRequest request);
+  Response done(ApiRequest request);
 
   @PutMapping({"/queues", "/queues/**"})
   @Operation(
@@ -112,7 +112,7 @@ interface QueueApi {
   @RecipeOptions.QueuePath
   @Api.Accepts(json = RecipeSchemas.QueueSettings.class)
   @Api.Returns(description = "The new settings.", json = RecipeSchemas.QueueSettings.class)
-  Response put(HttpServletRequest request);
+  Response put(ApiRequest request);
 
   @GetMapping({"/queues", "/queues/**"})
   @Operation(operationId = "readQueue", summary = "Get the depth of a queue")
@@ -122,5 +122,5 @@ interface QueueApi {
   @Api.Returns(
       description = "The number of ready, leased (taken) and delayed items.",
       json = RecipeSchemas.Queue.class)
-  Response read(HttpServletRequest request);
+  Response read(ApiRequest request);
 }

@@ -4,6 +4,7 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 import static java.util.Objects.requireNonNullElse;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.RequestParking;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
@@ -34,7 +35,6 @@ import io.quorate.state.Submission;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,7 +88,7 @@ class QueueController implements QueueApi {
   }
 
   @Override
-  public Response post(HttpServletRequest request) {
+  public Response post(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     if (target.parameter("take") == null) {
       return add(request, target);
@@ -105,7 +105,7 @@ class QueueController implements QueueApi {
   }
 
   @Override
-  public Response takeItems(HttpServletRequest request) {
+  public Response takeItems(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     return take(
         request, target, target.znode("/queue-items/take"), QueueController::itemListResponse);
@@ -115,7 +115,7 @@ class QueueController implements QueueApi {
     return target.number("take").orElse(1);
   }
 
-  private Response add(HttpServletRequest request, RequestTarget target) {
+  private Response add(ApiRequest request, RequestTarget target) {
     ZPath path = target.znode(RESOURCE);
     int priority = target.number("priority").orElse(DEFAULT_PRIORITY);
     long delayMs = durationMs(target, "delay", "0s");
@@ -139,10 +139,7 @@ class QueueController implements QueueApi {
   }
 
   private Response take(
-      HttpServletRequest request,
-      RequestTarget target,
-      ZPath path,
-      Function<List<Item>, Response> format) {
+      ApiRequest request, RequestTarget target, ZPath path, Function<List<Item>, Response> format) {
     int count = takeCount(target);
     long leaseMs = durationMs(target, "lease", DEFAULT_LEASE);
     if (leaseMs == 0) {
@@ -223,7 +220,7 @@ class QueueController implements QueueApi {
   }
 
   @Override
-  public Response done(HttpServletRequest request) {
+  public Response done(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     var done =
         new Command.Done(
@@ -256,7 +253,7 @@ class QueueController implements QueueApi {
   }
 
   @Override
-  public Response put(HttpServletRequest request) {
+  public Response put(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     return target.parameter("item") == null
         ? configure(request, target)
@@ -264,12 +261,12 @@ class QueueController implements QueueApi {
   }
 
   @Override
-  public Response extendLease(HttpServletRequest request) {
+  public Response extendLease(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     return updateLease(request, target, target.znode("/queue-items/lease"));
   }
 
-  private Response updateLease(HttpServletRequest request, RequestTarget target, ZPath path) {
+  private Response updateLease(ApiRequest request, RequestTarget target, ZPath path) {
     long leaseMs = durationMs(target, "lease", DEFAULT_LEASE);
     var command =
         new Command.Lend(path, requireItemName(target), requireFencingToken(target), leaseMs);
@@ -280,7 +277,7 @@ class QueueController implements QueueApi {
             new RecipeSchemas.ItemLease(command.item(), Json.hex(command.fencingToken()), leaseMs));
   }
 
-  private Response configure(HttpServletRequest request, RequestTarget target) {
+  private Response configure(ApiRequest request, RequestTarget target) {
     ZPath path = target.znode(RESOURCE);
     byte[] body = bodyReader.readJson(request, LockRequests.MAX_BODY_BYTES);
     QueueSettings requested = JsonRecords.read(body, QueueSettings.class);
@@ -309,7 +306,7 @@ class QueueController implements QueueApi {
   }
 
   @Override
-  public Response read(HttpServletRequest request) {
+  public Response read(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     HttpCaller caller = httpAuthenticator.authenticate(request);

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.recipe;
 
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.LimitedHttpProtocol;
 import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.connection.ParkedRequest;
@@ -12,7 +13,6 @@ import io.quorate.protocol.http.handler.Continuation;
 import io.quorate.security.auth.ClientName;
 import io.quorate.server.recipes.RecipeService;
 import io.quorate.server.recipes.RecipeService.Wait;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -34,7 +34,7 @@ final class RecipeWaits {
    * port without capacity, the wait is short. A rejection would cost a waiter its session and
    * position, and could hit the last party of a barrier.
    */
-  static Wait requestedWait(HttpServletRequest request) {
+  static Wait requestedWait(ApiRequest request) {
     int seconds = LongPoll.requestedWaitSeconds(request).orElse(0);
     if (seconds == 0) {
       return Wait.NONE;
@@ -54,13 +54,13 @@ final class RecipeWaits {
    * @throws ParkedRequest.ParkedException if the response is sent later
    */
   <T> Response respond(
-      HttpServletRequest request,
+      ApiRequest request,
       HttpCaller caller,
       Wait wait,
       CompletableFuture<T> result,
       Function<CompletableFuture<T>, Response> respond) {
     int seconds = LongPoll.requestedWaitSeconds(request).orElse(-1);
-    Function<HttpServletRequest, Response> rest =
+    Function<ApiRequest, Response> rest =
         ignored -> {
           Response response = respond.apply(result);
           return seconds < 0 ? response : response.header("Preference-Applied", "wait=" + seconds);

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.rules;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
@@ -8,7 +9,6 @@ import io.swagger.v3.oas.annotations.media.Content;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.responses.ApiResponse;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import org.springframework.web.bind.annotation.DeleteMapping;
@@ -66,7 +66,7 @@ interface RuleApi {
   @Api.Returns(
       description = "The rules, in effect from the response's zxid.",
       json = RuleSchemas.RulesSet.class)
-  Response set(HttpServletRequest request);
+  Response set(ApiRequest request);
 
   @DeleteMapping("/rules")
   @Operation(operationId = "removeRules", summary = "Remove the rules of a subtree or key prefix")
@@ -74,7 +74,7 @@ interface RuleApi {
   @PrefixParams
   @ConditionParams
   @ApiResponse(responseCode = "204", description = "The rules were removed.")
-  Response remove(HttpServletRequest request);
+  Response remove(ApiRequest request);
 
   @GetMapping("/rules")
   @Operation(
@@ -90,7 +90,7 @@ interface RuleApi {
   @Api.ConsistencyParams
   @Api.LongPollParams
   @Api.Returns(description = "The rules.", json = RuleSchemas.RuleList.class)
-  Response rules(HttpServletRequest request);
+  Response rules(ApiRequest request);
 
   @PostMapping("/rules/validate")
   @Operation(
@@ -110,7 +110,7 @@ interface RuleApi {
   @Api.Returns(
       description = "The result, for an invalid value too.",
       json = RuleSchemas.Validation.class)
-  Response validate(HttpServletRequest request);
+  Response validate(ApiRequest request);
 
   @PostMapping("/rules/validate-all")
   @Operation(
@@ -119,5 +119,5 @@ interface RuleApi {
       description = "Skips the znodes that the caller may neither read nor write.")
   @Api.Accepts(required = true, json = RuleSchemas.Values.class)
   @Api.Returns(description = "The invalid values.", json = RuleSchemas.InvalidValues.class)
-  Response validateAll(HttpServletRequest request);
+  Response validateAll(ApiRequest request);
 }

@@ -3,6 +3,7 @@ package io.quorate.protocol.http.rules;
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.EtagHash;
@@ -37,7 +38,6 @@ import io.quorate.state.rules.ScopedRule;
 import io.quorate.state.rules.Usage;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -89,7 +89,7 @@ class RuleController implements RuleApi {
   }
 
   @Override
-  public Response set(HttpServletRequest request) {
+  public Response set(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     RuleScope scope = scopeToChange(target);
     boolean isDryRun = target.flag("dryRun");
@@ -179,7 +179,7 @@ class RuleController implements RuleApi {
   }
 
   @Override
-  public Response remove(HttpServletRequest request) {
+  public Response remove(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     RuleScope scope = scopeToChange(target);
     byte[] body = bodyReader.read(request, MAX_RULES_BYTES);
@@ -208,7 +208,7 @@ class RuleController implements RuleApi {
   }
 
   @Override
-  public Response rules(HttpServletRequest request) {
+  public Response rules(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     Optional<Integer> seconds = LongPoll.pollSeconds(request);
@@ -220,7 +220,7 @@ class RuleController implements RuleApi {
   }
 
   private Response awaitRules(
-      HttpServletRequest request, RequestTarget target, @Nullable RuleScope scope, int seconds) {
+      ApiRequest request, RequestTarget target, @Nullable RuleScope scope, int seconds) {
     HttpCaller caller = httpAuthenticator.authenticate(request);
     stateReader.state(request, target);
     Predicate<State> hasChanged =
@@ -235,7 +235,7 @@ class RuleController implements RuleApi {
 
   /** Returns the rules at {@code scope}, or all that the caller may see if it is null. */
   private static Response readRules(
-      HttpServletRequest request, @Nullable RuleScope scope, HttpCaller caller, State state) {
+      ApiRequest request, @Nullable RuleScope scope, HttpCaller caller, State state) {
     if (scope != null && !new RuleAccess(state, caller.identities()).maySee(scope)) {
       throw Problems.noAuth("not allowed to read or write " + scope, caller).atZxid(state.zxid());
     }
@@ -294,7 +294,7 @@ class RuleController implements RuleApi {
   }
 
   @Override
-  public Response validate(HttpServletRequest request) {
+  public Response validate(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     requireOne(target, NAME, "?path=/config/shop/application.yml or ?key=app/settings");
     Bytes data = Bytes.wrap(bodyReader.readData(request));
@@ -331,7 +331,7 @@ class RuleController implements RuleApi {
   }
 
   @Override
-  public Response validateAll(HttpServletRequest request) {
+  public Response validateAll(ApiRequest request) {
     byte[] bytes = bodyReader.readJson(request, bodyReader.maxDataBytes() * VALUES_SIZE_FACTOR);
     List<Map.Entry<ZPath, Bytes>> proposed = readValues(bodyReader.json(request, bytes));
     HttpCaller caller = httpAuthenticator.authenticate(request);

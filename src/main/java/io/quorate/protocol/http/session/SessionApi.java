@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.session;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.description.ApiSchemas;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -29,7 +29,7 @@ interface SessionApi {
       status = 201,
       description = "The session was opened. Keep its token secret.",
       json = ApiSchemas.OpenedSession.class)
-  Response open(HttpServletRequest request);
+  Response open(ApiRequest request);
 
   @PutMapping("/sessions/{id}")
   @Api.IgnoresUnknownParameters
@@ -44,7 +44,7 @@ interface SessionApi {
   @Api.Returns(
       status = 204,
       description = "The heartbeat was accepted and the session timeout restarted.")
-  Response keepAlive(HttpServletRequest request, @PathVariable String id);
+  Response keepAlive(ApiRequest request, @PathVariable String id);
 
   @GetMapping("/sessions/{id}")
   @Operation(
@@ -56,7 +56,7 @@ interface SessionApi {
   @Api.SessionToken
   @Api.ConsistencyParams
   @Api.Returns(description = "The session.", json = SessionSchemas.SessionDocument.class)
-  Response read(HttpServletRequest request, @PathVariable String id);
+  Response read(ApiRequest request, @PathVariable String id);
 
   @DeleteMapping("/sessions/{id}")
   @Api.IgnoresUnknownParameters
@@ -72,5 +72,5 @@ interface SessionApi {
       type = "boolean")
   @Api.SessionToken
   @Api.Returns(status = 204, description = "The session was closed.")
-  Response close(HttpServletRequest request, @PathVariable String id);
+  Response close(ApiRequest request, @PathVariable String id);
 }

@@ -1,14 +1,10 @@
 package io.quorate.protocol.http.session;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.ApiRoutes;
 import io.quorate.protocol.http.exchange.RequestTarget;
-import io.quorate.protocol.http.exchange.Response;
-import io.quorate.protocol.http.exchange.Route;
 import io.quorate.protocol.http.handler.DirectFilter;
-import io.quorate.protocol.http.handler.Responder;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.HashMap;
-import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
@@ -25,22 +21,12 @@ class SessionConfiguration {
   FilterRegistrationBean<DirectFilter> directSessions(
       DirectFilter.Factory filterFactory, SessionController sessions) {
     var handlers = new HashMap<>(ApiRoutes.handlers(sessions, RESOURCE));
-    handlers.put("PUT", withId("keepSessionAlive", sessions::keepAlive));
-    handlers.put("DELETE", withId("closeSession", sessions::close));
+    handlers.putAll(ApiRoutes.handlers(sessions, RESOURCE + "/{id}"));
+    handlers.remove("GET"); // the dispatcher tells a read of one session from the list
     return filterFactory.create(RESOURCE, SessionConfiguration::route, handlers);
   }
 
-  private static Responder.Handler withId(
-      String operationId, BiFunction<HttpServletRequest, String, Response> handler) {
-    Route route = ApiRoutes.of(SessionApi.class, operationId);
-    return request -> {
-      RequestTarget.parse(request, route);
-      return handler.apply(
-          request, RequestTarget.rawPath(request).substring(RESOURCE.length() + 1));
-    };
-  }
-
-  private static @Nullable String route(HttpServletRequest request) {
+  private static @Nullable String route(ApiRequest request) {
     String path = RequestTarget.rawPath(request);
     if (request.getMethod().equals("PUT") || request.getMethod().equals("DELETE")) {
       return SESSION.matcher(path).matches() ? RESOURCE + "/{id}" : null;

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.ApiSchemas.OpenedSession;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.IdempotencyKeys;
@@ -26,7 +27,6 @@ import io.quorate.state.Outcome;
 import io.quorate.state.Session;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import org.springframework.stereotype.Controller;
 
@@ -65,7 +65,7 @@ class SessionController implements SessionApi {
   }
 
   @Override
-  public Response open(HttpServletRequest request) {
+  public Response open(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     byte[] body = bodyReader.readJson(request, MAX_BODY_BYTES);
     Duration timeout =
@@ -88,13 +88,13 @@ class SessionController implements SessionApi {
   }
 
   @Override
-  public Response keepAlive(HttpServletRequest request, String id) {
+  public Response keepAlive(ApiRequest request, String id) {
     await(sessionTokens.renew(authenticateSession(request, id)));
     return Response.of(204);
   }
 
   @Override
-  public Response read(HttpServletRequest request, String id) {
+  public Response read(ApiRequest request, String id) {
     RequestTarget target = RequestTarget.of(request);
     long session = authenticateSession(request, id);
     State state = stateReader.state(request, target);
@@ -123,7 +123,7 @@ class SessionController implements SessionApi {
   }
 
   @Override
-  public Response close(HttpServletRequest request, String id) {
+  public Response close(ApiRequest request, String id) {
     try {
       return closeSession(request, id);
     } catch (Problem e) {
@@ -133,7 +133,7 @@ class SessionController implements SessionApi {
     }
   }
 
-  private Response closeSession(HttpServletRequest request, String id) {
+  private Response closeSession(ApiRequest request, String id) {
     HttpCaller caller = httpAuthenticator.authenticate(request);
     WriteResult result = await(httpSessions.of(caller).close(authorizeClose(request, id)));
     if (result.outcome() instanceof Outcome.Rejected rejected
@@ -144,7 +144,7 @@ class SessionController implements SessionApi {
   }
 
   /** Returns the session ID if the request has its token, or if an operator forces the close. */
-  private long authorizeClose(HttpServletRequest request, String id) {
+  private long authorizeClose(ApiRequest request, String id) {
     if (!RequestTarget.of(request).flag("force")) {
       return authenticateSession(request, id);
     }
@@ -157,7 +157,7 @@ class SessionController implements SessionApi {
   }
 
   /** Returns the session ID if the request has its token. */
-  private long authenticateSession(HttpServletRequest request, String id) {
+  private long authenticateSession(ApiRequest request, String id) {
     long sessionId = parseSessionId(id);
     String token = request.getHeader("Quorate-Session");
     if (token == null) {

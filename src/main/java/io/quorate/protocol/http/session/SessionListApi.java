@@ -1,10 +1,10 @@
 package io.quorate.protocol.http.session;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.GetMapping;
 
 /** Route and OpenAPI annotations for {@code GET /sessions}. */
@@ -30,5 +30,5 @@ interface SessionListApi {
   @Api.Returns(
       description = "The sessions, ordered by ID.",
       json = SessionSchemas.SessionList.class)
-  Response sessions(HttpServletRequest request);
+  Response sessions(ApiRequest request);
 }

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.session;
 
 import io.quorate.protocol.http.access.OperatorAuthorizer;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
@@ -17,7 +18,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.ZooVector;
-import jakarta.servlet.http.HttpServletRequest;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,7 @@ class SessionListController implements SessionListApi {
   }
 
   @Override
-  public Response sessions(HttpServletRequest request) {
+  public Response sessions(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     operatorAuthorizer.require(request, "lists sessions");
     int limit = target.number("limit").orElse(DEFAULT_LIMIT);

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.watch;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
@@ -8,7 +9,6 @@ import io.swagger.v3.oas.annotations.media.Content;
 import io.swagger.v3.oas.annotations.media.ExampleObject;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.GetMapping;
 
 /** Route and OpenAPI annotations for {@code GET /watch}. */
@@ -71,5 +71,5 @@ interface WatchApi {
             schema = @Schema(type = "string"),
             examples = @ExampleObject(name = "a change", value = EVENTS_EXAMPLE))
       })
-  Response watch(HttpServletRequest request);
+  Response watch(ApiRequest request);
 }

@@ -1,9 +1,9 @@
 package io.quorate.protocol.http.watch;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.ApiRoutes;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.handler.DirectFilter;
-import jakarta.servlet.http.HttpServletRequest;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
@@ -21,7 +21,7 @@ class WatchConfiguration {
         RESOURCE, WatchConfiguration::route, ApiRoutes.handlers(watches, RESOURCE));
   }
 
-  private static @Nullable String route(HttpServletRequest request) {
+  private static @Nullable String route(ApiRequest request) {
     if ("websocket".equalsIgnoreCase(request.getHeader("Upgrade"))) {
       return null;
     }

@@ -3,6 +3,7 @@ package io.quorate.protocol.http.watch;
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.DetachedResponse;
 import io.quorate.protocol.http.connection.LimitedHttpProtocol;
 import io.quorate.protocol.http.connection.TimeSlice;
@@ -19,7 +20,6 @@ import io.quorate.server.overload.RateLimiter;
 import io.quorate.server.watch.stream.ZnodeWatchStream;
 import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.TreeEvent;
-import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -65,7 +65,7 @@ class WatchController implements WatchApi {
   }
 
   @Override
-  public Response watch(HttpServletRequest request) {
+  public Response watch(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     WatchRequest watch = WatchRequest.of(request, target);
     ZnodeWatchStream.WatchSpec interest = watch.interest();
@@ -105,7 +105,7 @@ class WatchController implements WatchApi {
   }
 
   private Response response(
-      ZnodeWatchStream stream, Sink sink, Optional<Duration> duration, HttpServletRequest request) {
+      ZnodeWatchStream stream, Sink sink, Optional<Duration> duration, ApiRequest request) {
     return Response.of(200)
         .zxid(streams.firedZxid())
         .header("Cache-Control", "no-store")

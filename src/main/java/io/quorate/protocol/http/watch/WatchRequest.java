@@ -1,12 +1,14 @@
 package io.quorate.protocol.http.watch;
 
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.watch.WatchMessages.Detail;
 import io.quorate.server.watch.stream.ZnodeWatchStream;
 import io.quorate.state.State;
 import io.quorate.state.history.EventPosition;
-import jakarta.servlet.http.HttpServletRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +27,7 @@ record WatchRequest(
     this(interest, detail, clusterId, null);
   }
 
-  static WatchRequest of(HttpServletRequest request, RequestTarget target) {
+  static WatchRequest of(ApiRequest request, RequestTarget target) {
     Detail detail = Detail.of(target.parameter("include"));
     boolean isSnapshot = WatchMessages.isSnapshot(target.parameter("initial"));
     return new WatchRequest(
@@ -34,7 +36,7 @@ record WatchRequest(
             detail.scope(WatchMessages.scope(target.parameter("depth"))),
             position(
                 isReconnect(request)
-                    ? request.getHeader("Last-Event-ID").trim()
+                    ? requireNonNull(request.getHeader("Last-Event-ID")).trim()
                     : target.parameter("since"),
                 isSnapshot),
             isSnapshot),
@@ -46,7 +48,7 @@ record WatchRequest(
    * Whether this is a browser's automatic reconnect after its stream broke. If it is rejected, the
    * browser stops retrying, and the page cannot change the position.
    */
-  static boolean isReconnect(HttpServletRequest request) {
+  static boolean isReconnect(ApiRequest request) {
     String lastEventId = request.getHeader("Last-Event-ID");
     return lastEventId != null && !lastEventId.isBlank();
   }

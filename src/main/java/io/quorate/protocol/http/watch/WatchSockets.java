@@ -3,6 +3,7 @@ package io.quorate.protocol.http.watch;
 import io.quorate.protocol.http.access.AdmissionControl;
 import io.quorate.protocol.http.access.ClearanceGuard;
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.connection.VirtualThreadExecutor;
 import io.quorate.protocol.http.description.ApiRoutes;
@@ -15,7 +16,6 @@ import io.quorate.protocol.http.handler.Responder;
 import io.quorate.protocol.http.handler.SessionTokens;
 import io.quorate.protocol.http.handler.SocketResource;
 import io.quorate.state.Clearance;
-import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletRequestWrapper;
 import java.io.IOException;
 import java.security.Principal;
@@ -160,7 +160,7 @@ class WatchSockets {
       if (!(request instanceof ServletServerHttpRequest servlet)) {
         return false;
       }
-      HttpServletRequest raw = servlet.getServletRequest();
+      ApiRequest raw = ApiRequest.of(servlet.getServletRequest());
       try {
         attributes.put(CALLER_ATTRIBUTE, httpAuthenticator.authenticateAndAdmit(raw));
         if (hasWatchParameters(raw)) {
@@ -190,7 +190,7 @@ class WatchSockets {
      * Whether the URL names a watch. On plain {@code /watch}, a query string without watch
      * parameters, such as one meant for a proxy, is ignored.
      */
-    private boolean hasWatchParameters(HttpServletRequest request) {
+    private boolean hasWatchParameters(ApiRequest request) {
       if (!RequestTarget.rawPath(request).equals("/watch")) {
         return true;
       }

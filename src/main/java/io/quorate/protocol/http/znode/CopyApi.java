@@ -1,10 +1,10 @@
 package io.quorate.protocol.http.znode;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.PostMapping;
 
 /** Route and OpenAPI description of {@code POST /copy}. */
@@ -29,5 +29,5 @@ interface CopyApi {
   @Api.Returns(
       description = "A summary of the copy; with dryRun, of what would be copied.",
       json = ZnodeSchemas.CopyAnswer.class)
-  Response copy(HttpServletRequest request);
+  Response copy(ApiRequest request);
 }

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.access.DefaultAcls;
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.GainSchemas;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.IdempotencyKeys;
@@ -25,7 +26,6 @@ import io.quorate.state.Command;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
@@ -61,7 +61,7 @@ class CopyController implements CopyApi {
   }
 
   @Override
-  public Response copy(HttpServletRequest request) {
+  public Response copy(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     byte[] body = bodyReader.readJson(request, SubtreeTransaction.MAX_BODY_BYTES);
     var copy = JsonRecords.read(body, ZnodeSchemas.CopyRequest.class);

@@ -1,10 +1,10 @@
 package io.quorate.protocol.http.znode;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.GetMapping;
 
 /** Route and OpenAPI description of {@code GET /diff}. */
@@ -22,5 +22,5 @@ interface DiffApi {
   @Api.ZnodePath
   @Api.ConsistencyParams
   @Api.Returns(description = "The differences, sorted by path.", json = ZnodeSchemas.Diff.class)
-  Response diff(HttpServletRequest request);
+  Response diff(ApiRequest request);
 }

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.SecretMasks;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -14,7 +15,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import io.quorate.state.tree.ZnodeAttribute;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -47,7 +47,7 @@ class DiffController implements DiffApi {
   }
 
   @Override
-  public Response diff(HttpServletRequest request) {
+  public Response diff(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     String pathParam = target.parameter("path");
     ZPath path = pathParam == null ? ZPath.ROOT : ZPath.of(pathParam);

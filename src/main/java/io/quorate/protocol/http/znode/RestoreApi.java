@@ -2,6 +2,7 @@ package io.quorate.protocol.http.znode;
 
 import static io.swagger.v3.oas.annotations.media.Schema.RequiredMode.REQUIRED;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.GainSchemas;
 import io.quorate.protocol.http.exchange.GainSchemas.Gains;
@@ -9,7 +10,6 @@ import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -37,7 +37,7 @@ interface RestoreApi {
   @Api.Returns(
       description = "The changes; applied unless dryRun is true.",
       json = RestoreAnswer.class)
-  Response restore(HttpServletRequest request);
+  Response restore(ApiRequest request);
 
   @PostMapping("/keys/restore")
   @Operation(
@@ -54,7 +54,7 @@ interface RestoreApi {
   @Api.Returns(
       description = "The changes; applied unless dryRun is true.",
       json = KeyRestoreResponse.class)
-  Response restoreKeys(HttpServletRequest request);
+  Response restoreKeys(ApiRequest request);
 
   @Api.Sample(name = "dry run", value = "{\"path\":\"/app\",\"at\":\"0x1\",\"dryRun\":true}")
   @Schema(name = "RestoreRequest")

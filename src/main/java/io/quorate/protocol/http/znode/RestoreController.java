@@ -2,6 +2,7 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.access.ClearanceGuard;
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.GainSchemas;
 import io.quorate.protocol.http.exchange.GainSchemas.Gains;
 import io.quorate.protocol.http.exchange.HttpCaller;
@@ -29,7 +30,6 @@ import io.quorate.server.history.ReadView;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.List;
@@ -92,7 +92,7 @@ class RestoreController implements RestoreApi {
   }
 
   @Override
-  public Response restore(HttpServletRequest request) {
+  public Response restore(ApiRequest request) {
     byte[] body = bodyReader.readJson(request, SubtreeTransaction.MAX_BODY_BYTES);
     JsonNode json = parse(body, FIELDS);
     return KEY_FIELDS.stream().anyMatch(json::hasNonNull)
@@ -101,7 +101,7 @@ class RestoreController implements RestoreApi {
   }
 
   @Override
-  public Response restoreKeys(HttpServletRequest request) {
+  public Response restoreKeys(ApiRequest request) {
     byte[] body = bodyReader.readJson(request, SubtreeTransaction.MAX_BODY_BYTES);
     return restoreKeyRange(request, body, parse(body, KEY_REQUEST_FIELDS));
   }
@@ -112,7 +112,7 @@ class RestoreController implements RestoreApi {
     return json;
   }
 
-  private Response restoreKeyRange(HttpServletRequest request, byte[] body, JsonNode json) {
+  private Response restoreKeyRange(ApiRequest request, byte[] body, JsonNode json) {
     RequestTarget target = RequestTarget.of(request);
     if (json.hasNonNull("path")) {
       throw Problem.badArguments(
@@ -148,7 +148,7 @@ class RestoreController implements RestoreApi {
     return ZPath.of(path);
   }
 
-  private Response restoreSubtree(HttpServletRequest request, byte[] body, JsonNode json) {
+  private Response restoreSubtree(ApiRequest request, byte[] body, JsonNode json) {
     RequestTarget target = RequestTarget.of(request);
     RestoreRequest restore = JsonRecords.bind(json, RestoreRequest.class);
     ZPath path = parsePath(restore.path());

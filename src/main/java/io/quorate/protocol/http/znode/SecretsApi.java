@@ -1,11 +1,11 @@
 package io.quorate.protocol.http.znode;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.springframework.web.bind.annotation.PostMapping;
 import tools.jackson.databind.JsonNode;
@@ -33,5 +33,5 @@ interface SecretsApi {
   @Api.ConsistencyParams
   @Api.Accepts(required = true, json = Candidates.class)
   @Api.Returns(description = "The secret paths, in request order.", json = Matches.class)
-  Response match(HttpServletRequest request);
+  Response match(ApiRequest request);
 }

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
@@ -10,7 +11,6 @@ import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import org.springframework.stereotype.Controller;
 import tools.jackson.databind.JsonNode;
@@ -33,7 +33,7 @@ class SecretsController implements SecretsApi {
   }
 
   @Override
-  public Response match(HttpServletRequest request) {
+  public Response match(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
 
     HttpCaller caller = httpAuthenticator.authenticate(request);

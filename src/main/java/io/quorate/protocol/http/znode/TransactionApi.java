@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.znode;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
@@ -7,7 +8,6 @@ import io.swagger.v3.oas.annotations.media.Content;
 import io.swagger.v3.oas.annotations.media.ExampleObject;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.web.bind.annotation.PostMapping;
 
 /** Route and OpenAPI description of {@code POST /txn}. */
@@ -38,5 +38,5 @@ interface TransactionApi {
             examples =
                 @ExampleObject(name = "failed", value = ZnodeSchemas.FAILED_TRANSACTION_EXAMPLE))
       })
-  Response transact(HttpServletRequest request);
+  Response transact(ApiRequest request);
 }

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.access.DefaultAcls;
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.GainSchemas;
 import io.quorate.protocol.http.exchange.GainSchemas.Gains;
@@ -41,7 +42,6 @@ import io.quorate.state.mvcc.KeyOutcome;
 import io.quorate.state.mvcc.TxnResult;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,7 +101,7 @@ class TransactionController implements TransactionApi {
   }
 
   @Override
-  public Response transact(HttpServletRequest request) {
+  public Response transact(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     byte[] body = bodyReader.readJson(request, bodyReader.maxDataBytes() * BODY_SIZE_FACTOR);
     JsonNode document = bodyReader.json(request, body);
@@ -232,7 +232,7 @@ class TransactionController implements TransactionApi {
     return command instanceof Command.Joint joint ? joint.znodes() : (Command.Transaction) command;
   }
 
-  private void requireNoLockout(HttpServletRequest request, RequestTarget target, Command command) {
+  private void requireNoLockout(ApiRequest request, RequestTarget target, Command command) {
     Command.Transaction znodes = znodesOf(command);
     for (List<Command.Op> branch : List.of(znodes.then(), znodes.otherwise())) {
       for (Command.Op operation : branch) {

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.znode;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.ContentTypes;
@@ -62,10 +63,11 @@ public final class WarmUpFilter extends HttpFilter {
   protected void doFilter(
       HttpServletRequest request, HttpServletResponse response, FilterChain chain)
       throws IOException {
-    writer.write(respond(request), request, response);
+    ApiRequest apiRequest = ApiRequest.of(request);
+    writer.write(respond(apiRequest), apiRequest, response);
   }
 
-  private Response respond(HttpServletRequest request) throws IOException {
+  private Response respond(ApiRequest request) throws IOException {
     RequestTarget target = RequestTarget.parse(request, Route.EMPTY);
     ZPath path = target.znode(resource);
     // Parks the thread, like the wait for a commit or a read index.

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.znode;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.description.Api;
 import io.quorate.protocol.http.exchange.Response;
 import io.swagger.v3.oas.annotations.Operation;
@@ -9,7 +10,6 @@ import io.swagger.v3.oas.annotations.media.Content;
 import io.swagger.v3.oas.annotations.media.ExampleObject;
 import io.swagger.v3.oas.annotations.media.Schema;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import jakarta.servlet.http.HttpServletRequest;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import org.springframework.web.bind.annotation.DeleteMapping;
@@ -116,7 +116,7 @@ interface ZnodeApi {
       description = "The value.",
       content =
           @Content(mediaType = Api.BYTES, schema = @Schema(type = "string", format = "binary")))
-  Response get(HttpServletRequest request);
+  Response get(ApiRequest request);
 
   @RequestMapping(
       path = {"/znodes", "/znodes/**"},
@@ -132,7 +132,7 @@ interface ZnodeApi {
   @RevealValue
   @Views
   @Api.Returns(description = "The znode exists.")
-  Response head(HttpServletRequest request);
+  Response head(ApiRequest request);
 
   @PutMapping({"/znodes", "/znodes/**"})
   @Operation(
@@ -146,7 +146,7 @@ interface ZnodeApi {
   @Api.Variant(name = "view", value = "acl", of = "setAcl")
   @Put
   @Api.BinaryBody
-  Response put(HttpServletRequest request);
+  Response put(ApiRequest request);
 
   @PostMapping({"/znodes", "/znodes/**"})
   @Operation(
@@ -174,7 +174,7 @@ interface ZnodeApi {
       status = 201,
       description = "The child was created; the Location header contains its URL.",
       json = ZnodeSchemas.Written.class)
-  Response post(HttpServletRequest request);
+  Response post(ApiRequest request);
 
   @DeleteMapping({"/znodes", "/znodes/**"})
   @Operation(
@@ -192,7 +192,7 @@ interface ZnodeApi {
   @Api.IdempotencyKey
   @Api.FencingToken
   @Api.Returns(status = 204, description = "The znode was deleted.")
-  Response delete(HttpServletRequest request);
+  Response delete(ApiRequest request);
 
   @GetMapping("/text")
   @Operation(
@@ -211,7 +211,7 @@ interface ZnodeApi {
               mediaType = "text/plain",
               schema = @Schema(type = "string"),
               examples = @ExampleObject(name = "text", value = "hello")))
-  Response getText(HttpServletRequest request);
+  Response getText(ApiRequest request);
 
   @PutMapping("/text")
   @Operation(
@@ -227,7 +227,7 @@ interface ZnodeApi {
               mediaType = "text/plain",
               schema = @Schema(type = "string"),
               examples = @ExampleObject(name = "text", value = "hello")))
-  Response putText(HttpServletRequest request);
+  Response putText(ApiRequest request);
 
   @GetMapping("/children")
   @Operation(
@@ -242,7 +242,7 @@ interface ZnodeApi {
   @Api.Returns(
       description = "One page of children, sorted by the UTF-8 bytes of their names.",
       json = ZnodeSchemas.Children.class)
-  Response children(HttpServletRequest request);
+  Response children(ApiRequest request);
 
   @GetMapping("/children/details")
   @Operation(
@@ -261,7 +261,7 @@ interface ZnodeApi {
   @Api.Returns(
       description = "One page of children, sorted by the UTF-8 bytes of their names.",
       json = ZnodeSchemas.ChildDetails.class)
-  Response childDetails(HttpServletRequest request);
+  Response childDetails(ApiRequest request);
 
   @GetMapping("/node")
   @Operation(
@@ -277,7 +277,7 @@ interface ZnodeApi {
   @Api.LongPollParams
   @Read
   @Api.Returns(description = "The znode.", json = ZnodeSchemas.Node.class)
-  Response node(HttpServletRequest request);
+  Response node(ApiRequest request);
 
   @GetMapping("/stat")
   @Operation(
@@ -290,7 +290,7 @@ interface ZnodeApi {
   @Api.LongPollParams
   @Read
   @Api.Returns(description = "The metadata.", json = ZnodeSchemas.StatDocument.class)
-  Response stat(HttpServletRequest request);
+  Response stat(ApiRequest request);
 
   @GetMapping("/tree")
   @Operation(
@@ -311,7 +311,7 @@ interface ZnodeApi {
   @Api.LongPollParams
   @Read
   @Api.Returns(description = "The subtree.", json = ZnodeSchemas.Tree.class)
-  Response tree(HttpServletRequest request);
+  Response tree(ApiRequest request);
 
   @GetMapping("/acl")
   @Operation(
@@ -323,7 +323,7 @@ interface ZnodeApi {
   @Api.LongPollParams
   @Read
   @Api.Returns(description = "The ACL.", json = ZnodeSchemas.AclDocument.class)
-  Response acl(HttpServletRequest request);
+  Response acl(ApiRequest request);
 
   @PutMapping("/acl")
   @Operation(
@@ -340,7 +340,7 @@ interface ZnodeApi {
   @Api.FencingToken
   @Api.Accepts(required = true, json = ZnodeSchemas.NewAcl.class)
   @Api.Returns(description = "The ACL was replaced.", json = ZnodeSchemas.Written.class)
-  Response putAcl(HttpServletRequest request);
+  Response putAcl(ApiRequest request);
 
   @GetMapping("/history")
   @Operation(
@@ -364,5 +364,5 @@ interface ZnodeApi {
               mediaType = Api.JSON,
               array =
                   @ArraySchema(schema = @Schema(implementation = ZnodeSchemas.PastChange.class))))
-  Response history(HttpServletRequest request);
+  Response history(ApiRequest request);
 }

@@ -1,8 +1,8 @@
 package io.quorate.protocol.http.znode;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
-import jakarta.servlet.http.HttpServletRequest;
 import org.springframework.stereotype.Controller;
 
 /**
@@ -25,78 +25,78 @@ class ZnodeController implements ZnodeApi {
   }
 
   @Override
-  public Response get(HttpServletRequest request) {
+  public Response get(ApiRequest request) {
     return reads.read(request, RequestTarget.of(request));
   }
 
   @Override
-  public Response head(HttpServletRequest request) {
+  public Response head(ApiRequest request) {
     return get(request);
   }
 
   @Override
-  public Response put(HttpServletRequest request) {
+  public Response put(ApiRequest request) {
     return writes.put(request, RequestTarget.of(request));
   }
 
   @Override
-  public Response post(HttpServletRequest request) {
+  public Response post(ApiRequest request) {
     return writes.post(request, RequestTarget.of(request));
   }
 
   @Override
-  public Response delete(HttpServletRequest request) {
+  public Response delete(ApiRequest request) {
     return writes.delete(request, RequestTarget.of(request));
   }
 
   @Override
-  public Response getText(HttpServletRequest request) {
+  public Response getText(ApiRequest request) {
     return reads.read(request, RequestTarget.of(request).asView("text"));
   }
 
   @Override
-  public Response putText(HttpServletRequest request) {
+  public Response putText(ApiRequest request) {
     return writes.put(request, RequestTarget.of(request).asView("data"));
   }
 
   @Override
-  public Response children(HttpServletRequest request) {
+  public Response children(ApiRequest request) {
     return reads.read(request, RequestTarget.of(request).asView("children"));
   }
 
   @Override
-  public Response childDetails(HttpServletRequest request) {
+  public Response childDetails(ApiRequest request) {
     return reads.read(
         request, RequestTarget.of(request).asView("children").withDefault("include", "stat,data"));
   }
 
   @Override
-  public Response node(HttpServletRequest request) {
+  public Response node(ApiRequest request) {
     return reads.read(request, RequestTarget.of(request).asView("node"));
   }
 
   @Override
-  public Response stat(HttpServletRequest request) {
+  public Response stat(ApiRequest request) {
     return reads.read(request, RequestTarget.of(request).asView("stat"));
   }
 
   @Override
-  public Response tree(HttpServletRequest request) {
+  public Response tree(ApiRequest request) {
     return reads.read(request, RequestTarget.of(request).asView("tree"));
   }
 
   @Override
-  public Response acl(HttpServletRequest request) {
+  public Response acl(ApiRequest request) {
     return reads.read(request, RequestTarget.of(request).asView("acl"));
   }
 
   @Override
-  public Response putAcl(HttpServletRequest request) {
+  public Response putAcl(ApiRequest request) {
     return writes.put(request, RequestTarget.of(request).asView("acl"));
   }
 
   @Override
-  public Response history(HttpServletRequest request) {
+  public Response history(ApiRequest request) {
     return reads.read(request, RequestTarget.of(request).asView("history"));
   }
 }

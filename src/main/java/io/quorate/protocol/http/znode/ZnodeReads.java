@@ -3,6 +3,7 @@ package io.quorate.protocol.http.znode;
 import io.quorate.protocol.http.access.ClearanceGuard;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.SecretMasks;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.LongPoll;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.EtagHash;
@@ -23,7 +24,6 @@ import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import jakarta.servlet.http.HttpServletRequest;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -73,7 +73,7 @@ final class ZnodeReads {
     this.masks = masks;
   }
 
-  Response read(HttpServletRequest request, RequestTarget target) {
+  Response read(ApiRequest request, RequestTarget target) {
     var read = new ReadRequest(request, target);
     Optional<Integer> seconds = read.waitSeconds();
     if (seconds.isEmpty() || read.isDenied(stateReader.state(request, target))) {
@@ -88,7 +88,7 @@ final class ZnodeReads {
 
   /** The parsed query parameters and headers of one read. */
   private final class ReadRequest {
-    final HttpServletRequest request;
+    final ApiRequest request;
     final RequestTarget target;
     final ZPath path;
     final String view;
@@ -97,7 +97,7 @@ final class ZnodeReads {
     final Set<String> include;
     private final long startNanos = System.nanoTime();
 
-    ReadRequest(HttpServletRequest request, RequestTarget target) {
+    ReadRequest(ApiRequest request, RequestTarget target) {
       this.request = request;
       this.target = target;
       path = target.znode();

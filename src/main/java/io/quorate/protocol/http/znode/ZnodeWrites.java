@@ -2,6 +2,7 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.access.DefaultAcls;
 import io.quorate.protocol.http.access.HttpAuthenticator;
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.ContentTypes;
 import io.quorate.protocol.http.exchange.HttpCaller;
@@ -32,7 +33,6 @@ import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.Stat;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +70,7 @@ final class ZnodeWrites {
   }
 
   /** Creates or replaces a znode, or replaces its ACL. */
-  Response put(HttpServletRequest request, RequestTarget target) {
+  Response put(ApiRequest request, RequestTarget target) {
     if (target.choice("view", "data").equals("acl")) {
       return putAcl(request, target);
     }
@@ -107,7 +107,7 @@ final class ZnodeWrites {
    * <p>Source: RFC 9110 §13.1.4.
    */
   private Precondition withUnmodifiedSince(
-      HttpServletRequest request, RequestTarget target, byte[] body, Precondition precondition) {
+      ApiRequest request, RequestTarget target, byte[] body, Precondition precondition) {
     if (!ConditionalHeaders.hasDatePrecondition(request)) {
       return precondition;
     }
@@ -125,7 +125,7 @@ final class ZnodeWrites {
         : precondition;
   }
 
-  private Response putAcl(HttpServletRequest request, RequestTarget target) {
+  private Response putAcl(ApiRequest request, RequestTarget target) {
     ZPath path = target.znode();
     Precondition precondition = ConditionalHeaders.writePrecondition(request, target);
     byte[] body = bodyReader.readJson(request, MAX_ACL_BYTES);
@@ -156,7 +156,7 @@ final class ZnodeWrites {
   }
 
   /** Creates a child. */
-  Response post(HttpServletRequest request, RequestTarget target) {
+  Response post(ApiRequest request, RequestTarget target) {
     ConditionalHeaders.rejectPartialWrite(request);
     ZPath parent = target.znode();
     String nameParam = target.parameter("name");
@@ -191,7 +191,7 @@ final class ZnodeWrites {
     return writeResponse(submitter.submit(writeContext, create));
   }
 
-  Response delete(HttpServletRequest request, RequestTarget target) {
+  Response delete(ApiRequest request, RequestTarget target) {
     ZPath path = target.znode();
     Precondition precondition = ConditionalHeaders.writePrecondition(request, target);
     boolean recursive = target.flag("recursive");

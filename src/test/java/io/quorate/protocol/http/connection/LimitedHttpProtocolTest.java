@@ -224,8 +224,10 @@ class LimitedHttpProtocolTest {
               public void invoke(Request request, Response response) {
                 if (request.getHeader("Prefer") == null) {
                   RequestThread.sleep(2_500);
-                } else if (!ParkedRequest.isResumed(request)) {
-                  requireNonNull(requireNonNull(HttpProcessor.of(request)).park(true)).wake();
+                } else if (!ParkedRequest.isResumed(ApiRequest.of(request))) {
+                  requireNonNull(
+                          requireNonNull(HttpProcessor.of(ApiRequest.of(request))).park(true))
+                      .wake();
                 }
               }
             });

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.exchange;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.testing.ClientMemories;
@@ -66,7 +67,8 @@ class DeferredResponseBodyTest {
       assertThat(otherRequests.tryReserve(size)).isTrue();
 
       Response sent =
-          ResponseWriter.reserveAndBuild(response, new MockHttpServletRequest(), account);
+          ResponseWriter.reserveAndBuild(
+              response, ApiRequest.of(new MockHttpServletRequest()), account);
 
       assertThat(sent.status()).isEqualTo(429);
       assertThat(response.body()).isNull();

@@ -3,6 +3,7 @@ package io.quorate.protocol.http.handler;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.server.limit.HeapSize;
 import io.quorate.server.overload.ClientMemoryBudget;
@@ -93,7 +94,7 @@ class RequestBodyTest {
     assertThat(budget.usedBytes()).isZero();
   }
 
-  private Problem readError(MockHttpServletRequest request) {
+  private Problem readError(ApiRequest request) {
     var problem = new Problem[1];
     assertThatThrownBy(() -> requestBody.read(request, "client", LIMIT))
         .isInstanceOfSatisfying(Problem.class, thrown -> problem[0] = thrown);
@@ -105,7 +106,12 @@ class RequestBodyTest {
    *
    * @param bytesPerSecond the upload rate by the test's clock, or 0 for no delay
    */
-  private MockHttpServletRequest request(int length, boolean withLength, int bytesPerSecond) {
+  private ApiRequest request(int length, boolean withLength, int bytesPerSecond) {
+    return ApiRequest.of(servletRequest(length, withLength, bytesPerSecond));
+  }
+
+  private MockHttpServletRequest servletRequest(
+      int length, boolean withLength, int bytesPerSecond) {
     return new MockHttpServletRequest("PUT", "/znodes/a") {
       private int remaining = length;
 

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.recipe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.protocol.http.connection.ApiRequest;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,7 +24,7 @@ class RecipeWaitsTest {
     request.addHeader("Prefer", preferences);
     long beforeNanos = System.nanoTime();
 
-    long deadlineNanos = RecipeWaits.requestedWait(request).deadlineNanos();
+    long deadlineNanos = RecipeWaits.requestedWait(ApiRequest.of(request)).deadlineNanos();
 
     assertThat(deadlineNanos - TimeUnit.MILLISECONDS.toNanos(expectedMs))
         .isBetween(beforeNanos, System.nanoTime());
