@@ -1,12 +1,13 @@
-# Not generated. AsyncApiTest checks this file against the frames of a running member.
+# Not generated. AsyncApiTest checks /watch against the frames of a running member, and CallsDescriptionTest checks /calls.
 asyncapi: 3.0.0
 info:
   title: Quorate WebSocket
   version: "1"
   description: >-
-    Watches, locks, groups, queues, counters and barriers, multiplexed over one WebSocket. Each frame is a text message that contains a
+    Watches, locks, groups, queues, counters and barriers, multiplexed over the WebSocket /watch. Each frame is a text message that contains a
     JSON object, whose op field gives the message type. Client frames are limited to 65,536 characters, and null fields are treated as
-    absent. Any request can fail with an error frame. See quorate.yaml for the HTTP API.
+    absent. Any request can fail with an error frame. See quorate.yaml for the HTTP API, whose requests the WebSocket /calls
+    carries in binary frames.
   license: {name: Apache-2.0, url: "https://www.apache.org/licenses/LICENSE-2.0"}
   contact: {name: Quorate}
 defaultContentType: application/json
@@ -423,6 +424,48 @@ channels:
           properties:
             op: {type: string, const: passed}
             id: {$ref: "#/components/schemas/Id"}
+  calls:
+    address: /calls
+    description: >-
+      Concurrent, unordered requests of the HTTP API. Each frame is binary and holds one or more whole records; the messages below are
+      the kinds of records. A record has its kind (1 byte), the ID that the client chose (4 bytes), the length of its head (2 bytes) and
+      that of its body (4 bytes), all unsigned and big-endian, then the head, then the body. A head is ISO-8859-1 text whose lines are
+      separated by a line feed. A call's head is limited to 16 KB and its body to 64 KB. docs/using/calls.md lists the routes.
+    bindings:
+      ws:
+        headers:
+          type: object
+          properties:
+            Authorization: {type: string, description: "Basic or Bearer credentials for the calls that have none of their own."}
+    messages:
+      call:
+        summary: "Kind 1. A request. The head has the method, a space and the percent-encoded target, then one Name: value line per header."
+        contentType: application/octet-stream
+        payload: {type: string, format: binary}
+      cancel:
+        summary: "Kind 2. Cancels the call with this ID, which still gets a response. No head or body."
+        contentType: application/octet-stream
+        payload: {type: string, format: binary}
+      ping:
+        summary: "Kind 3. Requests a pong. No head or body."
+        contentType: application/octet-stream
+        payload: {type: string, format: binary}
+      response:
+        summary: "Kind 4. Ends a call. The head has the status, then one Name: value line per header. The body follows those of the earlier parts."
+        contentType: application/octet-stream
+        payload: {type: string, format: binary}
+      part:
+        summary: "Kind 5. Up to 32 KB of a response body, ahead of the response. No head."
+        contentType: application/octet-stream
+        payload: {type: string, format: binary}
+      reset:
+        summary: "Kind 6. Discards the parts of this call; an error response follows. No head or body."
+        contentType: application/octet-stream
+        payload: {type: string, format: binary}
+      pong:
+        summary: "Kind 7. The response to the ping with this ID. No head or body."
+        contentType: application/octet-stream
+        payload: {type: string, format: binary}
 operations:
   receiveRequests:
     action: receive
@@ -471,6 +514,23 @@ operations:
       - $ref: "#/channels/watch/messages/done"
       - $ref: "#/channels/watch/messages/counted"
       - $ref: "#/channels/watch/messages/passed"
+  receiveCalls:
+    action: receive
+    summary: Records that a member receives on /calls.
+    channel: {$ref: "#/channels/calls"}
+    messages:
+      - $ref: "#/channels/calls/messages/call"
+      - $ref: "#/channels/calls/messages/cancel"
+      - $ref: "#/channels/calls/messages/ping"
+  sendCallResponses:
+    action: send
+    summary: Records that a member sends on /calls.
+    channel: {$ref: "#/channels/calls"}
+    messages:
+      - $ref: "#/channels/calls/messages/response"
+      - $ref: "#/channels/calls/messages/part"
+      - $ref: "#/channels/calls/messages/reset"
+      - $ref: "#/channels/calls/messages/pong"
 components:
   securitySchemes:
     basic: {type: http, scheme: basic}

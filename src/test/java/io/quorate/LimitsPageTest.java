@@ -36,6 +36,12 @@ class LimitsPageTest {
       connections and watches | server/overload/ClientMemory MAX_LASTING_PERCENT
       stalled stream | server/overload/ClientMemoryBudget MAX_STALL_SECONDS
       wait of a stream for memory | server/overload/ClientMemoryBudget MAX_DELIVERY_DELAY_SECONDS
+      [call] | protocol/http/calls/CallSocket MAX_BODY_BYTES
+      [call] | protocol/http/calls/RecordDecoder MAX_HEAD_BYTES
+      [call] | protocol/http/calls/CallHead MAX_HEADERS
+      calls in flight | protocol/http/calls/CallSocket MAX_CALLS MAX_CALLS_BEFORE_WAIT MAX_CALLS_BEFORE_RELEASE CALL_BYTES
+      `/calls` client | protocol/http/calls/CallSocket MAX_UNREAD_REJECTION_BYTES MIN_UNREAD_REJECTION_BYTES
+      `/calls` client | protocol/http/calls/CallSockets SEND_TIMEOUT_SECONDS
       WebSocket message | protocol/http/watch/WatchSocket MAX_MESSAGE_CHARS
       page of children | protocol/http/znode/ZnodeViews MAX_PAGE_SIZE MAX_PAGE_BYTES
       `view=tree` | protocol/http/znode/ZnodeViews MAX_TREE_ZNODES MAX_TREE_LEVELS

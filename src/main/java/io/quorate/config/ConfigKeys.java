@@ -398,6 +398,14 @@ public final class ConfigKeys {
               + " name, and the names in `quorate.members`, `quorate.advertise` and this member's"
               + " certificate are always accepted");
 
+  static final ConfigKey<Boolean> HTTP_CALLS =
+      define(
+          "quorate.http.calls",
+          "true",
+          flag(),
+          "Whether the WebSocket [`/calls`](../using/calls.md) is served. Set `false` behind a proxy"
+              + " that filters or authenticates requests by path, because it cannot see the calls");
+
   static final ConfigKey<Duration> WARM_UP =
       define(
           "quorate.warm-up",

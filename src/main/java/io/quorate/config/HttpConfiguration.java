@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
  * @param corsOrigins browser origins that may read responses
  * @param allowedHosts names accepted in the {@code Host} header, in addition to the member's own;
  *     {@code *} for any
+ * @param servesCalls whether the WebSocket {@code /calls} is served
  * @param warmUp maximum duration of the JIT warm-up
  * @param loginClientId the OpenID Connect client with which users sign in
  * @param loginScopes the scopes that a sign-in requests
@@ -25,6 +26,7 @@ public record HttpConfiguration(
     List<String> allowedOrigins,
     List<String> corsOrigins,
     List<String> allowedHosts,
+    boolean servesCalls,
     Duration warmUp,
     Optional<String> loginClientId,
     List<String> loginScopes,
@@ -59,6 +61,7 @@ public record HttpConfiguration(
         values.get(ConfigKeys.ALLOWED_ORIGINS),
         values.get(ConfigKeys.CORS_ORIGINS),
         values.get(ConfigKeys.ALLOWED_HOSTS),
+        values.get(ConfigKeys.HTTP_CALLS),
         values.get(ConfigKeys.WARM_UP),
         values.get(ConfigKeys.LOGIN_CLIENT_ID),
         values.get(ConfigKeys.LOGIN_SCOPES),

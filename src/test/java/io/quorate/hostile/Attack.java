@@ -20,6 +20,7 @@ record Attack(String name, String description, Body body) {
             ZooKeeperAttacks.ALL,
             HttpAttacks.ALL,
             WatchAttacks.ALL,
+            CallAttacks.ALL,
             RecipeAttacks.ALL,
             ResourceAttacks.ALL,
             TlsAttacks.ALL,

@@ -57,6 +57,7 @@ final class WatchAttacks {
               WatchAttacks::subscriptionFanOut));
 
   private static final int TEXT = 1;
+  private static final int BINARY = 2;
   private static final int CONTINUATION = 0;
   private static final int FIN = 0x80;
   private static final int COMPRESSED = 0x40;
@@ -68,12 +69,17 @@ final class WatchAttacks {
   }
 
   static UntrustedConnection openWebSocket(AttackContext context, int member) throws IOException {
+    return openWebSocket(context, member, "/watch");
+  }
+
+  static UntrustedConnection openWebSocket(AttackContext context, int member, String path)
+      throws IOException {
     UntrustedConnection socket = context.http(member);
     int status =
         socket
             .sendRequest(
                 "GET",
-                "/watch",
+                path,
                 new byte[0],
                 "Upgrade: websocket",
                 "Connection: Upgrade",
@@ -103,6 +109,10 @@ final class WatchAttacks {
     }
     frame.putInt(0).put(payload);
     return java.util.Arrays.copyOf(frame.array(), frame.position());
+  }
+
+  static byte[] binaryFrame(byte[] payload) {
+    return frame(FIN | BINARY, payload);
   }
 
   static byte[] textFrame(String message) {

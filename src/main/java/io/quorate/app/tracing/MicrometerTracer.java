@@ -9,6 +9,7 @@ import io.quorate.server.tracing.WriteTrace;
 import io.quorate.state.Command;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Implements the server's tracing port. A thread's request is Micrometer's current span. */
@@ -49,6 +50,22 @@ final class MicrometerTracer implements Tracer {
       String service, String method, Function<String, @Nullable String> metadata) {
     Span span = startServerSpan(service + "/" + method, metadata);
     return isSampled(span) ? new Rpc(span.tag("rpc.system.name", "grpc")) : RequestTrace.NONE;
+  }
+
+  @Override
+  public int traceCall(
+      String method,
+      String resource,
+      Function<String, @Nullable String> headers,
+      IntSupplier handler) {
+    Span span = startServerSpan(method, headers);
+    int status = HttpSpans.SERVER_ERROR;
+    try (SpanInScope scope = enter(span)) {
+      status = handler.getAsInt();
+      return status;
+    } finally {
+      HttpSpans.end(span, method, resource, status);
+    }
   }
 
   @Override

@@ -21,14 +21,6 @@ final class TracingFilter extends HttpFilter {
   private static final Set<String> METHODS =
       Set.of("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS");
 
-  /**
-   * Requests with these statuses can have arbitrary paths, which would inflate span name
-   * cardinality.
-   */
-  private static final Set<Integer> UNROUTED = Set.of(400, 401, 403, 404, 405, 421);
-
-  private static final int SERVER_ERROR = 500;
-
   private final transient MicrometerTracer tracer;
 
   TracingFilter(MicrometerTracer tracer) {
@@ -51,7 +43,7 @@ final class TracingFilter extends HttpFilter {
     try (SpanInScope scope = tracer.enter(exchange.span)) {
       chain.doFilter(request, response);
     } catch (IOException | ServletException | RuntimeException e) {
-      exchange.end(SERVER_ERROR);
+      exchange.end(HttpSpans.SERVER_ERROR);
       throw e;
     }
     if (request.isAsyncStarted()) {
@@ -70,16 +62,7 @@ final class TracingFilter extends HttpFilter {
   private record Exchange(Span span, String method, String resource, HttpServletResponse response)
       implements AsyncListener {
     void end(int status) {
-      if (!UNROUTED.contains(status)) {
-        span.name(method + " " + resource);
-      }
-      if (status >= SERVER_ERROR) {
-        span.error(new SpanError(Integer.toString(status)));
-      }
-      span.tag("http.request.method", method)
-          .tag("quorate.resource", resource)
-          .tag("http.response.status_code", status)
-          .end();
+      HttpSpans.end(span, method, resource, status);
     }
 
     @Override

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.quorate.app.tracing.MockCollector.Span;
 import io.quorate.protocol.etcd.api.PutRequest;
+import io.quorate.protocol.http.calls.CallClient;
 import io.quorate.testing.MemberProcess;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -84,6 +85,16 @@ class TracingIT {
         .containsEntry("service.instance.id", "1");
     assertThat(collector.trace(traceId).toString()).doesNotContain("private");
     assertThat(collector.authorizations).containsOnly("Bearer abc");
+  }
+
+  @Test
+  void callContinuesItsOwnTrace() {
+    try (var client = new CallClient(member.uri("/").getPort())) {
+      client.call("PUT /znodes/called\ntraceparent: " + sampled);
+    }
+
+    assertThat(assertWriteUnder("PUT /znodes").attributes())
+        .containsEntry("http.response.status_code", "201");
   }
 
   @Test

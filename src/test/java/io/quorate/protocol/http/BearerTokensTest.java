@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import io.quorate.protocol.http.calls.CallClient;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.testing.TestWebSocket;
 import io.quorate.testing.TokenServer;
@@ -135,6 +136,20 @@ class BearerTokensTest {
             .get("/watch");
     assertThat(upgrade.status()).isEqualTo(401);
     assertThat(server.http().get("/znodes/forged").status()).isEqualTo(404);
+  }
+
+  @Test
+  void expiredTokenOfACallIsRejectedDespiteThatOfTheUpgrade() throws Exception {
+    String expired = "\nAuthorization: Bearer " + provider.tokenOf(TokenServer.EXPIRED);
+    try (var client =
+        new CallClient(
+            server.port, "Authorization", "Bearer " + provider.tokenOf(TokenServer.WEB))) {
+      assertThat(client.call("PUT /znodes/called?acl=creator").status()).isEqualTo(201);
+
+      assertThat(invalidTokenDetail(client.call("GET /znodes/called" + expired)))
+          .contains("expired");
+      assertThat(client.call("GET /znodes/called").status()).isEqualTo(200);
+    }
   }
 
   @Test

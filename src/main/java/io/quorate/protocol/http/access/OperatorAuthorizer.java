@@ -4,6 +4,7 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 
 import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.connection.ApiRequest;
+import io.quorate.protocol.http.connection.CallCancellation;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
@@ -56,6 +57,12 @@ public final class OperatorAuthorizer {
    * @throws Problem if the caller is not an operator
    */
   public void require(ApiRequest request, String action) {
+    if (CallCancellation.of(request) != null) { // a proxy cannot filter calls
+      throw new Problem(
+          403,
+          "NOAUTH",
+          "only an operator " + action + ", and not over /calls; send an HTTP request");
+    }
     requireWithZnodeAccess(request, action, stateFor(request));
   }
 

@@ -187,9 +187,10 @@ final class AdmissionHandler implements AbstractEndpoint.Handler<NioChannel> {
     }
     if (scheduler.isCongested(connection.readyNanos)) {
       RequestClass requestClass = RequestClassifier.estimate(peek(socket), contextPath);
-      // A burst of new connections must not delay those in use.
-      boolean goesAhead = connection.hasHadRequest && requestClass == RequestClass.ORDINARY;
-      RequestClass priority = goesAhead ? RequestClass.DELIVERY : requestClass;
+      RequestClass priority =
+          connection.hasHadRequest
+              ? RequestScheduler.priorityOnUsedConnection(requestClass)
+              : requestClass;
       RequestScheduler.Start start = scheduler.enqueue(connection.readyNanos, priority).join();
       if (start != RequestScheduler.Start.PROMPT) {
         overload.get().onOverload(OverloadCause.CPU);

@@ -24,6 +24,9 @@ final class HttpConnection {
   volatile boolean hasBeenReady;
   volatile boolean hasHadRequest;
 
+  /** Whether it is upgraded to {@code /calls}, which keeps its full-size buffers. */
+  volatile boolean carriesCalls;
+
   /** When the connection was accepted, or Tomcat's poller last found it ready. */
   volatile long readyNanos;
 
@@ -142,6 +145,10 @@ final class HttpConnection {
     } catch (IOException e) {
       return true;
     }
+  }
+
+  void shutDown() {
+    StalledConnections.shutDown(socket);
   }
 
   void onClosed() {

@@ -134,7 +134,7 @@ final class HttpProcessor extends Http11Processor {
     }
     boolean isIdle =
         state == SocketState.UPGRADING
-            ? isWebSocket() && getLeftoverInput() == null
+            ? isWebSocket() && !connection.carriesCalls && getLeftoverInput() == null
             : state != SocketState.LONG;
     if (isIdle && socket.getSocketBufferHandler() instanceof ShrinkableBuffers buffers) {
       spareBuffers = buffers.shrink();
@@ -220,6 +220,10 @@ final class HttpProcessor extends Http11Processor {
   /** Returns null once the connection is closed. */
   @Nullable HttpConnection connection() {
     return protocol.connectionOf(getSocketWrapper());
+  }
+
+  LimitedHttpProtocol port() {
+    return protocol;
   }
 
   ConnectionBudget budget() {

@@ -43,6 +43,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
   private static final long EXECUTOR_TERMINATION_TIMEOUT_MS = 200;
 
   private final Endpoint endpoint;
+  private final RequestScheduler scheduler = new RequestScheduler();
 
   /** Number of ports that share the file descriptors. */
   private int ports = 1;
@@ -57,7 +58,7 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
     endpoint.setExecutorTerminationTimeoutMillis(EXECUTOR_TERMINATION_TIMEOUT_MS);
     endpoint.setHandler(
         new AdmissionHandler(
-            endpoint.getHandler(), endpoint.open, () -> endpoint.overload, new RequestScheduler()));
+            endpoint.getHandler(), endpoint.open, () -> endpoint.overload, scheduler));
   }
 
   /** Whether more than 75 % of the port's connections or of the client memory are in use. */
@@ -82,6 +83,10 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
    * use it only while the request waits.
    */
   public static BooleanSupplier disconnectCheck(ApiRequest request) {
+    CallCancellation cancellation = CallCancellation.of(request);
+    if (cancellation != null) {
+      return cancellation::isCancelled;
+    }
     HttpProcessor processor = HttpProcessor.of(request);
     HttpConnection connection = processor == null ? null : processor.connection();
     return connection == null ? () -> processor != null : connection::isDisconnected;
@@ -89,6 +94,14 @@ public final class LimitedHttpProtocol extends Http11NioProtocol {
 
   @Nullable HttpConnection connectionOf(SocketWrapperBase<?> socket) {
     return endpoint.open.get(socket);
+  }
+
+  RequestScheduler scheduler() {
+    return scheduler;
+  }
+
+  OverloadState overload() {
+    return endpoint.overload;
   }
 
   ConnectionBudget budget() {

@@ -111,6 +111,8 @@ public final class LongPoll implements SmartLifecycle {
     /** The zxid to wait for before the next check. Written under the watch table's lock. */
     private volatile long zxid;
 
+    private volatile boolean isCancelled;
+
     /** Replaces the semaphore once the request is parked. */
     private volatile @Nullable ParkedRequest parked;
 
@@ -129,6 +131,11 @@ public final class LongPoll implements SmartLifecycle {
       if (request != null) {
         request.wake();
       }
+    }
+
+    void cancel() {
+      isCancelled = true;
+      wake();
     }
 
     void onParked(ParkedRequest request) {
@@ -216,7 +223,10 @@ public final class LongPoll implements SmartLifecycle {
     List<WatchTable.Subscription> otherSubscriptions =
         others.stream().map(other -> watch(other, depth, waiter)).toList();
     waiters.add(waiter);
-
+    CallCancellation cancellation = CallCancellation.of(request);
+    if (cancellation != null) {
+      cancellation.whenCancelled(waiter::cancel);
+    }
     if (path.isWithin(QUOTAS) || depth > 1 && QUOTAS.isWithin(path)) {
       quotaWaiters.add(waiter);
     }
@@ -313,7 +323,7 @@ public final class LongPoll implements SmartLifecycle {
     }
     // Events fire before their state is published.
     State state = RequestThread.await(coordinator.whenZxid(waiter.zxid));
-    boolean isDone = !running || deadlineNanos - System.nanoTime() <= 0;
+    boolean isDone = !running || waiter.isCancelled || deadlineNanos - System.nanoTime() <= 0;
     return isDone || condition.test(state) ? state : null;
   }
 

@@ -145,6 +145,13 @@ public final class RequestParking implements SmartLifecycle {
    * @return false if the client has disconnected first
    */
   public boolean awaitWhileConnected(ApiRequest request, CompletableFuture<?> result) {
+    CallCancellation cancellation = CallCancellation.of(request);
+    if (cancellation != null) {
+      var ended = new CompletableFuture<Boolean>();
+      result.whenComplete((value, failure) -> ended.complete(true));
+      cancellation.whenCancelled(() -> ended.complete(false));
+      return RequestThread.await(ended);
+    }
     while (!result.isDone()) {
       var check = new CompletableFuture<Boolean>();
       threadChecks.add(check);

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  *
  * <p>One task starts a batch and then waits until the carrier threads have caught up, so responses
  * and events go ahead of new requests. Requests that block do not slow it down. Each connection
- * queues at most one request. Thread-safe.
+ * queues at most one request, or its admitted calls. Thread-safe.
  */
 final class RequestScheduler {
   /** Requests are queued once they take this long to start. */
@@ -108,6 +108,11 @@ final class RequestScheduler {
   /** Returns whether handshakes, and the heartbeats behind them, are delayed by overload. */
   synchronized boolean areHandshakesLate() {
     return size >= MIN_OVERLOAD_REQUESTS && hasWaited(handshakes, OverloadState.OVERLOAD_DELAY_MS);
+  }
+
+  /** A burst of new connections must not delay those in use. */
+  static RequestClass priorityOnUsedConnection(RequestClass requestClass) {
+    return requestClass == RequestClass.ORDINARY ? RequestClass.DELIVERY : requestClass;
   }
 
   CompletableFuture<Start> enqueue(long arrivalNanos, RequestClass requestClass) {

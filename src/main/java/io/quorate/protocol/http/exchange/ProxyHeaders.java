@@ -5,7 +5,7 @@ import java.util.List;
 
 /** Recognizes a request whose remote address is that of an HTTP proxy. */
 public final class ProxyHeaders {
-  private static final List<String> NAMES =
+  public static final List<String> NAMES =
       List.of(
           "Forwarded",
           "Via",

@@ -231,11 +231,12 @@ public final class Response {
     return this;
   }
 
-  boolean hasRollback() {
+  public boolean hasRollback() {
     return rollback != null;
   }
 
-  void onUndelivered() {
+  /** Runs the action of {@link #whenUndelivered}, if any. */
+  public void onUndelivered() {
     if (rollback != null) {
       rollback.run();
     }

@@ -44,7 +44,7 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
     this.memoryBudget = memoryBudget;
   }
 
-  /** Returns a writer for the member's own requests. */
+  /** Returns a writer that never pauses for a rate limit. */
   public ResponseWriter withoutRateLimits() {
     return new ResponseWriter(coordinator, memoryBudget, RateLimiter.NONE);
   }
@@ -71,11 +71,75 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
     }
   }
 
+  /** Carries one response to the client. */
+  public interface Envelope {
+    /** Returns the size up to which a response is covered by the charge for its request. */
+    int unbudgetedBytes();
+
+    void setStatus(int status);
+
+    void setHeader(String name, String value);
+
+    void setContentType(String type);
+
+    void setContentLength(long length);
+
+    OutputStream body() throws IOException;
+
+    /** Sends the rest of the response. */
+    void finish() throws IOException;
+  }
+
+  private record HttpEnvelope(ApiRequest request, HttpServletResponse out) implements Envelope {
+    @Override
+    public int unbudgetedBytes() {
+      return UNBUDGETED_BYTES;
+    }
+
+    @Override
+    public void setStatus(int status) {
+      out.setStatus(status);
+    }
+
+    @Override
+    public void setHeader(String name, String value) {
+      out.setHeader(name, value);
+    }
+
+    @Override
+    public void setContentType(String type) {
+      RawResponseValve.setContentType(request, out, type);
+    }
+
+    @Override
+    public void setContentLength(long length) {
+      out.setContentLengthLong(length);
+    }
+
+    @Override
+    public OutputStream body() throws IOException {
+      return out.getOutputStream();
+    }
+
+    @Override
+    public void finish() throws IOException {
+      out.flushBuffer();
+    }
+  }
+
   public void write(Response response, ApiRequest request, HttpServletResponse out)
       throws IOException {
+    write(response, request, new HttpEnvelope(request, out));
+  }
+
+  public void write(Response response, ApiRequest request, Envelope out) throws IOException {
     try (ClientMemoryBudget.Account account =
         memoryBudget.open(HttpCaller.client(request), Kind.RESPONSES)) {
-      send(reserveAndBuild(response, request, account), request, out, account);
+      send(
+          reserveAndBuild(response, request, account, out.unbudgetedBytes()),
+          request,
+          out,
+          account);
     }
   }
 
@@ -84,9 +148,12 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
    * exhausted.
    */
   static Response reserveAndBuild(
-      Response response, ApiRequest request, ClientMemoryBudget.Account account) {
+      Response response,
+      ApiRequest request,
+      ClientMemoryBudget.Account account,
+      int unbudgetedBytes) {
     long expected = response.retainedBytes();
-    if (expected > UNBUDGETED_BYTES && !account.tryReserve(expected)) {
+    if (expected > unbudgetedBytes && !account.tryReserve(expected)) {
       return reject(response, request);
     }
     try {
@@ -128,10 +195,7 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
   }
 
   private void send(
-      Response response,
-      ApiRequest request,
-      HttpServletResponse out,
-      ClientMemoryBudget.Account account)
+      Response response, ApiRequest request, Envelope out, ClientMemoryBudget.Account account)
       throws IOException {
     out.setStatus(response.status());
     if (response.status() == 429) {
@@ -160,17 +224,17 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
     }
     String type = response.contentType();
     if (type != null) {
-      RawResponseValve.setContentType(request, out, type);
+      out.setContentType(type);
     }
     if (response.length() >= 0) {
-      out.setContentLengthLong(response.length());
+      out.setContentLength(response.length());
     }
     Response.Body body = response.body();
     try {
       if (body != null && !request.getMethod().equals("HEAD")) {
         body.writeTo(bodyStream(response, request, out), account);
       }
-      out.flushBuffer();
+      out.finish();
     } catch (CloseNowException e) {
       // The container closes the connection, so that the client sees that the response is
       // truncated.
@@ -185,9 +249,9 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
     }
   }
 
-  private OutputStream bodyStream(Response response, ApiRequest request, HttpServletResponse out)
+  private OutputStream bodyStream(Response response, ApiRequest request, Envelope out)
       throws IOException {
-    OutputStream stream = out.getOutputStream();
+    OutputStream stream = out.body();
     if (response.hasRollback()
         && response.length() > 0
         && LimitedHttpProtocol.disconnectCheck(request).getAsBoolean()) {

@@ -68,7 +68,7 @@ class DeferredResponseBodyTest {
 
       Response sent =
           ResponseWriter.reserveAndBuild(
-              response, ApiRequest.of(new MockHttpServletRequest()), account);
+              response, ApiRequest.of(new MockHttpServletRequest()), account, 64 << 10);
 
       assertThat(sent.status()).isEqualTo(429);
       assertThat(response.body()).isNull();

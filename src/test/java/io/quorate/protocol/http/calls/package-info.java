@@ -1,0 +1,4 @@
+@NullMarked
+package io.quorate.protocol.http.calls;
+
+import org.jspecify.annotations.NullMarked;
