@@ -2,15 +2,30 @@ package io.quorate.protocol.http.connection;
 
 import io.quorate.server.overload.OverloadCause;
 import io.quorate.server.overload.RequestClass;
+import java.util.ArrayDeque;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Gives the calls of one WebSocket access to their port's scheduler. Thread-safe. */
 public final class CallConnection {
+  /** Further calls wait in the socket's backlog, so that a flood delays mainly its sender. */
+  private static final int MAX_QUEUED_CALLS = 4;
+
   private static final CompletableFuture<Boolean> IN_TIME = CompletableFuture.completedFuture(true);
 
   private final LimitedHttpProtocol port;
   private final HttpConnection connection;
+
+  // Guarded by this. Invariant: there is a backlog only while queuedCount is at its maximum.
+  private final Queue<Waiter> urgentBacklog = new ArrayDeque<>();
+  private final Queue<Waiter> backlog = new ArrayDeque<>();
+  private int queuedCount;
+
+  private record Waiter(
+      RequestClass requestClass, long arrivalNanos, CompletableFuture<Boolean> start) {}
 
   private CallConnection(LimitedHttpProtocol port, HttpConnection connection) {
     this.port = port;
@@ -34,20 +49,53 @@ public final class CallConnection {
    * @return completes when the call may start; with false if it has waited too long
    */
   public CompletableFuture<Boolean> schedule(RequestClass requestClass) {
-    RequestScheduler scheduler = port.scheduler();
     long nowNanos = System.nanoTime();
-    if (!scheduler.isCongested(nowNanos)) {
+    if (!port.scheduler().isCongested(nowNanos)) {
       return IN_TIME;
     }
-    return scheduler
-        .enqueue(nowNanos, RequestScheduler.priorityOnUsedConnection(requestClass))
-        .thenApply(
+    var call = new Waiter(requestClass, nowNanos, new CompletableFuture<>());
+    synchronized (this) {
+      if (queuedCount == MAX_QUEUED_CALLS) {
+        (requestClass.isUrgent() ? urgentBacklog : backlog).add(call);
+        return call.start;
+      }
+      queuedCount++;
+    }
+    enqueue(call);
+    return call.start;
+  }
+
+  private void enqueue(Waiter call) {
+    port.scheduler()
+        .enqueue(System.nanoTime(), RequestScheduler.priorityOnUsedConnection(call.requestClass))
+        .thenAccept(
             start -> {
               if (start != RequestScheduler.Start.PROMPT) {
                 port.overload().onOverload(OverloadCause.CPU);
               }
-              return start != RequestScheduler.Start.TIMED_OUT;
+              call.start.complete(start != RequestScheduler.Start.TIMED_OUT);
+              enqueueNext();
             });
+  }
+
+  private void enqueueNext() {
+    for (Waiter next = takeBacklog(); next != null; next = takeBacklog()) {
+      long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - next.arrivalNanos);
+      if (waitedMs < RequestScheduler.MAX_WAIT_MS) {
+        enqueue(next);
+        return;
+      }
+      next.start.complete(false);
+    }
+  }
+
+  /** Returns null, and frees a position in the scheduler, if there is no backlog. */
+  private synchronized @Nullable Waiter takeBacklog() {
+    Waiter next = urgentBacklog.isEmpty() ? backlog.poll() : urgentBacklog.poll();
+    if (next == null) {
+      queuedCount--;
+    }
+    return next;
   }
 
   /** Ends the connection without a close frame, which also fails a blocked write. */

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  *
  * <p>One task starts a batch and then waits until the carrier threads have caught up, so responses
  * and events go ahead of new requests. Requests that block do not slow it down. Each connection
- * queues at most one request, or its admitted calls. Thread-safe.
+ * queues at most one request, or a few calls. Thread-safe.
  */
 final class RequestScheduler {
   /** Requests are queued once they take this long to start. */
@@ -33,7 +33,7 @@ final class RequestScheduler {
   /** A request that has waited this long goes last, because its client will soon give up. */
   private static final long STALE_MS = 1_500;
 
-  private static final long MAX_WAIT_MS = 5_000;
+  static final long MAX_WAIT_MS = 5_000;
 
   /** Limit on the wait between two batches, so that busy streams cannot starve requests. */
   private static final long MAX_BATCH_DELAY_MS = 200;
