@@ -51,6 +51,12 @@ export interface Options {
   session?: Duration;
   /** Timeout of an operation, including its retries. Default: `"30s"`. */
   timeout?: Duration;
+  /**
+   * The consistency of znode reads. `session` includes this client's own writes and all that it has seen, also after a
+   * failover. `local` may go back. With either, reads and the opening of a cache need no quorum. Recipes, and reads
+   * through a lock, are always linearizable. Default: `"linearizable"`.
+   */
+  reads?: 'linearizable' | 'session' | 'local';
   /** The name that identifies this client in locks and groups. Default: host name and process ID. */
   owner?: string;
   /** Credentials. Overrides `user`, `password` and `token`. A function should cache its token. */

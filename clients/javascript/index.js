@@ -44,7 +44,7 @@ class Quorate extends Znodes {
   }
 
   cache(path, options) {
-    return Cache.open(this.#members, path, options);
+    return Cache.open(this.#members, path, options, this.#members.reads.allowsStaleReads);
   }
 
   register(service, instance, options) {

@@ -7,7 +7,7 @@ import { connect } from './index.js';
 const { QUORATE_TRUSTED: ca, QUORATE_CERTIFICATE: cert, QUORATE_KEY: key, QUORATE_TOKEN_FILE: tokenFile } = process.env;
 const tls = cert && { caFile: ca, certFile: cert, keyFile: key };
 const auth = tokenFile && (() => readFileSync(tokenFile, 'utf8'));
-const q = await connect(...process.argv.slice(2), { session: process.env.QUORATE_SESSION ?? '15s', tls, auth });
+const q = await connect(...process.argv.slice(2), { session: process.env.QUORATE_SESSION ?? '15s', reads: process.env.QUORATE_READS, tls, auth });
 const named = new Map();
 let state = q.state;
 let outcome = 'none';

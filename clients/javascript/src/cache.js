@@ -5,6 +5,11 @@ import { Stopwatch, after, backoffMs, milliseconds, sleep } from './time.js';
 import { BOOKMARKS, IDLE_TIMEOUT_MS, Watch } from './watch.js';
 import { Znode } from './znodes.js';
 
+const QUORUM_PROBE_MS = 1_000;
+
+/** After a zxid, the position before the first znode of the snapshot at that zxid. */
+const SNAPSHOT_START = '.1073741823';
+
 /** The znodes of a subtree, by path. */
 class Tree {
   /** @type {Map<string, Znode>} */
@@ -38,6 +43,16 @@ function byCodePoints(left, right) {
   return (left.codePointAt(index) ?? -1) - (right.codePointAt(index) ?? -1);
 }
 
+/**
+ * Whether the error describes the znode at the error's zxid.
+ *
+ * @param {QuorateError} error
+ * @returns {boolean}
+ */
+function isResultOfRead(error) {
+  return ['NONODE', 'NOAUTH'].includes(error?.code) && error.zxid !== undefined;
+}
+
 /** A local cache of an entire subtree, kept up to date by a watch until it is closed. */
 export class Cache {
   #members;
@@ -51,9 +66,10 @@ export class Cache {
 
   /**
    * @param {import('../index.js').CallOptions} options apply to loading the initial snapshot
+   * @param {boolean} [mayOpenStale] whether to open without a quorum
    * @returns {Promise<Cache>} resolves when the initial snapshot is loaded
    */
-  static async open(members, path, { timeout = members.timeoutMs, signal } = {}) {
+  static async open(members, path, { timeout = members.timeoutMs, signal } = {}, mayOpenStale = false) {
     const timeoutMs = milliseconds(timeout);
     const cache = new Cache(members, path);
     const cleanups = [];
@@ -62,7 +78,7 @@ export class Cache {
         const message = `loading the snapshot of ${path} timed out after ${timeoutMs} ms: check the connection, or raise the timeout`;
         cleanups.push(after(timeoutMs, () => reject(new QuorateError('CONNECTIONLOSS', message, { path }))));
         cleanups.push(onAbort([signal], reject));
-        cache.#follow(resolve).then(() => reject(closedError()), reject);
+        cache.#follow(resolve, mayOpenStale ? Math.min(QUORUM_PROBE_MS, timeoutMs / 4) : undefined).then(() => reject(closedError()), reject);
       });
       return cache;
     } catch (e) {
@@ -119,12 +135,18 @@ export class Cache {
 
   /**
    * Watches the subtree until the cache or its client is closed. Rejects only before the initial snapshot is loaded.
+   *
+   * @param {() => void} completed
+   * @param {number} [probeMs] how long to wait for a quorum before opening without one
    */
-  async #follow(completed) {
+  async #follow(completed, probeMs) {
     const { closed, logger } = this.#members;
     for (let failures = 0; ; failures++) {
       try {
         const options = { snapshot: true, untilAccessChange: true, signal: this.#closed.signal, [BOOKMARKS]: true };
+        if (probeMs !== undefined && !this.#isComplete && !(await this.#hasQuorum(probeMs))) {
+          await this.#loadWithoutQuorum(options, completed);
+        }
         await this.#read(new Watch(this.#members, this.path, options), () => {
           failures = 0;
           completed();
@@ -142,7 +164,32 @@ export class Cache {
     }
   }
 
-  async #read(watch, completed) {
+  /** @type {import('./call.js').Request} */
+  get #statRequest() {
+    return { query: { path: this.path, view: 'stat' }, signal: this.#closed.signal };
+  }
+
+  /** @param {number} withinMs */
+  #hasQuorum(withinMs) {
+    return this.#members.send('GET', '/znodes', { ...this.#statRequest, withinMs }).then(() => true, isResultOfRead);
+  }
+
+  /**
+   * Loads a snapshot that may be stale. The linearizable one that replaces it is never older.
+   *
+   * @param {object} options of the watch
+   * @param {() => void} completed
+   */
+  async #loadWithoutQuorum(options, completed) {
+    const zxid = await this.#members.reads.read(this.#statRequest).then(
+      (response) => response.header('Quorate-Zxid'),
+      (e) => (isResultOfRead(e) ? e.zxid : Promise.reject(e)),
+    );
+    await this.#read(new Watch(this.#members, this.path, { ...options, since: zxid + SNAPSHOT_START }), completed, true);
+  }
+
+  /** A provisional snapshot ends the read, and does not make the cache current. */
+  async #read(watch, completed, isProvisional = false) {
     let isInSnapshot = true;
     let pending = []; // an incomplete snapshot or transaction
     for await (const event of watch) {
@@ -158,10 +205,13 @@ export class Cache {
         continue;
       }
       if (isInSnapshot) {
-        await this.#confirmIfEmpty(pending);
+        await this.#confirmIfEmpty(pending, isProvisional);
         this.#swap(pending, event.position);
         isInSnapshot = false;
         completed();
+        if (isProvisional) {
+          return;
+        }
       } else {
         pending.forEach((change) => this.#tree.apply(change));
         pending.forEach((change) => this.#listeners.notify(change));
@@ -175,12 +225,13 @@ export class Cache {
   }
 
   /** Fails with `NOAUTH` if an empty subtree is hidden rather than absent. */
-  async #confirmIfEmpty(snapshot) {
+  async #confirmIfEmpty(snapshot, isProvisional) {
     if (snapshot.length > 0) {
       return;
     }
     try {
-      await this.#members.send('GET', '/znodes', { query: { path: this.path }, signal: this.#closed.signal });
+      const request = { query: { path: this.path }, signal: this.#closed.signal };
+      await (isProvisional ? this.#members.reads.read(request) : this.#members.send('GET', '/znodes', request));
     } catch (e) {
       if (e?.code === 'NONODE') {
         return;

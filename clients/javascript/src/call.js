@@ -200,6 +200,7 @@ export class Call {
       this.#throwIfStopped();
       return { failure: failure instanceof Error ? failure : new Error(String(failure)) };
     }
+    this.#members.reads.observe(response.headers?.get('Quorate-Zxid')); // A stream has no headers of its own.
     if (headers.Authorization && response.status < 300) {
       this.#members.tokenState.onAccepted();
     }

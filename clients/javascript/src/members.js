@@ -5,6 +5,7 @@ import { canBypass, globalDispatcher } from './dispatch.js';
 import { QuorateError } from './error.js';
 import { STATUS } from './http.js';
 import { SequencedKeys } from './keys.js';
+import { ReadPolicy } from './reads.js';
 import { openSocket } from './socket.js';
 import { ConnectionState } from './state.js';
 import { ReloadingDispatcher } from './tls.js';
@@ -47,6 +48,7 @@ export class Members {
     /** The index of the member for the next attempt. It starts at random, to spread clients across the members. */
     this.current = Math.floor(Math.random() * parsed.length);
     this.timeoutMs = options.timeoutMs;
+    this.reads = new ReadPolicy(this, options.reads);
     this.logger = options.logger && guarded(options.logger);
     this.#dispatcher = options.tls ? new ReloadingDispatcher(options.tls, this.logger) : undefined;
     this.reloadsTls = Boolean(options.tls?.caFile ?? options.tls?.certFile);

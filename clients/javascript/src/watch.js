@@ -212,6 +212,7 @@ export class Watch {
           break;
         }
         this.#position = message.id ?? this.#position;
+        this.#members.reads.observe(this.#position);
         if (message.event !== 'lagging' && (message.event !== 'bookmark' || this.#yieldsBookmarks)) {
           yield event;
         }
@@ -240,6 +241,7 @@ export class Watch {
   async *#shared(next) {
     for (let frame = await next(); frame; frame = await next()) {
       this.#position = frame.pos;
+      this.#members.reads.observe(frame.pos);
       delete frame.id;
       delete frame.op;
       if (this.#yieldsBookmarks || !['bookmark', 'interrupted'].includes(frame.event)) {

@@ -189,7 +189,8 @@ export class Znodes {
   }
 
   #read(query, options) {
-    return this.#members.send('GET', '/znodes', { query, ...limitsOf(options) });
+    const request = { query, ...limitsOf(options) };
+    return this.#fence ? this.#members.send('GET', '/znodes', request) : this.#members.reads.read(request);
   }
 
   #write(branches, options, send) {

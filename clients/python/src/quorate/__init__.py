@@ -30,6 +30,7 @@ from ._events import Event
 from ._http import Response
 from ._locks import AsyncHold, Hold, Leader, Leadership, Lock, WaitTimeoutError
 from ._queues import AsyncItem, AsyncQueue, Item, Queue
+from ._reads import Reads
 from ._services import AsyncRegistration, AsyncService, Registration, Service, ServiceInstance
 from ._state import State
 from ._tls import Tls, TlsFiles
@@ -69,6 +70,7 @@ __all__ = [
     "Permission",
     "Queue",
     "QuorateError",
+    "Reads",
     "Registration",
     "Response",
     "Service",
@@ -93,6 +95,7 @@ def connect(
     tls: Tls = None,
     session: float = 15,
     timeout: float = 30,
+    reads: Reads = "linearizable",
 ) -> Client:
     """Creates a client for the cluster whose members are at ``addresses``, such as ``http://a:8080``.
 
@@ -101,9 +104,13 @@ def connect(
     process dies, its locks are released and its ephemeral znodes deleted. ``timeout`` is the default timeout of a call,
     in seconds. ``tls`` is a `TlsFiles`, which follows renewals, or an `ssl.SSLContext`.
 
+    ``reads`` is the consistency of znode reads. ``session`` includes this client's own writes and all that it has seen,
+    also after a failover. ``local`` may go back. With either, reads and the opening of a cache need no quorum. Recipes,
+    and the reads of a lock's holder, are always linearizable.
+
     The client connects lazily, so an application may start before its cluster.
     """
-    return Client(addresses, auth, tls, session, timeout)
+    return Client(addresses, auth, tls, session, timeout, reads)
 
 
 async def connect_async(
@@ -112,11 +119,12 @@ async def connect_async(
     tls: Tls = None,
     session: float = 15,
     timeout: float = 30,
+    reads: Reads = "linearizable",
 ) -> AsyncClient:
     """Like `connect`, for asyncio. ``auth`` may also be a coroutine function."""
-    return AsyncClient(Client(addresses, auth, tls, session, timeout))
+    return AsyncClient(Client(addresses, auth, tls, session, timeout, reads))
 
 
 for _name in __all__:
-    if _name not in ("Permission", "State"):  # aliases of objects from `typing`
+    if _name not in ("Permission", "Reads", "State"):  # aliases of objects from `typing`
         globals()[_name].__module__ = __name__  # so that tracebacks and help() show the public name

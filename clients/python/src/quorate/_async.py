@@ -14,7 +14,7 @@ from ._ephemerals import Ephemerals, Operation
 from ._errors import NodeExistsError, NoNodeError
 from ._http import Headers, Request, Response
 from ._lock_sessions import LockSessions
-from ._locks import AsyncHold, Leader, send_fenced
+from ._locks import AsyncHold, Leader, is_holder, send_fenced
 from ._members import JSON, Members, duration, target
 from ._members import query as query_string
 from ._queues import AsyncQueue
@@ -185,7 +185,7 @@ class AsyncClient:
         return AsyncWatch(self._members, path, depth, snapshot, since, timeout)
 
     def cache(self, path: str, *, timeout: Optional[float] = None) -> AsyncCache:
-        return AsyncCache(self._members, path, timeout)
+        return AsyncCache(self._members, path, timeout, self._members.reads.allows_stale_reads)
 
     # Services
 
@@ -289,7 +289,10 @@ class AsyncClient:
         await self.close()
 
     async def _read(self, path: str, timeout: Optional[float], **options: Union[None, str, int]) -> Response:
-        return await self._members.call(Request("GET", target("/znodes", path, **options)), timeout)
+        resource = target("/znodes", path, **options)
+        if self._members.reads.allows_stale_reads and not is_holder(self._members):
+            return await self._members.read(resource, timeout)
+        return await self._members.call(Request("GET", resource), timeout)
 
     async def _write(self, request: Request, timeout: Optional[float], *expect: int) -> Response:
         return await send_fenced(self._members, request, timeout, *expect)

@@ -6,13 +6,13 @@ import functools
 import itertools
 import os
 import threading
-from collections.abc import Generator, Iterator
+from collections.abc import Awaitable, Generator, Iterator
 from typing import Any, Callable, Generic, Optional, TypeVar
 
 from . import _clock
 from ._errors import NoNodeError, QuorateError, UnavailableError, closed_error
 from ._events import IDLE_TIMEOUT_SECONDS, Event, EventStream, Observer
-from ._http import Request
+from ._http import Request, Response
 from ._members import Members, backoff, target
 from ._runtime import Dispatch, Signal, Worker, dispatch_to_current_loop, log, require_blocking, run, sleep, spawn
 from ._znodes import Znode
@@ -21,6 +21,7 @@ T = TypeVar("T")
 
 LISTENER_IDLE_SECONDS = 1.0
 LOCK_WAIT_SECONDS = 0.01
+QUORUM_PROBE_SECONDS = 1.0
 
 # Hides a partly applied transaction from readers. A fork holds it, so that the child does not inherit it locked.
 _lock = threading.RLock()
@@ -66,10 +67,20 @@ class _Tree:
                 self.children.setdefault(parent, set()).add(name)
 
 
+async def _zxid_of(read: Awaitable[Response]) -> str:
+    """Returns the zxid of a read, also if its znode is absent or unreadable."""
+    try:
+        return (await read).header("Quorate-Zxid")
+    except QuorateError as e:
+        if e.code in ("NONODE", "NOAUTH") and e._zxid:
+            return e._zxid
+        raise
+
+
 class _Replica(Observer):
     """Applies the watch events of a subtree to its `_Tree`, in the background loop."""
 
-    def __init__(self, members: Members, path: str, timeout: Optional[float]) -> None:
+    def __init__(self, members: Members, path: str, timeout: Optional[float], may_open_stale: bool) -> None:
         self.tree = _Tree()
         self.is_current = False
         self.progressed_at = _clock.now()
@@ -78,6 +89,7 @@ class _Replica(Observer):
         self.stream = EventStream(members, path, "*", True, "")
         self._members = members
         self._path = path
+        self._may_open_stale = may_open_stale
         self._timeout = members.timeout if timeout is None else timeout
         self._complete = Signal()
         self._failure: Optional[QuorateError] = None
@@ -99,6 +111,8 @@ class _Replica(Observer):
     async def _follow(self) -> None:
         for failures in itertools.count():
             try:
+                if self._may_open_stale and not self._complete.is_set:
+                    await self._start_provisionally_without_quorum()
                 await self.stream.run(self._timeout, self._on_event, self)
                 return
             except QuorateError as e:
@@ -107,6 +121,13 @@ class _Replica(Observer):
                     return
                 log.warning("Cache is stale; retrying: path=%s, reason=%s", self._path, e)
             await sleep(backoff(failures), self.stream.closed, self._members.closed)
+
+    async def _start_provisionally_without_quorum(self) -> None:
+        stat = target("/znodes", self._path, view="stat")
+        try:
+            await _zxid_of(self._members.call(Request("GET", stat), min(QUORUM_PROBE_SECONDS, self._timeout / 4)))
+        except QuorateError:
+            self.stream.start_provisionally(await _zxid_of(self._members.read(stat, self._timeout)))
 
     async def _on_event(self, event: Event) -> None:
         self._pending.append(event)
@@ -138,8 +159,12 @@ class _Replica(Observer):
 
     async def confirm_empty(self) -> bool:
         """Raises `NotAllowedError` if the subtree is hidden rather than absent."""
+        resource = target("/znodes", self._path)
         try:
-            await self._members.call(Request("GET", target("/znodes", self._path)), self._timeout)
+            if self.stream.is_provisional:
+                await self._members.read(resource, self._timeout)
+            else:
+                await self._members.call(Request("GET", resource), self._timeout)
         except NoNodeError:
             return True
         return False
@@ -148,9 +173,9 @@ class _Replica(Observer):
 class _CacheView:
     """The read methods of a cache. They send no request."""
 
-    def __init__(self, members: Members, path: str, timeout: Optional[float]) -> None:
+    def __init__(self, members: Members, path: str, timeout: Optional[float], may_open_stale: bool = False) -> None:
         self.path = path
-        self._replica = _Replica(members, path, timeout)
+        self._replica = _Replica(members, path, timeout, may_open_stale)
 
     def find(self, path: str) -> Optional[Znode]:
         """Returns the znode at this absolute path, or ``None``."""
@@ -227,8 +252,8 @@ class Cache(_CacheView):
     During an outage and after `close`, the cache keeps its last state.
     """
 
-    def __init__(self, members: Members, path: str, timeout: Optional[float]) -> None:
-        super().__init__(members, path, timeout)
+    def __init__(self, members: Members, path: str, timeout: Optional[float], may_open_stale: bool) -> None:
+        super().__init__(members, path, timeout, may_open_stale)
         self._worker = Worker("quorate-cache", LISTENER_IDLE_SECONDS)
         run(self._replica.wait_until_complete())
 

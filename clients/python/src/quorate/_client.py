@@ -15,6 +15,7 @@ from ._lock_sessions import LockSessions
 from ._locks import Leader, Leadership, Lock
 from ._members import Members
 from ._queues import Queue
+from ._reads import Reads
 from ._runtime import Worker, require_blocking, run
 from ._services import Registration, Service
 from ._state import State
@@ -38,8 +39,9 @@ class Client:
         tls: Tls,
         session: float,
         timeout: float,
+        reads: Reads = "linearizable",
     ) -> None:
-        self._members = Members(addresses, auth, tls, timeout)
+        self._members = Members(addresses, auth, tls, timeout, reads)
         self._ephemerals = Ephemerals(self._members, session)
         self._lock_sessions = LockSessions()
         self._session_timeout = session
@@ -49,7 +51,7 @@ class Client:
     # Znodes
 
     def get(self, path: str, *, timeout: Optional[float] = None) -> Znode:
-        """Reads a znode; the read is linearizable. Raises `NoNodeError` if the znode does not exist."""
+        """Reads a znode, by default linearizably. Raises `NoNodeError` if the znode does not exist."""
         return run(self._async.get(path, timeout=timeout))
 
     def find(self, path: str, *, timeout: Optional[float] = None) -> Optional[Znode]:
@@ -150,7 +152,7 @@ class Client:
 
     def cache(self, path: str, *, timeout: Optional[float] = None) -> Cache:
         """Opens a local cache of the subtree at ``path``, which need not exist. Returns once the snapshot is loaded."""
-        return Cache(self._members, path, timeout)
+        return Cache(self._members, path, timeout, self._members.reads.allows_stale_reads)
 
     # Services
 

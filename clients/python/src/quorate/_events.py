@@ -22,6 +22,9 @@ IDLE_TIMEOUT_SECONDS = 20.0
 # A cache stays current for this long while its stream is opened again with a new token.
 RENEWAL_TIMEOUT_SECONDS = 5.0
 
+# After a zxid, the position before the first znode of the snapshot at that zxid.
+SNAPSHOT_START = ".1073741823"
+
 
 class Event(NamedTuple):
     """A change to a znode.
@@ -75,6 +78,7 @@ class EventStream:
         self.opened = Signal()  # set once no later change can be missed
         self.closed = Signal()
         self.position = since
+        self.is_provisional = False  # whether the snapshot that is being loaded may be stale
         self._members = members
         self._path = path
         self._depth = str(depth)
@@ -84,6 +88,10 @@ class EventStream:
         self._opened_at = 0.0
         self._known: dict[str, int] = {}  # a hash of each delivered znode
         self._seen: Optional[set[str]] = None  # the paths seen so far in the current snapshot
+
+    def start_provisionally(self, zxid: str) -> None:
+        """Starts with the snapshot at ``zxid``, which needs no quorum. The linearizable one after it is never older."""
+        self.position, self._seen, self.is_provisional = zxid + SNAPSHOT_START, set(), True
 
     async def run(
         self,
@@ -122,7 +130,7 @@ class EventStream:
     async def _open(self, timeout: float) -> tuple[Response, int, Stream]:
         initial = "snapshot" if self._snapshot else None
         if self._snapshot and not self.position:
-            self._seen = set()
+            self._seen, self.is_provisional = set(), False
         since = self.position or None
         resource = target("/watch", self._path, depth=self._depth, include="data", since=since, initial=initial)
         watch = {"path": str(self._path), "depth": self._depth, "include": ["data"], "since": since, "initial": initial}
@@ -181,6 +189,7 @@ class EventStream:
 
     async def _on_message(self, kind: str, message: dict[str, Any]) -> None:
         position = str(message["pos"])
+        self._members.reads.observe(position)
         if self._snapshot and message.get("reload"):
             self.position = ""
             raise _Restart("the read access has changed")
@@ -193,6 +202,9 @@ class EventStream:
         if self._seen is not None or message.get("more") or (kind == "bookmark" and "." in position):
             return
         await self._observer.on_consistent()
+        if self.is_provisional:
+            self.position = ""
+            raise _Restart("the snapshot may be stale")
         if kind == "bookmark":
             self._observer.on_current(not message.get("stale"))
         if message.get("stale"):

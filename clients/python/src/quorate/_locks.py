@@ -120,6 +120,12 @@ def guard_acquired(members: Members) -> Iterator[None]:
         yield
 
 
+def is_holder(members: Members) -> bool:
+    """Whether a lock fences the caller, even a lost one."""
+    is_in_block = any(guard.hold._members is members and guard.is_active for guard in _guards.get())
+    return is_in_block or bool(_unguarded_claims(members))
+
+
 def has_lost_a_lock(members: Members) -> bool:
     """Whether a lock that fences the caller is lost, as opposed to released."""
     is_block_lost = any(guard.hold._members is members and guard.is_lost for guard in _guards.get())

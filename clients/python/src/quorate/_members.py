@@ -18,6 +18,7 @@ from ._endpoint import Endpoint
 from ._errors import Problem, QuorateError, bad_response, closed_error, error
 from ._http import Connection, Request, Response, is_transport_failure
 from ._keys import Key, Keys
+from ._reads import ReadPolicy, Reads
 from ._runtime import Deadline, Interrupted, Signal, is_any_set, is_blocking, race, sleep
 from ._sockets import Frame, Sockets, Subscription
 from ._state import ConnectionState
@@ -87,7 +88,10 @@ def _address(text: str) -> tuple[str, str]:
 class Members:
     """The members of one cluster. Thread-safe, and usable from any event loop."""
 
-    def __init__(self, addresses: Sequence[str], auth: AsyncCredentials, tls: Tls, timeout: float) -> None:
+    def __init__(
+        self, addresses: Sequence[str], auth: AsyncCredentials, tls: Tls, timeout: float, reads: Reads
+    ) -> None:
+        self.reads = ReadPolicy(reads)
         named = [one.strip() for text in addresses for one in text.split(",") if one.strip()]
         known = dict(_address(one) for one in named or ["http://localhost:8080"])
         self.addresses = list(known)
@@ -104,6 +108,10 @@ class Members:
 
     async def call(self, request: Request, timeout: Optional[float], *, expect: Collection[int] = ()) -> Response:
         return await Call(self, request, timeout, expect=expect).send()
+
+    async def read(self, resource: str, timeout: Optional[float]) -> Response:
+        """Sends a read of the application, which follows the option ``reads``."""
+        return await self.reads.read(self.call, resource, self.timeout if timeout is None else timeout)
 
     def timeout_of_wait(self, wait: Deadline) -> float:
         """Returns the timeout of a request in a wait. An unlimited wait survives outages, but not a wrong address."""
@@ -306,6 +314,7 @@ class Call:
         request = await self._with_headers()
         earlier = self._may_be_applied
         response = await self._subscribe(index, request) or await self._exchange(index, request)
+        self._members.reads.observe(response.headers.get("quorate-zxid", ""))
         if response.status >= 300 and response.status != 304:
             return await self._rejected(index, response, earlier)
         if self._expect and response.status not in self._expect:
@@ -470,6 +479,7 @@ class Call:
         detail = problem.detail if problem.is_from_member else f"{address} {reason}"
         failure = error(detail, problem.code, status, may_be_applied=self._may_be_applied)
         failure._fields = problem.fields
+        failure._zxid = response.headers.get("quorate-zxid", "")
         raise failure
 
 

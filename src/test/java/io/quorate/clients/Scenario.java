@@ -12,11 +12,14 @@ import java.util.Map;
  * clients/scenarios}. The README there defines the format.
  *
  * @param sessionTimeout session timeout of the players
+ * @param reads the players' option {@code reads}
  * @param includesCli whether {@link CliPlayer} can take part
  */
-record Scenario(String name, String sessionTimeout, boolean includesCli, List<Line> lines) {
+record Scenario(
+    String name, String sessionTimeout, String reads, boolean includesCli, List<Line> lines) {
   static final String EACH = "each";
   private static final String SESSION = "session ";
+  private static final String READS = "reads ";
   private static final String WITH_CLI = "with cli";
   private static final String UNTIL = "until ";
   private static final String DEFERRED_RESPONSE = "...";
@@ -77,6 +80,7 @@ record Scenario(String name, String sessionTimeout, boolean includesCli, List<Li
   static Scenario read(Path file) throws IOException {
     var lines = new ArrayList<Line>();
     String sessionTimeout = "15s";
+    String reads = "linearizable";
     boolean includesCli = false;
     int number = 0;
     for (String text : Files.readAllLines(file)) {
@@ -84,6 +88,8 @@ record Scenario(String name, String sessionTimeout, boolean includesCli, List<Li
       String line = text.strip();
       if (line.startsWith(SESSION)) {
         sessionTimeout = line.substring(SESSION.length()).strip();
+      } else if (line.startsWith(READS)) {
+        reads = line.substring(READS.length()).strip();
       } else if (line.equals(WITH_CLI)) {
         includesCli = true;
       } else if (!line.isEmpty() && !line.startsWith("#")) {
@@ -91,7 +97,7 @@ record Scenario(String name, String sessionTimeout, boolean includesCli, List<Li
       }
     }
     return new Scenario(
-        String.valueOf(file.getFileName()), sessionTimeout, includesCli, List.copyOf(lines));
+        String.valueOf(file.getFileName()), sessionTimeout, reads, includesCli, List.copyOf(lines));
   }
 
   private static void parseLine(List<Line> lines, int number, String line) {

@@ -116,19 +116,21 @@ final class ScenarioRunner {
 
   private Player startPlayer(Scenario scenario, String name, Path program) throws IOException {
     List<Integer> ports = observerCluster.map(ObserverCluster::httpPorts).orElse(httpPorts());
+    var environment = new HashMap<>(Map.of("QUORATE_READS", scenario.reads()));
     if (cluster.init().isEmpty()) {
-      return new Player(name, program, ports, scenario.sessionTimeout(), directory);
+      return new Player(
+          name, program, new PlayerProxy(ports), scenario.sessionTimeout(), directory, environment);
     }
     InitDirectory files = cluster.init().get();
     ClientIdentity identity = files.client(name);
+    environment.putAll(identity.environment());
     var proxy =
         new PlayerProxy(
             ports,
             scenario.inspectsHttp()
                 ? PlayerProxy.Transport.terminatingTls(files.serverContext(), identity.sslContext())
                 : PlayerProxy.Transport.TLS_PASSTHROUGH);
-    return new Player(
-        name, program, proxy, scenario.sessionTimeout(), directory, identity.environment());
+    return new Player(name, program, proxy, scenario.sessionTimeout(), directory, environment);
   }
 
   private void play(

@@ -1,6 +1,7 @@
 package io.quorate.client;
 
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -30,6 +31,10 @@ import java.util.function.Consumer;
 public final class Cache implements AutoCloseable {
   private static final long RELOAD_DELAY_MS = 200;
   private static final long RETRY_DELAY_MS = 2_000;
+  private static final long QUORUM_PROBE_MS = 1_000;
+
+  /** After a zxid, the position before the first znode of the snapshot at that zxid. */
+  private static final String SNAPSHOT_START = ".1073741823";
 
   /** With this many undelivered changes, the cache waits for its listeners and is not current. */
   static final int MAX_UNDELIVERED_EVENTS = 10_000;
@@ -150,6 +155,9 @@ public final class Cache implements AutoCloseable {
     while (!closed && !cluster.isClosed()) {
       long delayMs = RELOAD_DELAY_MS;
       try (var watch = new Watch(cluster, path, Watch.Scope.TREE, Watch.Begin.SNAPSHOT)) {
+        if (!loaded.isDone() && cluster.readPolicy.allowsStaleReads(cluster) && !hasQuorum()) {
+          loadWithoutQuorum();
+        }
         follow(watch.forCache(() -> setCurrent(false)));
       } catch (RuntimeException e) {
         setCurrent(false);
@@ -170,8 +178,36 @@ public final class Cache implements AutoCloseable {
     }
   }
 
+  private boolean hasQuorum() {
+    var limit = Duration.ofMillis(Math.clamp(cluster.timeout.toMillis() / 4, 1, QUORUM_PROBE_MS));
+    try {
+      cluster.withTimeout(limit).execute(statRequest());
+      return true;
+    } catch (QuorateException e) {
+      return false;
+    }
+  }
+
+  private Request statRequest() {
+    return Request.of("GET", "/znodes")
+        .with("path", path)
+        .with("view", "stat")
+        .accept(ErrorCode.NONODE, ErrorCode.NOAUTH);
+  }
+
+  /** Loads a snapshot that may be stale. The linearizable one that replaces it is never older. */
+  private void loadWithoutQuorum() {
+    String zxid = cluster.read(this::statRequest).header("Quorate-Zxid");
+    var begin = new Watch.Begin(Optional.of(zxid + SNAPSHOT_START), true);
+    try (var watch = new Watch(cluster, path, Watch.Scope.TREE, begin)) {
+      loadSnapshot(watch.forCache(() -> {}), cluster);
+    }
+    loaded.complete(true);
+  }
+
   private void follow(Watch watch) {
-    loadSnapshot(watch);
+    setCurrent(!loadSnapshot(watch, cluster.linearizable()).hasFlag("stale"));
+    loaded.complete(true);
     var transaction = new ArrayList<Event>();
     while (!closed) {
       EventStream.Message message = watch.nextMessage();
@@ -188,7 +224,12 @@ public final class Cache implements AutoCloseable {
     }
   }
 
-  private void loadSnapshot(Watch watch) {
+  /**
+   * Returns the bookmark that ends the snapshot.
+   *
+   * @param reader confirms an empty snapshot
+   */
+  private EventStream.Message loadSnapshot(Watch watch, ClusterClient reader) {
     var snapshot = new TreeMap<String, Znode>();
     EventStream.Message message = watch.nextMessage();
     for (; !message.isBoundary(); message = watch.nextMessage()) {
@@ -198,15 +239,14 @@ public final class Cache implements AutoCloseable {
     }
     // The read fails with NOAUTH if the subtree is hidden rather than absent.
     if (snapshot.isEmpty()
-        && cluster
-            .execute(Request.of("GET", "/znodes").with("path", path).accept(ErrorCode.NONODE))
+        && reader
+            .read(() -> Request.of("GET", "/znodes").with("path", path).accept(ErrorCode.NONODE))
             .isSuccess()) {
       throw QuorateException.notApplied(ErrorCode.GONE, "the snapshot is outdated");
     }
     sinceProgress = cluster.stopwatches.get();
     replace(snapshot, watch.position().orElseThrow());
-    setCurrent(!message.hasFlag("stale"));
-    loaded.complete(true);
+    return message;
   }
 
   private void setCurrent(boolean current) {

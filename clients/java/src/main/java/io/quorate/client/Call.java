@@ -285,6 +285,7 @@ final class Call {
   }
 
   private Optional<Response> handle(int member, Response response) {
+    response.headers().firstValue("Quorate-Zxid").ifPresent(cluster.readPolicy::observe);
     boolean isFromMember = response.isSuccess() || response.code().isPresent();
     if (isFromMember && (!response.isRetryable() || response.status() == TOO_MANY_REQUESTS)) {
       connectionTracker.onResponse(member);

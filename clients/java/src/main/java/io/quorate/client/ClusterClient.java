@@ -19,6 +19,7 @@ final class ClusterClient implements AutoCloseable {
   final ConnectionTracker connectionTracker;
   final Credentials credentials;
   final SharedSockets sockets;
+  final ReadPolicy readPolicy;
 
   final IdleSessions idleSessions;
   final LeasedItems leasedItems;
@@ -37,6 +38,9 @@ final class ClusterClient implements AutoCloseable {
 
   final boolean isInterruptible;
 
+  /** Whether this copy ignores the option {@link Reads}. */
+  final boolean forcesLinearizableReads;
+
   private final Set<Session> sessions;
 
   ClusterClient(
@@ -44,6 +48,7 @@ final class ClusterClient implements AutoCloseable {
       ConnectionTracker connectionTracker,
       Credentials credentials,
       Optional<IdempotencyKeys> sequencedKeys,
+      Reads reads,
       Duration timeout,
       Supplier<Stopwatch> stopwatches) {
     this.transport = transport;
@@ -53,13 +58,19 @@ final class ClusterClient implements AutoCloseable {
     this.stopwatches = stopwatches;
     this.timeout = timeout;
     this.isInterruptible = true;
+    this.forcesLinearizableReads = false;
+    this.readPolicy = new ReadPolicy(reads);
     this.sockets = new SharedSockets();
     this.sessions = ConcurrentHashMap.newKeySet();
     this.idleSessions = new IdleSessions(this);
     this.leasedItems = new LeasedItems();
   }
 
-  private ClusterClient(ClusterClient shared, Duration timeout, boolean isInterruptible) {
+  private ClusterClient(
+      ClusterClient shared,
+      Duration timeout,
+      boolean isInterruptible,
+      boolean forcesLinearizableReads) {
     this.transport = shared.transport;
     this.connectionTracker = shared.connectionTracker;
     this.credentials = shared.credentials;
@@ -67,6 +78,8 @@ final class ClusterClient implements AutoCloseable {
     this.stopwatches = shared.stopwatches;
     this.timeout = timeout;
     this.isInterruptible = isInterruptible;
+    this.forcesLinearizableReads = forcesLinearizableReads;
+    this.readPolicy = shared.readPolicy;
     this.sockets = shared.sockets;
     this.sessions = shared.sessions;
     this.idleSessions = shared.idleSessions;
@@ -74,11 +87,15 @@ final class ClusterClient implements AutoCloseable {
   }
 
   ClusterClient withTimeout(Duration newTimeout) {
-    return new ClusterClient(this, newTimeout, isInterruptible);
+    return new ClusterClient(this, newTimeout, isInterruptible, forcesLinearizableReads);
   }
 
   ClusterClient interruptible(boolean interruptible) {
-    return new ClusterClient(this, timeout, interruptible);
+    return new ClusterClient(this, timeout, interruptible, forcesLinearizableReads);
+  }
+
+  ClusterClient linearizable() {
+    return new ClusterClient(this, timeout, isInterruptible, true);
   }
 
   /** Returns the open sessions, which {@link #close} closes. */
@@ -105,6 +122,11 @@ final class ClusterClient implements AutoCloseable {
       }
       throw e;
     }
+  }
+
+  /** As {@link #execute}, for a read of the application, which follows the option {@link Reads}. */
+  Response read(Supplier<Request> request) {
+    return readPolicy.read(this, request);
   }
 
   /**

@@ -86,7 +86,7 @@ public final class Holding extends Znodes implements AutoCloseable {
       Session session,
       LockAcquirer.Target target,
       Place lockNode) {
-    super(cluster, ephemeralRegistry);
+    super(cluster.linearizable(), ephemeralRegistry);
     this.session = session;
     this.target = target;
     this.path = target.path();

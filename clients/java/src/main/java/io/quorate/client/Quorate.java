@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -73,6 +74,7 @@ public final class Quorate extends Znodes implements AutoCloseable {
     private Consumer<QuorateException> tokenWaitListener = failure -> {};
     private Consumer<String> warningListener = warning -> {};
     private boolean isShortLived;
+    private Reads reads = Reads.LINEARIZABLE;
     private Duration session = Duration.ofSeconds(15);
     private Optional<Duration> timeToStop = Optional.empty();
     private Duration timeout = Duration.ofSeconds(30);
@@ -214,6 +216,15 @@ public final class Quorate extends Znodes implements AutoCloseable {
       return this;
     }
 
+    /**
+     * Sets the consistency of znode reads (default {@link Reads#LINEARIZABLE}). With another level,
+     * a {@link Cache} also opens without a quorum.
+     */
+    public Connection reads(Reads level) {
+      this.reads = Objects.requireNonNull(level, "reads must be LINEARIZABLE, SESSION or LOCAL");
+      return this;
+    }
+
     /** Sets the name that other clients see on locks and groups (default: host name and PID). */
     public Connection owner(String name) {
       this.owner = () -> name;
@@ -267,6 +278,7 @@ public final class Quorate extends Znodes implements AutoCloseable {
               tracker,
               new Credentials(Map.copyOf(headers), tokenSupplier, onTokenWait),
               isShortLived ? Optional.empty() : Optional.of(new IdempotencyKeys()),
+              reads,
               timeout,
               stopwatches);
       // A reused session needs a release that is conditional on the lock's own token.
@@ -342,6 +354,14 @@ public final class Quorate extends Znodes implements AutoCloseable {
    */
   public Quorate uninterruptibly() {
     return new Quorate(cluster.interruptible(false), ephemeralRegistry, sessionConfig, owner);
+  }
+
+  /**
+   * Returns a view of this client that ignores {@link Connection#reads}, for a recipe that depends
+   * on linearizable reads. As with {@link #withTimeout}, closing either closes both.
+   */
+  public Quorate linearizable() {
+    return new Quorate(cluster.linearizable(), ephemeralRegistry, sessionConfig, owner);
   }
 
   /** Returns the connection state, as observed by the most recent requests and heartbeats. */

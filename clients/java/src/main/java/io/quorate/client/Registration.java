@@ -222,7 +222,7 @@ public final class Registration implements AutoCloseable {
   private boolean tryWatch(Level failureLevel) {
     Cache cache;
     try {
-      cache = Cache.load(cluster, path);
+      cache = Cache.load(cluster.linearizable(), path);
     } catch (QuorateException e) {
       cluster.connectionTracker.log(
           cluster.isClosed() ? Level.DEBUG : failureLevel,

@@ -32,7 +32,7 @@ public final class Service implements AutoCloseable {
     this.listenerQueue = new ListenerQueue("quorate-service-listeners", cluster.connectionTracker);
     Response response = cluster.execute(Request.of("GET", resource));
     this.instances = instancesOf(response);
-    this.znodes = Cache.load(cluster, response.field("path").toString());
+    this.znodes = Cache.load(cluster.linearizable(), response.field("path").toString());
     znodes.onChange(event -> queueRefresh());
     queueRefresh(); // for changes before the cache was loaded
   }

@@ -191,6 +191,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
       if (message.isPresent()) {
         requireContinuity(current, message.get());
         position = message.get().id().or(() -> position);
+        position.ifPresent(cluster.readPolicy::observe);
         // A stream makes progress even if the supplier returns a new token for each call.
         hasOldToken =
             sinceOpened.elapsedMs() >= Credentials.TOKEN_CHECK_INTERVAL_MS

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The znode operations shared by {@link Quorate} and {@link Holding}. Writes through a {@code
@@ -51,7 +52,8 @@ public abstract sealed class Znodes permits Quorate, Holding {
   /** As {@link #get}, but returns empty if the znode does not exist. */
   public Optional<Znode> find(String path) {
     Response response =
-        cluster.execute(Request.of("GET", "/znodes").with("path", path).accept(ErrorCode.NONODE));
+        cluster.read(
+            () -> Request.of("GET", "/znodes").with("path", path).accept(ErrorCode.NONODE));
     return response.hasError(ErrorCode.NONODE)
         ? Optional.empty()
         : Optional.of(new Znode(path, response.body(), version(response)));
@@ -59,7 +61,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
 
   /** Returns whether the znode exists. */
   public boolean exists(String path) {
-    Response response = cluster.execute(viewRequest(path, "stat").accept(ErrorCode.NONODE));
+    Response response = cluster.read(() -> viewRequest(path, "stat").accept(ErrorCode.NONODE));
     if (response.isSuccess()) {
       response.field("version"); // throws for a proxy's login page
     }
@@ -72,7 +74,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
    * @throws QuorateException {@code NONODE} if the znode does not exist
    */
   public Stat stat(String path) {
-    return Stat.of(cluster.execute(viewRequest(path, "stat")));
+    return Stat.of(cluster.read(() -> viewRequest(path, "stat")));
   }
 
   /**
@@ -80,7 +82,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
    * permission.
    */
   public List<Acl> acl(String path) {
-    return Json.objects(cluster.execute(viewRequest(path, "acl")).field("acl")).stream()
+    return Json.objects(cluster.read(() -> viewRequest(path, "acl")).field("acl")).stream()
         .map(Acl::of)
         .toList();
   }
@@ -267,19 +269,20 @@ public abstract sealed class Znodes permits Quorate, Holding {
   /** Returns the names of a znode's children, sorted by their UTF-8 bytes. */
   public List<String> children(String path) {
     var names = new ArrayList<String>();
-    Optional<Request> next = Optional.of(childrenRequest(path));
+    Optional<Supplier<Request>> next = Optional.of(() -> childrenRequest(path));
     while (next.isPresent()) {
-      Response response = cluster.execute(next.get().accept(ErrorCode.GONE));
+      Supplier<Request> request = next.get();
+      Response response = cluster.read(() -> request.get().accept(ErrorCode.GONE));
       if (response.hasError(ErrorCode.GONE)) {
         // The snapshot behind the page token has expired; continue from the latest state.
-        next = Optional.of(childrenRequest(path).with("after", names.getLast()));
+        next = Optional.of(() -> childrenRequest(path).with("after", names.getLast()));
         continue;
       }
       Map<String, Object> page = response.json();
       names.addAll(Json.strings(page.get("children")));
       next =
           Optional.ofNullable(page.get("next"))
-              .map(token -> childrenRequest(path).with("page", token));
+              .map(token -> () -> childrenRequest(path).with("page", token));
     }
     return names;
   }

@@ -48,6 +48,8 @@ public final class Player {
     var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     var out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     var connection = Quorate.to(addresses).session(Duration.parse("PT" + session));
+    String reads = System.getenv().getOrDefault("QUORATE_READS", "linearizable");
+    connection.reads(Reads.valueOf(reads.toUpperCase(Locale.ROOT)));
     if (System.getenv("QUORATE_CERTIFICATE") != null) {
       connection.tls(
           Path.of(System.getenv("QUORATE_TRUSTED")),

@@ -52,8 +52,8 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
    * @param path the parent znode, which is created with the first lock
    */
   public QuorateLockProvider(Quorate client, String path) {
-    this.client = client;
-    this.uninterruptible = client.uninterruptibly();
+    this.client = client.linearizable();
+    this.uninterruptible = this.client.uninterruptibly();
     this.path = path.equals("/") ? "" : path;
   }
 

@@ -1,6 +1,7 @@
 package io.quorate.spring;
 
 import io.quorate.client.Quorate;
+import io.quorate.client.Reads;
 import java.util.List;
 import java.util.function.Supplier;
 import org.apache.commons.logging.Log;
@@ -57,6 +58,7 @@ final class ConfigImportResolver implements ConfigDataLocationResolver<ConfigImp
     var connection = properties.toConnection(binder, loader, ConfigImportResolver::unknownBundle);
     var bootstrap = context.getBootstrapContext();
     bootstrap.getOrElse(QuorateCustomizer.class, unchanged -> {}).customize(connection);
+    connection.reads(Reads.LINEARIZABLE); // an application must not start with stale configuration
     bootstrap.addCloseListener(
         event -> {
           Binder complete = Binder.get(event.getApplicationContext().getEnvironment());
