@@ -117,10 +117,14 @@ final class WatchStreams implements SmartLifecycle {
     }
     return whenReady(
         interest,
-        state ->
-            since == null || since.zxid() <= state.zxid()
-                ? ZnodeWatchStream.open(sources, interest, reader, sink)
-                : Optional.empty());
+        state -> {
+          if (since != null && since.zxid() > state.zxid()) {
+            return Optional.empty();
+          }
+          // The writes after the dispatched state changed no znode, such as a session's opening.
+          WatchSpec spec = interest.withSnapshotAtMost(watches.dispatchedState().zxid());
+          return ZnodeWatchStream.open(sources, spec, reader, sink);
+        });
   }
 
   /** Calls {@code action} once this member's state is recent enough for {@code interest}. */
