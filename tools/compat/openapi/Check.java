@@ -41,13 +41,13 @@ public final class Check {
   }
 
   private static void values(ZnodesApi znodes) throws Exception {
-    znodes.putText(TEXT, null, null, null, true, null, null, null, null, null, "blue");
+    znodes.putText(TEXT, null, null, null, true, null, null, null, null, null, null, "blue");
     expect("blue", znodes.readText(TEXT, null, null, null, null, null, null, null));
     expect("blue", znodes.readNode(TEXT, null, null, null, null, null, null, null).getData());
 
     byte[] bytes = {0, (byte) 0xff, '"'};
     File file = Files.write(Files.createTempFile("value", ""), bytes).toFile();
-    znodes.put("/java/bytes", null, null, null, null, null, null, null, null, null, file);
+    znodes.put("/java/bytes", null, null, null, null, null, null, null, null, null, null, file);
     File read = znodes.read("/java/bytes", null, null, null, null, null, null, null);
     expect(true, Arrays.equals(bytes, Files.readAllBytes(read.toPath())));
     Files.delete(file.toPath());
@@ -70,13 +70,13 @@ public final class Check {
             .addThenItem(new Operation().set(TEXT).data("green"))
             .addThenItem(new Operation().create("/java/new"))
             .addElseItem(new Operation().get(TEXT));
-    expect(true, transactions.transact(transaction, null, null, null).getSucceeded());
-    TransactionAnswer again = transactions.transact(transaction, null, null, null);
+    expect(true, transactions.transact(transaction, null, null, null, null).getSucceeded());
+    TransactionAnswer again = transactions.transact(transaction, null, null, null, null);
     expect(false, again.getSucceeded());
     expect("green", again.getResults().get(0).getData());
 
     Transaction twice = new Transaction().addThenItem(new Operation().create("/java/new"));
-    String conflict = rejected(409, () -> transactions.transact(twice, null, null, null));
+    String conflict = rejected(409, () -> transactions.transact(twice, null, null, null, null));
     expect("NODEEXISTS", FailedTransaction.fromJson(conflict).getCode());
   }
 
