@@ -1,7 +1,7 @@
-"""Quorate's client libraries in their default configuration, beside Curator and kazoo on a ZooKeeper ensemble.
+"""Quorate's client libraries, beside Curator and kazoo on a ZooKeeper ensemble.
 
 Both clusters use mTLS. A library and its peer take turns, window by window. Prints each round to standard error, and a
-Markdown table to standard output. Any failed call ends the run with status 1. By default it takes about 10 minutes.
+Markdown table to standard output. Any failed call ends the run with status 1. By default it takes about 13 minutes.
 """
 
 from __future__ import annotations
@@ -41,6 +41,7 @@ RESPONSE_TIMEOUT_S = 120  # beyond the window
 # Each of Quorate's libraries, followed by its peer on ZooKeeper.
 PAIRS = {"java": ["Java", "Curator"], "python": ["Python", "kazoo"], "javascript": ["JavaScript"]}
 ZOOKEEPER_LIBRARIES = {"Curator", "kazoo"}
+LABELS = {"session": "`session` get", "linearizable": "linearizable get", "set": "set", "lock": "lock and release"}
 
 
 class Workload(NamedTuple):
@@ -48,10 +49,14 @@ class Workload(NamedTuple):
     concurrency: int
 
     def __str__(self) -> str:
-        return f"{'lock and release' if self.call == 'lock' else self.call}, {self.concurrency} in flight"
+        return f"{LABELS[self.call]}, {self.concurrency} in flight"
 
 
-WORKLOADS = [Workload("get", 1), Workload("get", 16), Workload("set", 1), Workload("set", 16), Workload("lock", 1)]
+WORKLOADS = [
+    *(Workload(call, concurrency) for call in ("session", "linearizable", "set") for concurrency in (1, 16)),
+    Workload("set", 128),
+    Workload("lock", 1),
+]
 
 
 class Window(NamedTuple):
@@ -190,7 +195,7 @@ def print_report(rows: list[str], notes: list[str], options: argparse.Namespace)
         f" ZooKeeper {ZOOKEEPER_VERSION}, Curator {CURATOR_VERSION}, kazoo {KAZOO_VERSION}.",
         f"Medians of {options.rounds} paired rounds of {options.window:g} s; memory is the maximum."
         " A ratio above 1 favours Quorate.",
-        "Quorate's get is linearizable. ZooKeeper's is a local read, which can be stale.",
+        "On ZooKeeper, a `session` get is a plain get, and a linearizable one is a sync followed by a get.",
         *notes,
         sep="\n",
     )

@@ -1,4 +1,4 @@
-// Calls Quorate's JavaScript library, in its default configuration. tools/lib/libraries.py defines the arguments and the protocol.
+// Calls Quorate's JavaScript library; only `session` reads set an option. tools/lib/libraries.py defines the arguments and the protocol.
 import process from 'node:process';
 import { createInterface } from 'node:readline';
 import { connect } from '../../../clients/javascript/index.js';
@@ -27,14 +27,18 @@ async function repeat(call, path, endMs) {
 
 const [address, credentials, ...paths] = process.argv.slice(2);
 const tls = { caFile: `${credentials}/authority.crt`, certFile: `${credentials}/client.crt`, keyFile: `${credentials}/client.key` };
-const q = await (credentials ? connect(`https://${address}`, { tls }) : connect(`http://${address}`));
+const url = `${credentials ? 'https' : 'http'}://${address}`;
+const options = credentials ? { tls } : {};
+const q = await connect(url, options);
+const session = await connect(url, { ...options, reads: 'session' });
 for (const path of paths) {
   await q.set(path, VALUE);
 }
 
 /** @type {Record<string, Call>} */
 const calls = {
-  get: (path) => q.get(path),
+  session: (path) => session.get(path),
+  linearizable: (path) => q.get(path),
   set: (path) => q.set(path, VALUE),
   lock: async (path) => (await q.lock(`${path}-lock`)).release(),
 };
@@ -49,3 +53,4 @@ for await (const line of createInterface({ input: process.stdin })) {
   console.log(`${latenciesMs.length} ${seconds} ${latenciesMs[Math.floor(latenciesMs.length * 0.99)]}`);
 }
 await q.close();
+await session.close();

@@ -1,4 +1,4 @@
-"""Calls Quorate's Python library or kazoo, which the first argument selects, in its default configuration.
+"""Calls Quorate's Python library or kazoo, which the first argument selects. Only `session` reads set an option.
 
 tools/lib/libraries.py defines the other arguments and the protocol.
 """
@@ -27,10 +27,16 @@ def quorate_calls(address: str, credentials: str, paths: list[str]) -> Iterator[
             pass
 
     tls = quorate.TlsFiles(*(f"{credentials}/{name}" for name in TLS_FILES)) if credentials else None
-    with quorate.connect(f"{'https' if tls else 'http'}://{address}", tls=tls) as q:
+    url = f"{'https' if tls else 'http'}://{address}"
+    with quorate.connect(url, tls=tls) as q, quorate.connect(url, tls=tls, reads="session") as session:
         for path in paths:
             q.set(path, VALUE)
-        yield {"get": q.get, "set": lambda path: q.set(path, VALUE), "lock": lock_and_release}
+        yield {
+            "session": session.get,
+            "linearizable": q.get,
+            "set": lambda path: q.set(path, VALUE),
+            "lock": lock_and_release,
+        }
 
 
 @contextlib.contextmanager
@@ -41,6 +47,10 @@ def kazoo_calls(address: str, credentials: str, paths: list[str]) -> Iterator[di
         with locks[path]:
             pass
 
+    def sync_and_get(path: str) -> None:
+        kazoo.sync(path)
+        kazoo.get(path)
+
     ca, certfile, keyfile = (f"{credentials}/{name}" if credentials else None for name in TLS_FILES)
     kazoo = KazooClient(address, use_ssl=bool(credentials), ca=ca, certfile=certfile, keyfile=keyfile)
     kazoo.start()
@@ -48,7 +58,12 @@ def kazoo_calls(address: str, credentials: str, paths: list[str]) -> Iterator[di
         locks = {path: kazoo.Lock(path + "-lock") for path in paths}
         for path in paths:
             kazoo.create(path, VALUE)
-        yield {"get": kazoo.get, "set": lambda path: kazoo.set(path, VALUE), "lock": lock_and_release}
+        yield {
+            "session": kazoo.get,
+            "linearizable": sync_and_get,
+            "set": lambda path: kazoo.set(path, VALUE),
+            "lock": lock_and_release,
+        }
     finally:
         kazoo.stop()
 

@@ -29,11 +29,21 @@ public final class CuratorApplication {
             mutex.acquire();
             mutex.release();
           };
+      WindowRunner.Call syncAndGet =
+          path -> {
+            curator.sync().forPath(path); // asynchronous; the server keeps the order
+            curator.getData().forPath(path);
+          };
       WindowRunner.serve(
           Map.of(
-              "get", path -> curator.getData().forPath(path),
-              "set", path -> curator.setData().forPath(path, value),
-              "lock", lockAndRelease),
+              "session",
+              path -> curator.getData().forPath(path),
+              "linearizable",
+              syncAndGet,
+              "set",
+              path -> curator.setData().forPath(path, value),
+              "lock",
+              lockAndRelease),
           paths);
     }
   }
