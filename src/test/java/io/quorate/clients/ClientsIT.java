@@ -35,6 +35,10 @@ class ClientsIT {
           "lock.scenario",
           "services.scenario");
 
+  /** With the basic ones, these cover what a library's HTTP envelope does differently. */
+  private static final List<String> TRANSPORT_SCENARIOS =
+      List.of("leader-killed.scenario", "proxy.scenario", "unanswered.scenario", "waits.scenario");
+
   @TempDir static Path directory;
   private static LocalCluster cluster;
   private static ScenarioRunner runner;
@@ -52,22 +56,58 @@ class ClientsIT {
 
   @TestFactory
   Stream<DynamicTest> allClientsPassBasicScenarios() throws IOException {
-    return scenarios(runner, BASIC_SCENARIOS::contains);
+    return scenarios(runner, Envelope.WEBSOCKET, BASIC_SCENARIOS::contains);
   }
 
   @TestFactory
   @Tag("campaign")
   @Tag("scheduled") // SecureClientsIT runs them on each push
   Stream<DynamicTest> allClientsPassRemainingScenarios() throws IOException {
-    return scenarios(runner, name -> !BASIC_SCENARIOS.contains(name));
+    return scenarios(runner, Envelope.WEBSOCKET, name -> !BASIC_SCENARIOS.contains(name));
+  }
+
+  @TestFactory
+  @Tag("campaign")
+  Stream<DynamicTest> scenariosPassOverHttp() throws IOException {
+    return scenarios(
+        runner,
+        Envelope.HTTP,
+        name -> BASIC_SCENARIOS.contains(name) || TRANSPORT_SCENARIOS.contains(name));
+  }
+
+  @TestFactory
+  @Tag("campaign")
+  Stream<DynamicTest> basicScenariosPassWithRefusedUpgrade() throws IOException {
+    return scenarios(runner, Envelope.REFUSED, BASIC_SCENARIOS::contains);
+  }
+
+  @TestFactory
+  @Tag("campaign")
+  @Tag("scheduled")
+  Stream<DynamicTest> remainingScenariosPassOverHttp() throws IOException {
+    return scenarios(
+        runner,
+        Envelope.HTTP,
+        name -> !BASIC_SCENARIOS.contains(name) && !TRANSPORT_SCENARIOS.contains(name));
+  }
+
+  @TestFactory
+  @Tag("campaign")
+  @Tag("scheduled")
+  Stream<DynamicTest> remainingScenariosPassWithRefusedUpgrade() throws IOException {
+    return scenarios(runner, Envelope.REFUSED, name -> !BASIC_SCENARIOS.contains(name));
   }
 
   /**
-   * {@code -Dquorate.scenario=proxy} selects one scenario, and {@code -Dquorate.language=java} one
-   * client.
+   * {@code -Dquorate.scenario=proxy} selects one scenario, {@code -Dquorate.language=java} one
+   * client, and {@code -Dquorate.envelope=http} one envelope.
    */
-  static Stream<DynamicTest> scenarios(ScenarioRunner runner, Predicate<String> includesFile)
-      throws IOException {
+  static Stream<DynamicTest> scenarios(
+      ScenarioRunner runner, Envelope envelope, Predicate<String> includesFile) throws IOException {
+    if (!System.getProperty("quorate.envelope", envelope.name())
+        .equalsIgnoreCase(envelope.name())) {
+      return Stream.empty();
+    }
     String language = System.getProperty("quorate.language", "");
     String suffix = System.getProperty("quorate.scenario", "") + ".scenario";
     List<Path> players =
@@ -86,9 +126,10 @@ class ClientsIT {
             i -> {
               Path file = files.get(i);
               return DynamicTest.dynamicTest(
-                  String.valueOf(file.getFileName()),
+                  file.getFileName() + " " + envelope,
                   () -> {
                     Scenario scenario = Scenario.read(file);
+                    runner.use(envelope);
                     runner.play(scenario, players, i, scenario.includesCli() && language.isEmpty());
                   });
             });
@@ -109,6 +150,7 @@ class ClientsIT {
       player.send("get /missing");
 
       assertThat(player.readResponse()).isEqualTo("absent");
+      assertThat(player.proxy().hasCarriedCalls()).as("uses /calls by default").isTrue();
     }
   }
 

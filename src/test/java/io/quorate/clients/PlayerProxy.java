@@ -1,5 +1,6 @@
 package io.quorate.clients;
 
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ServerSocketFactory;
@@ -36,9 +38,15 @@ public final class PlayerProxy implements AutoCloseable {
   private static final byte[] NOT_FOUND =
       "HTTP/1.1 404 Not Found\r\nContent-Length: 8\r\nConnection: close\r\n\r\nno route"
           .getBytes(StandardCharsets.US_ASCII);
-  private static final byte[] READ_ONLY =
-      "HTTP/1.1 409 Conflict\r\nContent-Length: 22\r\nConnection: close\r\n\r\n{\"code\":\"NOTREADONLY\"}"
+  private static final byte[] FORBIDDEN =
+      "HTTP/1.1 403 Forbidden\r\nContent-Length: 7\r\nConnection: close\r\n\r\nblocked"
           .getBytes(StandardCharsets.US_ASCII);
+  private static final String READ_ONLY_BODY = "{\"code\":\"NOTREADONLY\"}";
+  private static final byte[] READ_ONLY =
+      ("HTTP/1.1 409 Conflict\r\nContent-Length: 22\r\nConnection: close\r\n\r\n" + READ_ONLY_BODY)
+          .getBytes(StandardCharsets.US_ASCII);
+  private static final String CALLS_UPGRADE = "GET /calls";
+  private static final String REGISTRATION = "PUT /services/";
 
   /** The fault that currently applies to all connections. */
   public enum Condition {
@@ -60,7 +68,7 @@ public final class PlayerProxy implements AutoCloseable {
      * over HTTP, and drops that request.
      */
     LAGGING,
-    /** Responds to each request with 404, as a proxy without a route does. */
+    /** Closes call sockets and responds to requests with 404, as a proxy without a route does. */
     NO_ROUTE,
     /** Forwards requests only to the last member. Open streams from the others continue. */
     DIVERTED,
@@ -90,6 +98,12 @@ public final class PlayerProxy implements AutoCloseable {
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private final Set<Socket> watchSockets = ConcurrentHashMap.newKeySet();
 
+  /** The player's connections whose last request was the upgrade of {@code /calls}. */
+  private final Set<Socket> upgradingSockets = ConcurrentHashMap.newKeySet();
+
+  /** The player's connections that carry calls. */
+  private final Set<Socket> callSockets = ConcurrentHashMap.newKeySet();
+
   /** The connections of the latest requests, oldest first. Guarded by {@link #lock}. */
   private final Deque<Socket> recentSenders = new ArrayDeque<>();
 
@@ -100,6 +114,8 @@ public final class PlayerProxy implements AutoCloseable {
   private int droppedHeartbeats; // guarded by lock
   private int delayedAcknowledgements; // guarded by lock
   private volatile int lastMember;
+  private volatile boolean refusesCalls;
+  private volatile boolean hasCarriedCalls;
 
   /**
    * Opens one proxy port per member.
@@ -143,10 +159,22 @@ public final class PlayerProxy implements AutoCloseable {
     }
     if (next == Condition.DISCONNECTED || next == Condition.BALANCED) {
       sockets.forEach(PlayerProxy::close);
+    } else if (next == Condition.NO_ROUTE) {
+      callSockets.forEach(PlayerProxy::close);
     }
   }
 
-  /** Counts the connections that carry a watch or one of the latest requests, but not idle ones. */
+  /** Responds to each later upgrade of {@code /calls} with 403, as a filtering proxy does. */
+  void refuseCalls() {
+    refusesCalls = true;
+  }
+
+  /** Whether a member has accepted an upgrade of {@code /calls}. False with TLS passthrough. */
+  boolean hasCarriedCalls() {
+    return hasCarriedCalls;
+  }
+
+  /** Counts the connections with a watch or one of the latest HTTP requests, but not idle ones. */
   int connectionsInUse() {
     var used = new HashSet<>(watchSockets);
     synchronized (lock) {
@@ -202,12 +230,17 @@ public final class PlayerProxy implements AutoCloseable {
   private void forward(Socket from, Socket to, int member, boolean isRequest) {
     var chunk = new byte[CHUNK_BYTES];
     try {
-      InputStream in = from.getInputStream();
+      InputStream in = new BufferedInputStream(from.getInputStream(), CHUNK_BYTES);
       OutputStream out = to.getOutputStream();
-      for (int count = in.read(chunk); count > 0; count = in.read(chunk)) {
+      Socket client = isRequest ? from : to;
+      while (awaitInput(in)) {
+        if (callSockets.contains(client)) {
+          forwardFrames(in, client, to, member, isRequest);
+          break;
+        }
+        int count = in.read(chunk);
         Condition current = awaitForwarding(member, isRequest);
-        if (current == Condition.DISCONNECTED
-            || (isRequest && current == Condition.DIVERTED && member != diversionTarget)) {
+        if (isDropped(current, member, isRequest)) {
           break;
         }
         if (isRequest && current == Condition.NO_ROUTE) {
@@ -223,9 +256,13 @@ public final class PlayerProxy implements AutoCloseable {
           delayAcknowledgement();
         }
         if (isRequest) {
+          if (refusesCalls && text.startsWith(CALLS_UPGRADE)) {
+            respond(from, FORBIDDEN);
+            break;
+          }
           lastMember = member;
           recordRequest(from, text);
-          if (current == Condition.STANDBY && text.startsWith("PUT /services/")) {
+          if (current == Condition.STANDBY && text.startsWith(REGISTRATION)) {
             setCondition(Condition.HEALTHY);
             respond(from, READ_ONLY);
             break;
@@ -235,6 +272,10 @@ public final class PlayerProxy implements AutoCloseable {
           }
           out.write(text.getBytes(StandardCharsets.ISO_8859_1));
         } else {
+          if (upgradingSockets.remove(client) && text.startsWith("HTTP/1.1 101")) {
+            callSockets.add(client);
+            hasCarriedCalls = true;
+          }
           out.write(chunk, 0, count);
         }
       }
@@ -242,6 +283,51 @@ public final class PlayerProxy implements AutoCloseable {
       // One side has closed; close the other too.
     }
     closeBoth(from, to);
+  }
+
+  /** Returns false at the end of the stream. */
+  private static boolean awaitInput(InputStream in) throws IOException {
+    in.mark(1);
+    boolean hasInput = in.read() >= 0;
+    in.reset();
+    return hasInput;
+  }
+
+  private boolean isDropped(Condition current, int member, boolean isRequest) {
+    return current == Condition.DISCONNECTED
+        || (isRequest && current == Condition.DIVERTED && member != diversionTarget);
+  }
+
+  /** Forwards whole frames, so that the proxy's own responses can go between them. */
+  private void forwardFrames(
+      InputStream in, Socket client, Socket to, int member, boolean isRequest) throws IOException {
+    while (true) {
+      CallFrames.Frame frame = CallFrames.read(in);
+      Condition current = awaitForwarding(member, isRequest);
+      if (isDropped(current, member, isRequest) || current == Condition.NO_ROUTE) {
+        return;
+      }
+      if (isRequest) {
+        lastMember = member;
+      }
+      OptionalInt registration =
+          isRequest && current == Condition.STANDBY
+              ? frame.findCall(REGISTRATION)
+              : OptionalInt.empty();
+      if (registration.isPresent()) {
+        setCondition(Condition.HEALTHY);
+        writeFrame(client, CallFrames.response(registration.getAsInt(), "409", READ_ONLY_BODY));
+      } else {
+        writeFrame(to, frame.wire());
+      }
+    }
+  }
+
+  private static void writeFrame(Socket socket, byte[] frame) throws IOException {
+    OutputStream out = socket.getOutputStream();
+    synchronized (socket) {
+      out.write(frame);
+    }
   }
 
   int droppedHeartbeats() {
@@ -267,6 +353,10 @@ public final class PlayerProxy implements AutoCloseable {
   }
 
   private void recordRequest(Socket client, String text) {
+    if (text.startsWith(CALLS_UPGRADE)) {
+      upgradingSockets.add(client);
+      return;
+    }
     if (text.startsWith("GET /watch")) {
       watchSockets.add(client);
     }
@@ -307,6 +397,8 @@ public final class PlayerProxy implements AutoCloseable {
       close(socket);
       sockets.remove(socket);
       watchSockets.remove(socket);
+      upgradingSockets.remove(socket);
+      callSockets.remove(socket);
     }
   }
 

@@ -66,6 +66,7 @@ record Scenario(
   /** Whether the players' proxies must read or change HTTP messages. */
   boolean inspectsHttp() {
     return hasFault("proxy")
+        || hasFault("mute")
         || hasFault("downgrade")
         || hasFault("lag")
         || hasFault("standby")

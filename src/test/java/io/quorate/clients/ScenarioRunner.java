@@ -52,6 +52,8 @@ final class ScenarioRunner {
   /** Replaces {@link #cluster} during a scenario with a partition. */
   private Optional<ObserverCluster> observerCluster = Optional.empty();
 
+  private Envelope envelope = Envelope.WEBSOCKET;
+
   /** Creates a runner that fails at the first mismatch. */
   ScenarioRunner(LocalCluster cluster, Path directory) {
     this(
@@ -71,6 +73,11 @@ final class ScenarioRunner {
 
   List<Integer> httpPorts() {
     return IntStream.rangeClosed(1, cluster.size()).mapToObj(cluster::httpPort).toList();
+  }
+
+  /** Selects the envelope of later scenarios. */
+  void use(Envelope next) {
+    envelope = next;
   }
 
   /**
@@ -116,20 +123,27 @@ final class ScenarioRunner {
 
   private Player startPlayer(Scenario scenario, String name, Path program) throws IOException {
     List<Integer> ports = observerCluster.map(ObserverCluster::httpPorts).orElse(httpPorts());
-    var environment = new HashMap<>(Map.of("QUORATE_READS", scenario.reads()));
-    if (cluster.init().isEmpty()) {
-      return new Player(
-          name, program, new PlayerProxy(ports), scenario.sessionTimeout(), directory, environment);
+    var environment =
+        new HashMap<>(
+            Map.of(
+                "QUORATE_READS",
+                scenario.reads(),
+                "QUORATE_TRANSPORT",
+                envelope.transportOption()));
+    PlayerProxy.Transport transport = PlayerProxy.Transport.PLAINTEXT;
+    if (cluster.init().isPresent()) {
+      InitDirectory files = cluster.init().get();
+      ClientIdentity identity = files.client(name);
+      environment.putAll(identity.environment());
+      transport =
+          scenario.inspectsHttp() || envelope == Envelope.REFUSED
+              ? PlayerProxy.Transport.terminatingTls(files.serverContext(), identity.sslContext())
+              : PlayerProxy.Transport.TLS_PASSTHROUGH;
     }
-    InitDirectory files = cluster.init().get();
-    ClientIdentity identity = files.client(name);
-    environment.putAll(identity.environment());
-    var proxy =
-        new PlayerProxy(
-            ports,
-            scenario.inspectsHttp()
-                ? PlayerProxy.Transport.terminatingTls(files.serverContext(), identity.sslContext())
-                : PlayerProxy.Transport.TLS_PASSTHROUGH);
+    var proxy = new PlayerProxy(ports, transport);
+    if (envelope == Envelope.REFUSED) {
+      proxy.refuseCalls();
+    }
     return new Player(name, program, proxy, scenario.sessionTimeout(), directory, environment);
   }
 
