@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Replies are sent in FIFO order. A write is submitted on arrival, so hundreds can be in
  *       flight. A read waits for the replies to earlier writes and never observes later ones.
  *   <li>A watch request or a sync must be served from a state without later writes, so those writes
- *       are deferred until its reply is written.
+ *       are deferred until its reply is written. A sync requests its read index on arrival, so
+ *       pipelined syncs share a round trip to the leader.
  *   <li>No reply is served from a state older than one that the client has seen through a reply or
  *       an event.
  * </ul>
@@ -74,6 +75,9 @@ final class RequestQueue {
   void add(PendingRequest pending) {
     requests.add(pending);
     sizeBytes += pending.sizeBytes;
+    if (pending.request instanceof Request.Sync) {
+      backend.sync(pending);
+    }
     if (deferring) {
       deferred.add(pending);
     } else {
@@ -127,11 +131,6 @@ final class RequestQueue {
       case Request.Write write -> submit(pending, write.command());
       case Request.MultiWrite multi -> submit(pending, multi.multi());
       case Request.CloseSession close -> submit(pending, close.command());
-      case Request.Sync sync -> {
-        pending.readRun = joinReadRun();
-        deferring = true;
-        backend.sync(pending);
-      }
       default -> {
         pending.readRun = joinReadRun();
         deferring = pending.blocksLaterWrites();

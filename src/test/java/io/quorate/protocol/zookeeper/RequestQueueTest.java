@@ -81,14 +81,31 @@ class RequestQueueTest {
     add(2, write());
     add(3, new Request.Sync("/"));
     add(4, write());
-    assertThat(submitted).isEmpty();
+    assertThat(submitted).containsExactly("3 sync");
 
     queue.removeHead();
-    assertThat(submitted).containsExactly("2 afterReads", "3 sync");
+    assertThat(submitted).containsExactly("3 sync", "2 afterReads");
 
     queue.removeHead();
     queue.removeHead();
-    assertThat(submitted).containsExactly("2 afterReads", "3 sync", "4 afterReads");
+    assertThat(submitted).containsExactly("3 sync", "2 afterReads", "4 afterReads");
+  }
+
+  @Test
+  void pipelinedSyncsOverlapAndTheirReadsSeeTheSyncedState() {
+    add(1, new Request.Sync("/"));
+    add(2, new Request.Sync("/"));
+    PendingRequest read = add(3, new Request.GetData(PATH, false));
+    add(4, write());
+    assertThat(submitted).containsExactly("1 sync", "2 sync");
+
+    queue.removeHead();
+    published = stateAt(11); // the second sync's read index
+    queue.removeHead();
+    published = stateAt(12); // includes the write
+
+    assertThat(submitted).containsExactly("1 sync", "2 sync", "4 afterReads");
+    assertThat(queue.stateFor(read).zxid()).isEqualTo(11);
   }
 
   @Test
