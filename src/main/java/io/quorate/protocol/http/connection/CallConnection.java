@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.connection;
 
 import io.quorate.server.overload.OverloadCause;
+import io.quorate.server.overload.OverloadState;
 import io.quorate.server.overload.RequestClass;
 import java.util.ArrayDeque;
 import java.util.Optional;
@@ -16,8 +17,9 @@ public final class CallConnection {
 
   private static final CompletableFuture<Boolean> IN_TIME = CompletableFuture.completedFuture(true);
 
-  private final LimitedHttpProtocol port;
-  private final HttpConnection connection;
+  private final RequestScheduler scheduler;
+  private final OverloadState overload;
+  private final Runnable disconnect;
 
   // Guarded by this. Invariant: there is a backlog only while queuedCount is at its maximum.
   private final Queue<Waiter> urgentBacklog = new ArrayDeque<>();
@@ -27,9 +29,10 @@ public final class CallConnection {
   private record Waiter(
       RequestClass requestClass, long arrivalNanos, CompletableFuture<Boolean> start) {}
 
-  private CallConnection(LimitedHttpProtocol port, HttpConnection connection) {
-    this.port = port;
-    this.connection = connection;
+  CallConnection(RequestScheduler scheduler, OverloadState overload, Runnable disconnect) {
+    this.scheduler = scheduler;
+    this.overload = overload;
+    this.disconnect = disconnect;
   }
 
   /** Returns empty if the connection has closed, or is not one of HTTP/1.1. */
@@ -40,7 +43,8 @@ public final class CallConnection {
       return Optional.empty();
     }
     connection.carriesCalls = true;
-    return Optional.of(new CallConnection(processor.port(), connection));
+    LimitedHttpProtocol port = processor.port();
+    return Optional.of(new CallConnection(port.scheduler(), port.overload(), connection::shutDown));
   }
 
   /**
@@ -49,8 +53,9 @@ public final class CallConnection {
    * @return completes when the call may start; with false if it has waited too long
    */
   public CompletableFuture<Boolean> schedule(RequestClass requestClass) {
-    long nowNanos = System.nanoTime();
-    if (!port.scheduler().isCongested(nowNanos)) {
+    long nowNanos = scheduler.nanoTime();
+    // A call that overtook the backlog would keep the CPUs busy until the backlog timed out.
+    if (!scheduler.isCongested(nowNanos) && !hasBacklog()) {
       return IN_TIME;
     }
     var call = new Waiter(requestClass, nowNanos, new CompletableFuture<>());
@@ -65,27 +70,34 @@ public final class CallConnection {
     return call.start;
   }
 
+  private synchronized boolean hasBacklog() {
+    return !backlog.isEmpty() || !urgentBacklog.isEmpty();
+  }
+
   private void enqueue(Waiter call) {
-    port.scheduler()
-        .enqueue(System.nanoTime(), RequestScheduler.priorityOnUsedConnection(call.requestClass))
+    scheduler
+        .enqueue(scheduler.nanoTime(), RequestScheduler.priorityOnUsedConnection(call.requestClass))
         .thenAccept(
             start -> {
               if (start != RequestScheduler.Start.PROMPT) {
-                port.overload().onOverload(OverloadCause.CPU);
+                overload.onOverload(OverloadCause.CPU);
               }
               call.start.complete(start != RequestScheduler.Start.TIMED_OUT);
-              enqueueNext();
+              advanceBacklog();
             });
   }
 
-  private void enqueueNext() {
+  /** Starts calls until the CPUs are overloaded again, and queues the next one. */
+  private void advanceBacklog() {
     for (Waiter next = takeBacklog(); next != null; next = takeBacklog()) {
-      long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - next.arrivalNanos);
-      if (waitedMs < RequestScheduler.MAX_WAIT_MS) {
+      long nowNanos = scheduler.nanoTime();
+      long waitedMs = TimeUnit.NANOSECONDS.toMillis(nowNanos - next.arrivalNanos);
+      boolean isInTime = waitedMs < RequestScheduler.MAX_WAIT_MS;
+      if (isInTime && scheduler.isCongested(nowNanos)) {
         enqueue(next);
         return;
       }
-      next.start.complete(false);
+      next.start.complete(isInTime);
     }
   }
 
@@ -100,6 +112,6 @@ public final class CallConnection {
 
   /** Ends the connection without a close frame, which also fails a blocked write. */
   public void disconnect() {
-    connection.shutDown();
+    disconnect.run();
   }
 }

@@ -98,6 +98,11 @@ final class RequestScheduler {
     this.batchSize = batchSize;
   }
 
+  /** Returns the time on the clock that arrival times refer to. */
+  long nanoTime() {
+    return nanoTime.getAsLong();
+  }
+
   /** Returns whether a request must be passed to {@link #enqueue}. */
   boolean isCongested(long arrivalNanos) {
     return congested
