@@ -253,7 +253,10 @@ public final class LongPoll implements SmartLifecycle {
         long startNanos = System.nanoTime();
         result = poll(waiter, condition, deadlineNanos);
         if (result == null) {
-          pauseAfterCheck(startNanos, deadlineNanos);
+          long nowNanos = System.nanoTime();
+          long pauseNanos =
+              pauseNanos(nowNanos - startNanos, cancellation == null ? 0 : waiters.size());
+          TimeUnit.NANOSECONDS.sleep(Math.min(pauseNanos, deadlineNanos - nowNanos));
         }
       }
       return result;
@@ -292,8 +295,7 @@ public final class LongPoll implements SmartLifecycle {
               }
             });
     if (ParkedRequest.isResumed(request)) {
-      // It was woken in vain. Pausing 1 ms per waiting request limits the rate of such requests.
-      long pauseNanos = Math.min(MAX_PAUSE_NANOS, TimeUnit.MILLISECONDS.toNanos(waiters.size()));
+      long pauseNanos = crowdPauseNanos(waiters.size()); // it was woken in vain
       CompletableFuture.delayedExecutor(pauseNanos, TimeUnit.NANOSECONDS, executor)
           .execute(() -> waiter.onParked(parked));
     } else {
@@ -302,13 +304,22 @@ public final class LongPoll implements SmartLifecycle {
     return true;
   }
 
-  private static void pauseAfterCheck(long startNanos, long deadlineNanos)
-      throws InterruptedException {
-    long nowNanos = System.nanoTime();
-    long pauseNanos = Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (nowNanos - startNanos));
-    if (pauseNanos >= MIN_PAUSE_NANOS) {
-      TimeUnit.NANOSECONDS.sleep(Math.min(pauseNanos, deadlineNanos - nowNanos));
-    }
+  /** Pausing 1 ms per waiting request limits the rate of those that are woken in vain. */
+  private static long crowdPauseNanos(int waitingCount) {
+    return Math.min(MAX_PAUSE_NANOS, TimeUnit.MILLISECONDS.toNanos(waitingCount));
+  }
+
+  /**
+   * Returns the pause of a request that waits on its thread, and was woken in vain.
+   *
+   * @param waitingCount the number of waiting requests if this one is a call, else 0. Calls are
+   *     never parked, so any number of them can wait on threads
+   */
+  static long pauseNanos(long checkNanos, int waitingCount) {
+    long crowdNanos =
+        waitingCount > RequestParking.MAX_WAITING_THREADS ? crowdPauseNanos(waitingCount) : 0;
+    long nanos = Math.clamp(PAUSE_FACTOR * checkNanos, crowdNanos, MAX_PAUSE_NANOS);
+    return nanos >= MIN_PAUSE_NANOS ? nanos : 0;
   }
 
   /** Returns the number of waiting requests. */

@@ -20,7 +20,7 @@ import org.springframework.stereotype.Component;
 @Component
 public final class RequestParking implements SmartLifecycle {
   /** Further long polls, and further waits of the recipes, are parked. */
-  private static final int MAX_WAITING_THREADS = 64;
+  static final int MAX_WAITING_THREADS = 64;
 
   private static final int SHORT_WAIT_SECONDS = 2;
   private static final String SHORT_WAIT_ATTRIBUTE = "quorate.shortWait";
