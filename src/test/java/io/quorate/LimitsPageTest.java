@@ -40,6 +40,7 @@ class LimitsPageTest {
       [call] | protocol/http/calls/RecordDecoder MAX_HEAD_BYTES
       [call] | protocol/http/calls/CallHead MAX_HEADERS
       calls in flight | protocol/http/calls/CallSocket MAX_CALLS MAX_CALLS_BEFORE_WAIT MAX_CALLS_BEFORE_RELEASE CALL_BYTES
+      calls in flight | protocol/http/calls/CallEnvelope STREAM_BUFFER_BYTES
       `/calls` client | protocol/http/calls/CallSocket MAX_UNREAD_REJECTION_BYTES MIN_UNREAD_REJECTION_BYTES
       `/calls` client | protocol/http/calls/CallSockets SEND_TIMEOUT_SECONDS
       WebSocket message | protocol/http/watch/WatchSocket MAX_MESSAGE_CHARS

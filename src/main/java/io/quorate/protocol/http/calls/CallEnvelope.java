@@ -12,6 +12,9 @@ final class CallEnvelope extends OutputStream implements ResponseWriter.Envelope
 
   static final int MAX_PART_BYTES = 32 << 10;
 
+  /** Estimated: a document's chunk, its generator's buffer and the next part. */
+  static final int STREAM_BUFFER_BYTES = 176 << 10;
+
   private final int id;
   private final Output output;
   private final StringBuilder head = new StringBuilder(256);
@@ -38,6 +41,11 @@ final class CallEnvelope extends OutputStream implements ResponseWriter.Envelope
   }
 
   @Override
+  public int streamBufferBytes() {
+    return STREAM_BUFFER_BYTES;
+  }
+
+  @Override
   public void setStatus(int newStatus) {
     status = newStatus;
   }
@@ -47,10 +55,12 @@ final class CallEnvelope extends OutputStream implements ResponseWriter.Envelope
     if (name.equals("Connection")) {
       return; // the other calls need the connection
     }
-    head.append('\n').append(name).append(": ");
+    head.append('\n').append(name).append(": ").append(value);
+    int valueStart = head.length() - value.length();
     for (int i = 0; i < value.length(); i++) {
-      char c = value.charAt(i);
-      head.append(CallHead.isControl(c) ? ' ' : c);
+      if (CallHead.isControl(value.charAt(i))) {
+        head.setCharAt(valueStart + i, ' ');
+      }
     }
   }
 

@@ -290,6 +290,11 @@ public final class Response {
     return Math.max(retainedBytes, length);
   }
 
+  /** Whether the body is generated while it is sent. */
+  boolean isStreamed() {
+    return body != null && length < 0;
+  }
+
   /** Returns the content length; -1 if unknown. */
   long length() {
     return length;

@@ -76,6 +76,9 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
     /** Returns the size up to which a response is covered by the charge for its request. */
     int unbudgetedBytes();
 
+    /** Returns what the buffers of a streamed body add to the charge for its request. */
+    int streamBufferBytes();
+
     void setStatus(int status);
 
     void setHeader(String name, String value);
@@ -94,6 +97,11 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
     @Override
     public int unbudgetedBytes() {
       return UNBUDGETED_BYTES;
+    }
+
+    @Override
+    public int streamBufferBytes() {
+      return 0;
     }
 
     @Override
@@ -135,11 +143,10 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
   public void write(Response response, ApiRequest request, Envelope out) throws IOException {
     try (ClientMemoryBudget.Account account =
         memoryBudget.open(HttpCaller.client(request), Kind.RESPONSES)) {
-      send(
-          reserveAndBuild(response, request, account, out.unbudgetedBytes()),
-          request,
-          out,
-          account);
+      Response built = reserveAndBuild(response, request, account, out.unbudgetedBytes());
+      int bufferBytes = built.isStreamed() ? out.streamBufferBytes() : 0;
+      boolean fits = bufferBytes == 0 || account.tryReserve(bufferBytes);
+      send(fits ? built : reject(built, request), request, out, account);
     }
   }
 

@@ -310,6 +310,25 @@ class CallSocketTest {
   }
 
   @Test
+  void buffersOfUnreadStreamedResponsesAreCharged() {
+    int count = 100;
+    server.http().put("/znodes/streamed", "x".repeat(100_000));
+    for (int i = 0; i < 10; i++) {
+      server.http().put("/znodes/streamed/" + i, "x".repeat(100_000));
+    }
+
+    try (var client = new CallClient(server.port)) {
+      client.stopReading();
+      client.start(count, "GET /znodes/streamed?view=tree&include=data", "");
+
+      await()
+          .until(
+              server.bean(ClientMemoryBudget.class)::usedBytes,
+              bytes -> bytes >= (long) count * CallEnvelope.STREAM_BUFFER_BYTES);
+    }
+  }
+
+  @Test
   void cancelledWaitsGetTheirFinalResponses() {
     try (var client = new CallClient(server.port)) {
       int poll = client.start(1, longPoll("/znodes/cancelled"), "");
