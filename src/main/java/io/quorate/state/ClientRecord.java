@@ -27,8 +27,15 @@ public record ClientRecord(
     results = List.copyOf(results);
   }
 
-  /** The result of the write with this number, or of one of its steps. */
-  public record Result(long number, CachedResult cached) {}
+  /**
+   * The result of the write with this number, or of one of its steps. It keeps the sizes of {@code
+   * cached}, because each write of the client sums those of all results.
+   */
+  public record Result(long number, CachedResult cached, long weightBytes, long heapBytes) {
+    public Result(long number, CachedResult cached) {
+      this(number, cached, cached.weightBytes(), cached.heapBytes());
+    }
+  }
 
   /** Returns the record of an unknown client, which may begin at any number. */
   static ClientRecord startingAt(String scope, SequencedKey key, long nowMs) {
@@ -55,7 +62,26 @@ public record ClientRecord(
   }
 
   private boolean isOpen(long number) {
-    return number > highestNumber() || openNumbers.contains(number);
+    return number > highestNumber() || contains(openNumbers, number);
+  }
+
+  /** A binary search without boxing. */
+  private static boolean contains(List<Long> descending, long number) {
+    int from = 0;
+    int to = descending.size();
+    while (from < to) {
+      int middle = (from + to) >>> 1;
+      long found = descending.get(middle);
+      if (found == number) {
+        return true;
+      }
+      if (found > number) {
+        from = middle + 1;
+      } else {
+        to = middle;
+      }
+    }
+    return false;
   }
 
   private long highestNumber() {
@@ -83,15 +109,24 @@ public record ClientRecord(
       return this; // a later key has acknowledged at least as much
     }
     // A clone may list a number as open that the original has acknowledged.
-    var stillOpen = new ArrayList<>(key.openNumbers());
-    stillOpen.removeIf(number -> !isOpen(number));
-    var unacknowledged = new ArrayList<>(results);
-    unacknowledged.removeIf(result -> !stillOpen.contains(result.number));
+    var stillOpen = new ArrayList<Long>(key.openNumbers().size());
+    for (Long number : key.openNumbers()) {
+      if (isOpen(number)) {
+        stillOpen.add(number);
+      }
+    }
+    var unacknowledged = new ArrayList<Result>(results.size());
+    for (Result result : results) {
+      if (contains(stillOpen, result.number)) {
+        unacknowledged.add(result);
+      }
+    }
     return new ClientRecord(scope, clientId, timeMs, stillOpen, unacknowledged);
   }
 
   ClientRecord withResult(long number, CachedResult cached) {
-    var extended = new ArrayList<>(results);
+    var extended = new ArrayList<Result>(results.size() + 1);
+    extended.addAll(results);
     extended.add(new Result(number, cached));
     return new ClientRecord(scope, clientId, cached.timeMs(), openNumbers, extended);
   }
@@ -100,7 +135,7 @@ public record ClientRecord(
   public long weightBytes() {
     long bytes = 32;
     for (Result result : results) {
-      bytes += result.cached.weightBytes();
+      bytes += result.weightBytes;
     }
     return bytes;
   }
@@ -109,7 +144,7 @@ public record ClientRecord(
   public long heapBytes() {
     long bytes = 500 + 2L * scope.length() + 32L * openNumbers.size();
     for (Result result : results) {
-      bytes += result.cached.heapBytes();
+      bytes += result.heapBytes;
     }
     return bytes;
   }

@@ -104,7 +104,9 @@ public final class RetentionTable<E extends RetentionTable.Entry> {
   }
 
   public Optional<E> find(String scope, String name) {
-    return Optional.ofNullable(ordinals.get(indexKey(scope, name))).map(byAge::get);
+    return size() == 0
+        ? Optional.empty()
+        : Optional.ofNullable(ordinals.get(indexKey(scope, name))).map(byAge::get);
   }
 
   // Capacity

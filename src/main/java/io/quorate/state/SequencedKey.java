@@ -36,49 +36,59 @@ public record SequencedKey(String clientId, long number, List<Long> openNumbers,
     }
     int stepIndex = key.indexOf(Submission.IdempotencyKey.STEP_SEPARATOR);
     String text = stepIndex < 0 ? key : key.substring(0, stepIndex);
-    String[] parts = text.substring(PREFIX.length()).split("\\.", -1);
-    if (parts.length != 4) {
-      return Optional.empty();
-    }
-    String clientId = parts[0];
+    int clientEnd = PREFIX.length() + CLIENT_DIGITS;
+    int numberEnd = text.indexOf('.', clientEnd + 1);
+    int distancesEnd = text.length() - RANDOM_DIGITS - 1;
+    boolean hasFourParts =
+        numberEnd >= 0
+            && numberEnd < distancesEnd
+            && text.charAt(clientEnd) == '.'
+            && text.charAt(distancesEnd) == '.';
     boolean isWellFormed =
-        isHex(clientId, CLIENT_DIGITS)
-            && isPositiveHex(parts[1], MAX_NUMBER_DIGITS)
-            && isHex(parts[3], RANDOM_DIGITS);
+        hasFourParts
+            && isHex(text, PREFIX.length(), clientEnd)
+            && isPositiveHex(text, clientEnd + 1, numberEnd, MAX_NUMBER_DIGITS)
+            && isHex(text, distancesEnd + 1, text.length());
     if (!isWellFormed) {
       return Optional.empty();
     }
-    long number = Long.parseLong(parts[1], 16);
-    return parseOpenNumbers(number, parts[2])
+    String clientId = text.substring(PREFIX.length(), clientEnd);
+    long number = Long.parseLong(text, clientEnd + 1, numberEnd, 16);
+    return parseOpenNumbers(number, text.substring(numberEnd + 1, distancesEnd))
         .map(openNumbers -> new SequencedKey(clientId, number, openNumbers, text));
   }
 
   private static Optional<List<Long>> parseOpenNumbers(long number, String distances) {
-    var openNumbers = new ArrayList<Long>();
-    openNumbers.add(number);
     if (distances.isEmpty()) {
-      return Optional.of(openNumbers);
+      return Optional.of(List.of(number));
     }
-    for (String distance : distances.split("-", -1)) {
-      if (!isPositiveHex(distance, MAX_DISTANCE_DIGITS) || openNumbers.size() == MAX_OPEN_WRITES) {
+    var openNumbers = new ArrayList<Long>(MAX_OPEN_WRITES);
+    openNumbers.add(number);
+    int from = 0;
+    while (from <= distances.length()) {
+      int dash = distances.indexOf('-', from);
+      int to = dash < 0 ? distances.length() : dash;
+      if (!isPositiveHex(distances, from, to, MAX_DISTANCE_DIGITS)
+          || openNumbers.size() == MAX_OPEN_WRITES) {
         return Optional.empty();
       }
-      long openNumber = number - Long.parseLong(distance, 16);
+      long openNumber = number - Long.parseLong(distances, from, to, 16);
       if (openNumber < 1 || openNumber >= openNumbers.getLast()) {
         return Optional.empty();
       }
       openNumbers.add(openNumber);
+      from = to + 1;
     }
     return Optional.of(openNumbers);
   }
 
-  private static boolean isPositiveHex(String text, int maxDigits) {
-    boolean hasValidLength = !text.isEmpty() && text.length() <= maxDigits;
-    return hasValidLength && text.charAt(0) != '0' && isHex(text, text.length());
+  private static boolean isPositiveHex(String text, int from, int to, int maxDigits) {
+    boolean hasValidLength = from < to && to - from <= maxDigits;
+    return hasValidLength && text.charAt(from) != '0' && isHex(text, from, to);
   }
 
-  private static boolean isHex(String text, int digits) {
-    for (int i = 0; i < text.length(); i++) {
+  private static boolean isHex(String text, int from, int to) {
+    for (int i = from; i < to; i++) {
       char digit = text.charAt(i);
       boolean isDecimal = digit >= '0' && digit <= '9';
       boolean isLetter = digit >= 'a' && digit <= 'f';
@@ -86,6 +96,6 @@ public record SequencedKey(String clientId, long number, List<Long> openNumbers,
         return false;
       }
     }
-    return text.length() == digits;
+    return true;
   }
 }

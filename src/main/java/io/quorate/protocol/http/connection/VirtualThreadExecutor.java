@@ -10,7 +10,7 @@ import org.springframework.stereotype.Component;
 @Component
 public final class VirtualThreadExecutor implements Executor, DisposableBean {
   private final ExecutorService executor =
-      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("quorate-web-", 0).factory());
+      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("quorate-web").factory());
 
   @Override
   public void execute(Runnable task) {
