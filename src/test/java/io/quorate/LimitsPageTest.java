@@ -41,7 +41,7 @@ class LimitsPageTest {
       [call] | protocol/http/calls/CallHead MAX_HEADERS
       calls in flight | protocol/http/calls/CallSocket MAX_CALLS MAX_CALLS_BEFORE_WAIT MAX_CALLS_BEFORE_RELEASE CALL_BYTES
       calls in flight | protocol/http/calls/CallEnvelope STREAM_BUFFER_BYTES
-      `/calls` client | protocol/http/calls/CallSocket MAX_UNREAD_REJECTION_BYTES MIN_UNREAD_REJECTION_BYTES
+      `/calls` client | protocol/http/calls/CallSocket MAX_UNREAD_REJECTION_BYTES MIN_UNREAD_REJECTION_BYTES REJECTION_TIMEOUT_SECONDS
       `/calls` client | protocol/http/calls/CallSockets SEND_TIMEOUT_SECONDS
       WebSocket message | protocol/http/watch/WatchSocket MAX_MESSAGE_CHARS
       page of children | protocol/http/znode/ZnodeViews MAX_PAGE_SIZE MAX_PAGE_BYTES

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,8 +29,8 @@ import org.springframework.web.socket.WebSocketSession;
 
 /**
  * One open {@code /calls} socket. Admits each call or rejects it at once, so the reader never waits
- * for calls or for the client. A call counts towards the limits until its response is sent, which
- * bounds the memory of a client that does not read. Thread-safe.
+ * for calls. A call counts towards the limits until its response is sent, which bounds the memory
+ * of a client that does not read. Thread-safe.
  */
 final class CallSocket implements RecordDecoder.Listener {
   static final int MAX_BODY_BYTES = 64 << 10;
@@ -47,6 +48,9 @@ final class CallSocket implements RecordDecoder.Listener {
 
   /** The same limit for a client that exceeds its share of the memory. */
   private static final int MIN_UNREAD_REJECTION_BYTES = 32 << 10;
+
+  /** A client at either limit has this long to read its rejections. */
+  private static final int REJECTION_TIMEOUT_SECONDS = 2;
 
   /** Estimated: the thread's stack, the parsed request and a small response. */
   private static final int CALL_BYTES = 8 << 10;
@@ -72,8 +76,11 @@ final class CallSocket implements RecordDecoder.Listener {
   /** Calls whose response has not begun to leave. Additions hold this object's lock. */
   private final Map<Integer, Call> calls = new ConcurrentHashMap<>();
 
-  /** Confined to the container's reader. */
+  // Confined to the container's reader.
   private final TimeSlice timeSlice = new TimeSlice();
+
+  /** Completes with true when the rejection that has exceeded the limit leaves the queue. */
+  private @Nullable CompletableFuture<Boolean> excessRejection;
 
   // Guarded by this.
   private final RecordDecoder decoder = new RecordDecoder(this);
@@ -118,7 +125,10 @@ final class CallSocket implements RecordDecoder.Listener {
   void onBinary(ByteBuffer fragment, boolean isLast) {
     timeSlice.beginTask();
     try {
-      decode(fragment, isLast);
+      do {
+        decodeRecord(fragment, isLast);
+        awaitExcessRejection();
+      } while (fragment.hasRemaining());
     } catch (ProtocolException e) {
       close(CloseStatus.PROTOCOL_ERROR.withReason(String.valueOf(e.getMessage())));
     } finally {
@@ -126,18 +136,31 @@ final class CallSocket implements RecordDecoder.Listener {
     }
   }
 
-  private synchronized void decode(ByteBuffer fragment, boolean isLast) throws ProtocolException {
-    if (phase != Phase.CLOSED) {
-      decoder.decode(fragment, isLast);
+  private synchronized void decodeRecord(ByteBuffer fragment, boolean isLast)
+      throws ProtocolException {
+    if (phase == Phase.CLOSED) {
+      fragment.position(fragment.limit());
+    } else {
+      decoder.decodeRecord(fragment, isLast);
+    }
+  }
+
+  /** The reader can outrun the writer, so reaching the limit does not prove a client at fault. */
+  private void awaitExcessRejection() {
+    CompletableFuture<Boolean> sent = excessRejection;
+    if (sent == null) {
+      return;
+    }
+    excessRejection = null;
+    if (!sent.completeOnTimeout(false, REJECTION_TIMEOUT_SECONDS, TimeUnit.SECONDS).join()) {
+      memoryBudget.memory().onStreamEnded(upgrade.client, "/calls socket with unread rejections");
+      abort();
     }
   }
 
   @Override
   public byte @Nullable [] onHead(int id, @Nullable String head, long bodyBytes)
       throws ProtocolException {
-    if (phase == Phase.CLOSED) {
-      return null;
-    }
     if (calls.containsKey(id)) {
       throw new ProtocolException("a call's ID must differ from those of the calls in flight");
     }
@@ -246,11 +269,18 @@ final class CallSocket implements RecordDecoder.Listener {
     int bytes = record.length + HEADER_BYTES;
     boolean exceedsShare = rejectionAccount.charge(bytes);
     long limitBytes = exceedsShare ? MIN_UNREAD_REJECTION_BYTES : MAX_UNREAD_REJECTION_BYTES;
-    if (rejectionAccount.bytes() > limitBytes && phase != Phase.CLOSED) {
-      memoryBudget.memory().onStreamEnded(upgrade.client, "/calls socket with unread rejections");
-      abort();
+    var sent = new CompletableFuture<Boolean>();
+    if (rejectionAccount.bytes() > limitBytes) {
+      excessRejection = sent;
     }
-    writer.send(new Outgoing(record, () -> {}, isSent -> rejectionAccount.release(bytes)));
+    writer.send(
+        new Outgoing(
+            record,
+            () -> {},
+            isSent -> {
+              rejectionAccount.release(bytes);
+              sent.complete(true);
+            }));
   }
 
   /**

@@ -50,9 +50,11 @@ final class RecordDecoder {
   }
 
   /**
+   * Consumes {@code input} up to the end of the next record.
+   *
    * @param endsFrame whether {@code input} is the frame's last fragment
    */
-  void decode(ByteBuffer input, boolean endsFrame) throws ProtocolException {
+  void decodeRecord(ByteBuffer input, boolean endsFrame) throws ProtocolException {
     while (input.hasRemaining()) {
       int count = (int) Math.min(remainingBytes, input.remaining());
       if (target == null) {
@@ -64,10 +66,17 @@ final class RecordDecoder {
       while (remainingBytes == 0) {
         endField();
       }
+      if (isBetweenRecords()) {
+        return;
+      }
     }
-    if (endsFrame && (field != Field.PREFIX || remainingBytes != prefix.length)) {
+    if (endsFrame && !isBetweenRecords()) {
       throw new ProtocolException("a frame must end with a complete record");
     }
+  }
+
+  private boolean isBetweenRecords() {
+    return field == Field.PREFIX && remainingBytes == prefix.length;
   }
 
   private void endField() throws ProtocolException {

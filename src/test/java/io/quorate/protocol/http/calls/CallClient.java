@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
@@ -108,7 +109,11 @@ public final class CallClient implements WebSocket.Listener, AutoCloseable {
   }
 
   RawResponse response(int id) {
-    return get(pending(id));
+    CompletableFuture<RawResponse> response = pending(id);
+    closeCode.whenComplete(
+        (code, failure) ->
+            response.completeExceptionally(new IOException("closed: " + code, failure)));
+    return get(response);
   }
 
   void stopReading() {

@@ -8,7 +8,9 @@ import io.quorate.config.AuditLevel;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.protocol.http.description.RouteHandlers;
+import io.quorate.security.auth.ClientName;
 import io.quorate.server.monitoring.AuditLog;
+import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.server.overload.RateLimiter;
 import io.quorate.server.recipes.RecipeService;
@@ -289,6 +291,22 @@ class CallSocketTest {
       }
       assertThat(client.call("GET /counters/flood").json().path("value").asInt())
           .isEqualTo(applied);
+    }
+  }
+
+  @Test
+  void readingClientBeyondItsFairShareKeepsItsSocket() {
+    int count = 5_000;
+    ClientMemoryBudget budget = server.bean(ClientMemoryBudget.class);
+    try (var client = new CallClient(server.port);
+        var otherCalls = budget.open(ClientName.network("127.0.0.1"), Kind.REQUESTS)) {
+      otherCalls.charge(budget.memory().payloadLimitBytes());
+
+      int first = client.start(count, "GET /znodes", "");
+
+      for (int id = first; id < first + count; id++) {
+        assertThat(client.response(id).status()).isEqualTo(429);
+      }
     }
   }
 
