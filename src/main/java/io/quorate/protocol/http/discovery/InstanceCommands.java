@@ -74,8 +74,7 @@ final class InstanceCommands {
     if (key == null || attempt == 0) {
       return options;
     }
-    return new WriteOptions(
-        options.caller(), options.session(), key.forStep(attempt), options.fencingConditions());
+    return options.withKey(key.forStep(attempt));
   }
 
   static boolean isReplay(WriteOptions options, State state) {

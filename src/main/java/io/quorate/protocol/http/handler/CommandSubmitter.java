@@ -5,6 +5,7 @@ import static io.quorate.protocol.http.connection.RequestThread.await;
 import io.quorate.protocol.http.access.DefaultAcls;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.connection.ApiRequest;
+import io.quorate.protocol.http.connection.CallCancellation;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.IdempotencyKeys;
@@ -13,6 +14,7 @@ import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.server.Coordinator;
 import io.quorate.server.DryRun;
+import io.quorate.server.SubmitOptions;
 import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
@@ -51,19 +53,30 @@ public final class CommandSubmitter {
    * @param session the session authenticated by {@code Quorate-Session}; 0 if absent
    * @param idempotencyKey the request's {@code Idempotency-Key}
    * @param fencingConditions the locks that must be held, from {@code Quorate-Holding}
+   * @param scheduling the write's share in the write queue
    */
   public record WriteOptions(
       HttpCaller caller,
       long session,
       @Nullable IdempotencyKey idempotencyKey,
-      List<Command.Condition> fencingConditions) {
+      List<Command.Condition> fencingConditions,
+      SubmitOptions scheduling) {
     public WriteOptions {
       fencingConditions = List.copyOf(fencingConditions);
     }
 
     /** Returns a copy for a session that the request itself opened. */
     public WriteOptions withSession(long newSession) {
-      return new WriteOptions(caller, newSession, idempotencyKey, fencingConditions);
+      return new WriteOptions(
+          caller, newSession, idempotencyKey, fencingConditions, SubmitOptions.DEFAULT);
+    }
+
+    public WriteOptions withKey(@Nullable IdempotencyKey newKey) {
+      return new WriteOptions(caller, session, newKey, fencingConditions, scheduling);
+    }
+
+    public WriteOptions withConditions(List<Command.Condition> newConditions) {
+      return new WriteOptions(caller, session, idempotencyKey, newConditions, scheduling);
     }
 
     public Submission submission(Command command) {
@@ -78,11 +91,17 @@ public final class CommandSubmitter {
     HttpCaller caller = httpAuthenticator.authenticate(request);
     IdempotencyKey idempotencyKey = IdempotencyKeys.of(request, target, body, caller);
     List<Command.Condition> fencingConditions = ConditionalHeaders.fencingConditions(request);
+    HttpCaller writer = defaultAcls.forWrite(caller);
+    long session = sessionTokens.sessionOfWrite(request, idempotencyKey);
     return new WriteOptions(
-        defaultAcls.forWrite(caller),
-        sessionTokens.sessionOfWrite(request, idempotencyKey),
-        idempotencyKey,
-        fencingConditions);
+        writer, session, idempotencyKey, fencingConditions, schedulingOf(request, session));
+  }
+
+  /** The sessionless calls of one socket are scheduled like the writes of one session. */
+  private static SubmitOptions schedulingOf(ApiRequest request, long session) {
+    return session == 0 && CallCancellation.of(request) != null
+        ? SubmitOptions.DEFAULT.withConnection(request.getConnectionId())
+        : SubmitOptions.DEFAULT;
   }
 
   /** Submits a command that does not depend on the session. */
@@ -97,7 +116,8 @@ public final class CommandSubmitter {
    * @throws Problem if the command was rejected
    */
   public WriteResult submit(WriteOptions options, Command command) {
-    return unlessRejected(await(coordinator.submit(options.submission(command))), options, command);
+    WriteResult result = await(coordinator.submit(options.submission(command), options.scheduling));
+    return unlessRejected(result, options, command);
   }
 
   /** Like {@link #submit}, but only predicts the result in {@code state}. */
@@ -107,7 +127,8 @@ public final class CommandSubmitter {
             httpAuthenticator.authenticate(request),
             0,
             null,
-            ConditionalHeaders.fencingConditions(request));
+            ConditionalHeaders.fencingConditions(request),
+            SubmitOptions.DEFAULT);
     return unlessRejected(
         await(DryRun.of(options.submission(command), state, coordinator.validator())),
         options,
@@ -116,8 +137,7 @@ public final class CommandSubmitter {
 
   /** Like {@link #dryRun}, but a write that the caller lacks the permission for is rejected. */
   public WriteResult predict(WriteOptions options, State state, Command command) {
-    var unrecorded =
-        new WriteOptions(options.caller, options.session, null, options.fencingConditions);
+    WriteOptions unrecorded = options.withKey(null);
     return unlessRejected(
         await(DryRun.predict(unrecorded.submission(command), state, coordinator.validator())),
         options,

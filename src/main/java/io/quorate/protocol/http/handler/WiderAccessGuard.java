@@ -241,6 +241,6 @@ public final class WiderAccessGuard {
     }
     var all = new ArrayList<>(options.fencingConditions());
     all.addAll(conditions);
-    return new WriteOptions(options.caller(), options.session(), options.idempotencyKey(), all);
+    return options.withConditions(all);
   }
 }

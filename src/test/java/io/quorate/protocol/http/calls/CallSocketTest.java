@@ -9,6 +9,7 @@ import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.protocol.http.description.RouteHandlers;
 import io.quorate.security.auth.ClientName;
+import io.quorate.server.Coordinator;
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.ClientMemoryBudget;
@@ -19,6 +20,7 @@ import java.net.http.WebSocketHandshakeException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterAll;
@@ -291,6 +293,28 @@ class CallSocketTest {
       }
       assertThat(client.call("GET /counters/flood").json().path("value").asInt())
           .isEqualTo(applied);
+    }
+  }
+
+  @Test
+  void queuedWritesOfOneSocketDoNotDelayAnotherClient() {
+    int count = 600;
+    String add = "POST /counters/fair" + JSON;
+    Coordinator coordinator = server.bean(Coordinator.class);
+    var resumed = new CompletableFuture<Boolean>();
+    try (var busy = new CallClient(server.port);
+        var other = new CallClient(server.port)) {
+      server.member.replicator.blockProposalThread(() -> CallClient.get(resumed));
+      busy.start(count, add, "{\"add\":1}");
+      await().until(coordinator::queuedWriteCount, queued -> queued >= count);
+      int late = other.start(1, add, "{\"add\":1}");
+      await().until(coordinator::queuedWriteCount, queued -> queued > count);
+
+      resumed.complete(true);
+
+      assertThat(other.response(late).json().path("value").asInt()).isEqualTo(2);
+    } finally {
+      resumed.complete(true);
     }
   }
 
