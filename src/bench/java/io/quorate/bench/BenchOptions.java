@@ -27,7 +27,7 @@ final class BenchOptions {
       Workloads:
         rest-put, rest-get      REST on a follower, beside etcd's JSON gateway; reads are linearizable
         put, range              etcd's gRPC API, over 3 connections per member
-        set, set-1k, create, get, exists, mix
+        set, set-1k, create, get, sync-get, exists, mix
                                 ZooKeeper's Java client
         watch                   from sending a write to its event: WebSocket, etcd's gRPC watch, ZooKeeper's persistent watch
         lock                    one lock: HTTP with a session per acquisition; etcd's Lock service; Curator

@@ -94,6 +94,7 @@ final class ClusterDriver {
           case SET_1K -> sessions().generator(Operation.SET, clients, 1024);
           case CREATE -> sessions().generator(Operation.CREATE, clients, VALUE);
           case GET -> sessions().generator(Operation.GET, clients, VALUE);
+          case SYNC_GET -> sessions().generator(Operation.SYNC_GET, clients, VALUE);
           case EXISTS -> sessions().generator(Operation.EXISTS, clients, VALUE);
           case MIX -> sessions().generator(Operation.MIX, clients, VALUE);
           case WATCH, WATCH_ZK, WATCH_GRPC -> {
@@ -240,7 +241,8 @@ final class ClusterDriver {
   private ZooKeeperLoadDriver sessions() throws Exception {
     if (sessions == null) {
       sessions =
-          new ZooKeeperLoadDriver(cluster.client(), cluster.zooKeeperPorts(), options.sessions);
+          new ZooKeeperLoadDriver(
+              cluster.client(), cluster.leaderLast(cluster.zooKeeperPorts()), options.sessions);
     }
     return sessions;
   }

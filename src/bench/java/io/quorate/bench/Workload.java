@@ -14,6 +14,7 @@ enum Workload {
   SET_1K("`setData` of 1 KB", Protocol.ZOOKEEPER),
   CREATE("`create`", Protocol.ZOOKEEPER),
   GET("`getData`", Protocol.ZOOKEEPER),
+  SYNC_GET("`sync` and `getData`", Protocol.ZOOKEEPER),
   EXISTS("`exists`", Protocol.ZOOKEEPER),
   MIX("90 % `getData`, 10 % `setData`", Protocol.ZOOKEEPER),
   WATCH("watch events", null),
@@ -72,7 +73,7 @@ enum Workload {
   }
 
   boolean isRead() {
-    return EnumSet.of(REST_GET, RANGE, GET, EXISTS, MIX).contains(this);
+    return EnumSet.of(REST_GET, RANGE, GET, SYNC_GET, EXISTS, MIX).contains(this);
   }
 
   boolean isWatch() {

@@ -36,6 +36,8 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
     SET,
     CREATE,
     GET,
+    /** A linearizable read: a sync, and a read that is pipelined behind it. */
+    SYNC_GET,
     EXISTS,
     /** A mix of 90 % reads and 10 % writes. */
     MIX
@@ -199,6 +201,10 @@ final class ZooKeeperLoadDriver implements AutoCloseable {
         switch (operation) {
           case SET -> client.setData(key, data, -1, this, null);
           case GET -> client.getData(key, false, this, null);
+          case SYNC_GET -> {
+            client.sync(key, (code, path, context) -> {}, null); // a failure also fails the read
+            client.getData(key, false, this, null);
+          }
           case EXISTS -> client.exists(key, false, this, null);
           case CREATE -> create(client, nextPath());
           case MIX -> {
