@@ -32,6 +32,7 @@ python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv)
 
 (. tools/lib/find-jdk.sh) 2>/dev/null || install_conda java 'openjdk=25'
 { has npm && [[ $(node --version) =~ ^v([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 20 ]; } || install_conda node 'nodejs>=20'
+tools/lib/install-javascript
 { has go && [[ $(GOTOOLCHAIN=local go env GOVERSION) =~ ^go1\.([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 26 ]; } ||
   install_conda go 'go-nocgo>=1.26'
 has helm || install_conda helm kubernetes-helm

@@ -118,8 +118,9 @@ def build_application(library: str) -> list[str]:
             pip = [sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check"]
             subprocess.run([*pip, "--target", str(packages), f"kazoo=={KAZOO_VERSION}"], stdout=sys.stderr, check=True)
         return python_command("kazoo", packages)
-    if not shutil.which("node"):
-        sys.exit("The JavaScript library requires Node.js: install it, or pass --libraries java python.")
+    if not (shutil.which("node") and shutil.which("npm")):
+        sys.exit("The JavaScript library requires Node.js and npm: install them, or pass --libraries java python.")
+    subprocess.run([HOME / "tools/lib/install-javascript"], check=True)
     return ["node", str(SOURCES / "javascript/application.mjs")]
 
 

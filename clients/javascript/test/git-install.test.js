@@ -7,7 +7,7 @@ const manifest = (path) => JSON.parse(readFileSync(new URL(path, import.meta.url
 
 test('the root package has the entry points and files of the client', () => {
   const [root, client] = [manifest('../../../package.json'), manifest('../package.json')];
-  const shared = ({ name, version, exports, types, engines }) => JSON.stringify({ name, version, exports, types, engines });
+  const shared = ({ name, version, exports, types, engines, dependencies }) => JSON.stringify({ name, version, exports, types, engines, dependencies });
   // The client's package.json marks its files as ES modules, and npm always adds the root's LICENSE.
   const files = ['package.json', ...client.files].filter((file) => file !== 'LICENSE');
 

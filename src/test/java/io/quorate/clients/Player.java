@@ -27,7 +27,7 @@ final class Player implements AutoCloseable {
   static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(60);
   private static final Path CLIENTS = Path.of("clients").toAbsolutePath();
   private static final Map<String, Prerequisite> INTERPRETERS =
-      Map.of("javascript", Prerequisite.NODE, "python", Prerequisite.PYTHON);
+      Map.of("javascript", Prerequisite.JAVASCRIPT_CLIENT, "python", Prerequisite.PYTHON);
 
   /**
    * Prefix of the result of {@link #readResponse} when the process has exited or the read timed

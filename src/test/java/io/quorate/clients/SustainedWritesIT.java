@@ -70,7 +70,7 @@ class SustainedWritesIT {
   }
 
   @Test
-  @Requires({Prerequisite.UNIX_TOOLS, Prerequisite.NODE})
+  @Requires({Prerequisite.UNIX_TOOLS, Prerequisite.JAVASCRIPT_CLIENT})
   void javaScriptClientWritesPastTheKeyCapacity() throws Exception {
     assertPlayerWritesPastTheKeyCapacity("javascript");
   }

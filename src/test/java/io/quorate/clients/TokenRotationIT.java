@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * token while the previous one is still valid, on a WebSocket and with server-sent events.
  */
 @Tag("campaign")
-@Requires({Prerequisite.UNIX_TOOLS, Prerequisite.NODE, Prerequisite.PYTHON})
+@Requires({Prerequisite.UNIX_TOOLS, Prerequisite.JAVASCRIPT_CLIENT, Prerequisite.PYTHON})
 class TokenRotationIT {
   private static final String RESTRICTED = "/config/payments/limit";
   private static final String POLICY =

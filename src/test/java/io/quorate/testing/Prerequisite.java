@@ -27,6 +27,8 @@ public enum Prerequisite {
   PYTEST("pytest: python3 -m pip install pytest"),
   KAZOO("kazoo 2.10 or newer: python3 -m pip install --upgrade kazoo"),
   NODE("Node.js 20 or newer: put node on the PATH"),
+  JAVASCRIPT_CLIENT(
+      "Node.js 20 or newer, and the client's dependencies: npm ci --prefix clients/javascript"),
   NPM("npm, with access to a registry: put npm on the PATH"),
   CURL("curl: put it on the PATH"),
   C_COMPILER("a C compiler: put cc on the PATH"),
@@ -110,6 +112,8 @@ public enum Prerequisite {
               "python3 -c 'import sys; from kazoo.version import __version__ as v;"
                   + " sys.exit([int(n) for n in v.split(\".\")[:2]] < [2, 10])'");
       case NODE -> succeeds("node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)'");
+      case JAVASCRIPT_CLIENT ->
+          NODE.probe() && Files.isDirectory(Path.of("clients/javascript/node_modules/ws"));
       case NPM -> succeeds("command -v npm");
       case CURL -> succeeds("command -v curl");
       case C_COMPILER -> succeeds("echo '#include <time.h>' | cc -E -");
