@@ -38,7 +38,7 @@ export interface Tls {
   cert?: string | Uint8Array;
   /** Its private key, `client.key`. */
   key?: string | Uint8Array;
-  /** Instead of `ca`: a file that is reloaded when it changes. Requires Node.js 20.16. */
+  /** Instead of `ca`: a file that is reloaded when it changes. */
   caFile?: string | URL;
   /** Likewise, instead of `cert`. */
   certFile?: string | URL;
@@ -57,6 +57,11 @@ export interface Options {
    * through a lock, are always linearizable. Default: `"linearizable"`.
    */
   reads?: 'linearizable' | 'session' | 'local';
+  /**
+   * How calls reach a member. With `websocket` they share one connection, unless a proxy refuses the upgrade, or `fetch`
+   * or `credentials` is set. `http` sends each call as an HTTP request. Default: `"websocket"`.
+   */
+  transport?: 'websocket' | 'http';
   /** The name that identifies this client in locks and groups. Default: host name and process ID. */
   owner?: string;
   /** Credentials. Overrides `user`, `password` and `token`. A function should cache its token. */
@@ -66,7 +71,7 @@ export interface Options {
   /** A bearer token, instead of `user` and `password`. */
   token?: string;
   /**
-   * Whether all watches and heartbeats share one WebSocket. By default they do if the runtime and any proxy support it,
+   * Whether all watches and heartbeats share one WebSocket. By default they do if any proxy supports it,
    * and neither `fetch` nor `credentials` is set. `true` requires the WebSocket; `false` gives each watch an HTTP stream.
    */
   socket?: boolean;
@@ -74,9 +79,9 @@ export interface Options {
   check?: boolean;
   /** Whether a browser sends its own credentials. Passed to `fetch`. */
   credentials?: 'omit' | 'same-origin' | 'include';
-  /** Certificates for HTTPS and the WebSocket. Only in Node.js. */
+  /** Certificates for HTTPS and the WebSocket. Only in Node.js, and not with `fetch`. */
   tls?: Tls;
-  /** Replaces the global `fetch`, for example to use a proxy. */
+  /** Gets every request, and disables the WebSockets. Pass the global `fetch` to use its proxy agent or its mock. */
   fetch?: typeof fetch;
   /**
    * Receives failed attempts, reconnects and lost locks. By default only failed tasks and listeners, and a periodic

@@ -5,6 +5,7 @@ import { Connection } from './src/connection.js';
 import { QuorateError } from './src/error.js';
 import { Holding } from './src/holding.js';
 import { Members } from './src/members.js';
+import { loadNetwork } from './src/network.js';
 import { Presence } from './src/presence.js';
 import { Item, Queue } from './src/queue.js';
 import { Registration, Service } from './src/services.js';
@@ -89,7 +90,7 @@ class Quorate extends Znodes {
   async request(method, resource, { timeout, wait, ...request } = {}) {
     const result = await new Call(this.#members, method, resource, {
       ...request,
-      needsFetch: true,
+      needsHttp: true,
       ...(timeout !== undefined && { withinMs: milliseconds(timeout) }),
       ...(wait !== undefined && { waitSeconds: milliseconds(wait) / 1000 }),
     }).send();
@@ -109,16 +110,20 @@ class Quorate extends Znodes {
 export async function connect(...args) {
   const options = typeof args.at(-1) === 'object' && !Array.isArray(args.at(-1)) ? args.pop() : {};
   const addresses = args.length === 0 && globalThis.location ? [globalThis.location.origin] : args.flat();
-  const members = new Members(addresses, { ...options, timeoutMs: milliseconds(options.timeout ?? TIMEOUT) });
-  // A WebSocket would bypass the options of `fetch`, which may determine the client's identity.
-  if (options.socket ?? (typeof WebSocket !== 'undefined' && !options.fetch && !options.credentials)) {
+  const members = new Members(addresses, { ...options, timeoutMs: milliseconds(options.timeout ?? TIMEOUT) }, await loadNetwork());
+  if (options.socket ?? !members.hasFetchOptions) {
     members.connection = new Connection(members, { isOptional: !options.socket });
   }
   if (options.check ?? true) {
     // Fail fast if no address is reachable.
-    const response = await members.send('GET', '/znodes', { query: { view: 'stat', consistency: 'local' }, accept: [401, 403] });
-    if (response.status < 400) {
-      response.fields();
+    try {
+      const response = await members.send('GET', '/znodes', { query: { view: 'stat', consistency: 'local' }, accept: [401, 403] });
+      if (response.status < 400) {
+        response.fields();
+      }
+    } catch (e) {
+      await members.close();
+      throw e;
     }
   }
   return new Quorate(members, { timeoutMs: milliseconds(options.session ?? SESSION), owner: options.owner ?? defaultOwner() });

@@ -1,13 +1,17 @@
 import { abortable, onAbort } from './abort.js';
 import { authFailure } from './auth.js';
-import { dispatch } from './dispatch.js';
 import { QuorateError, closedError, errorOf, isFromProxy, withUnknownOutcome } from './error.js';
 import { BufferedResponse, chunksOf, isHandshakeFailure, isNeverSent, queryOf, statusOf } from './http.js';
+import { contentOf } from './records.js';
 import { Stopwatch, after, backoffMs, retryAfterMs, sleep } from './time.js';
 
 const ATTEMPT_MS = 5_000;
 const MIN_ATTEMPT_MS = 100;
 const TOKEN_RETRY_MS = 1_000;
+
+/** Calls use plain HTTP while an upgrade takes longer than this, since a proxy may never respond to it. */
+const MAX_HANDSHAKE_WAIT_MS = 2_000;
+
 const KEY = 'Idempotency-Key';
 
 /**
@@ -24,12 +28,13 @@ const KEY = 'Idempotency-Key';
  * @property {number} [tokenWaitMs] the rest of a timed wait, which the request may spend on getting a valid token
  * @property {number} [tries] maximum number of attempts; if set, an attempt may use the entire timeout
  * @property {() => void} [onRetry] called before the request is sent again
+ * @property {(response: BufferedResponse) => void} [onLateResponse] gets a response that crossed the cancellation by `signal`
  * @property {boolean} [cleanup] whether to send the request even after the client or the page is closed
  * @property {boolean} [repeatable] whether the request is idempotent without a key
  * @property {boolean} [tokenOptional] whether a session token authorizes the request, so that only a proxy may need the bearer token
  * @property {boolean} [urgent] whether to retry before the `Retry-After` of an unavailable member, as a heartbeat must
  * @property {boolean} [stream] whether to return the response as soon as its headers arrive
- * @property {boolean} [needsFetch] whether the application supplies any `BodyInit` and gets the response's `Headers`
+ * @property {boolean} [needsHttp] whether `/calls` may lack the route, or the application supplies any `BodyInit`
  * @property {number[]} [accept] statuses of 300 or above that are not treated as errors
  * @property {AbortSignal} [signal]
  */
@@ -65,6 +70,8 @@ export class Call {
   #isTokenOptional;
   #isFirstAttempt = true;
   #wasSent = false;
+  /** @type {import('./call-socket.js').Exchange | undefined} undefined if the last attempt used plain HTTP */
+  #exchange;
   #outcome = 'not-applied';
   /** The time until the end of the last wait for a token, which the timeout excludes. */
   #tokenWaitedMs = 0;
@@ -92,7 +99,8 @@ export class Call {
     this.#attemptMs = request.tries ? Infinity : Math.max(MIN_ATTEMPT_MS, Math.min(request.attemptMs ?? ATTEMPT_MS, shareMs));
     request.fence?.requireHeld();
     this.#headers = Object.assign({}, members.headers, request.fence?.headers, request.headers);
-    this.#body = request.body;
+    // The application may overwrite its array before the request is written.
+    this.#body = request.body instanceof Uint8Array ? new Uint8Array(request.body) : request.body;
     if (request.json !== undefined) {
       this.#body = JSON.stringify(request.json);
       this.#headers['Content-Type'] = 'application/json';
@@ -186,6 +194,8 @@ export class Call {
         throw failure;
       }
     }
+    const socket = this.#socketFor(member, headers);
+    const waitedMs = socket?.isOpening ? await this.#awaitHandshake(socket) : 0;
     if (this.#wasSent) {
       this.#request.onRetry?.();
     }
@@ -194,9 +204,10 @@ export class Call {
     this.#outcome = this.#isWrite ? 'unknown' : earlier;
     let response;
     try {
-      response = await this.#exchange(member, headers);
+      response = await this.#sendOnce(member, headers, socket, waitedMs);
     } catch (failure) {
-      this.#outcome = isNeverSent(failure) ? earlier : this.#outcome;
+      const isUnsent = this.#exchange ? !this.#exchange.isSent : isNeverSent(failure);
+      this.#outcome = isUnsent ? earlier : this.#outcome;
       this.#throwIfStopped();
       return { failure: failure instanceof Error ? failure : new Error(String(failure)) };
     }
@@ -209,6 +220,28 @@ export class Call {
       return { response };
     }
     return this.#retryWithOtherToken(member, response, earlier, headers) ?? this.#rejected(member, response, earlier);
+  }
+
+  /** @returns {import('./call-socket.js').CallSocket | undefined} undefined if the attempt needs plain HTTP */
+  #socketFor(member, { Authorization: authorization }) {
+    const { needsHttp, stream, cleanup } = this.#request;
+    const mustOutlivePage = cleanup && globalThis.document;
+    // A call without a token would get that of the upgrade, which may have expired.
+    const omitsToken = this.#members.authorization && !authorization;
+    return needsHttp || stream || mustOutlivePage || omitsToken ? undefined : this.#members.callSocket(member, authorization);
+  }
+
+  /**
+   * @param {import('./call-socket.js').CallSocket} socket
+   * @returns {Promise<number>} the time that the wait has taken from the attempt
+   */
+  async #awaitHandshake(socket) {
+    const begun = new Stopwatch();
+    const waitMs = Math.min(MAX_HANDSHAKE_WAIT_MS - socket.sinceCreated.elapsedMs, this.#attemptMs / 2, this.#remainingMs / 2);
+    await sleep(waitMs, socket.handshakeEnded, ...this.#signals);
+    this.#throwIfStopped();
+    this.#throwIfFenced();
+    return Math.max(0, Math.min(waitMs, begun.elapsedMs));
   }
 
   /** Repeats the request with a new token, without one, or with an omitted one. Returns undefined if none would help. */
@@ -299,34 +332,59 @@ export class Call {
     return { seconds: Math.ceil(ms / 1000), ms };
   }
 
-  #exchange(member, headers) {
+  /** Sends one attempt, on the socket if that can carry it. */
+  #sendOnce(member, headers, socket, waitedMs) {
     const wait = this.#nextWait();
     if (wait.seconds > 0) {
       headers.Prefer = `wait=${wait.seconds}${wait.ms < wait.seconds * 1000 ? `, wait-ms=${wait.ms}` : ''}`;
     }
-    const { query, stream, needsFetch } = this.#request;
-    const parameters = queryOf(query ?? {});
+    const parameters = queryOf(this.#request.query ?? {});
     const separator = this.#resource.includes('?') ? '&' : '?';
-    const url = this.#members.addresses[member] + this.#resource + (parameters && separator + parameters);
-    const attemptMs = this.#canRepeat ? this.#attemptMs + wait.seconds * 1000 : Infinity;
-    const dispatcher = stream || needsFetch ? undefined : this.#members.directDispatcher();
-    return dispatcher ? this.#dispatch(dispatcher, url, headers, attemptMs) : this.#fetch(member, url, headers, attemptMs);
+    const target = this.#resource + (parameters && separator + parameters);
+    const attemptMs = this.#canRepeat ? this.#attemptMs - waitedMs + wait.seconds * 1000 : Infinity;
+    const isWait = wait.seconds > 0;
+    const hasCapacity = socket?.isOpen && (!isWait || socket.hasCapacityForWait);
+    const content = hasCapacity && contentOf(this.#method, target, headers, this.#body);
+    this.#exchange = undefined;
+    return content ? this.#call(socket, content, isWait, attemptMs) : this.#fetch(member, this.#members.addresses[member] + target, headers, attemptMs);
   }
 
-  async #dispatch(dispatcher, url, headers, attemptMs) {
-    this.#throwIfStopped();
-    const sent = new Stopwatch();
-    let exchange;
-    const { unsubscribe, limit } = this.#superviseAttempt((reason) => exchange.abort(reason));
-    try {
-      limit(attemptMs);
-      exchange = dispatch(dispatcher, url, { method: this.#method, headers, body: this.#body }, () => limit(attemptMs));
-      await exchange.completed;
-      return new BufferedResponse(exchange, exchange.chunks, { isWrite: this.#isWrite, sent, begun: this.#begun });
-    } finally {
-      limit();
-      unsubscribe();
-    }
+  /**
+   * @param {import('./call-socket.js').CallSocket} socket
+   * @param {import('./records.js').Content} content
+   * @param {boolean} isWait
+   * @param {number} attemptMs
+   * @returns {Promise<BufferedResponse>}
+   */
+  #call(socket, content, isWait, attemptMs) {
+    const call = { isWrite: this.#isWrite, sent: new Stopwatch(), begun: this.#begun };
+    let supervision;
+    let hasFailed = false;
+    const end = () => {
+      supervision.limit();
+      supervision.unsubscribe();
+    };
+    return new Promise((resolve, reject) => {
+      const onFailure = (failure) => {
+        hasFailed = true;
+        reject(failure);
+      };
+      const onResponse = (received) => {
+        const response = new BufferedResponse(received, received.chunks, call);
+        if (!hasFailed) {
+          resolve(response);
+        } else if (this.#request.signal?.aborted) { // After a timeout, the retry gets the same response.
+          this.#request.onLateResponse?.(response);
+        }
+      };
+      const exchange = socket.send(content, isWait, { onResponse, onFailure, onPart: () => supervision.limit(attemptMs) });
+      this.#exchange = exchange;
+      supervision = this.#superviseAttempt((reason) => {
+        socket.cancel(exchange);
+        onFailure(reason);
+      });
+      supervision.limit(attemptMs);
+    }).finally(end);
   }
 
   async #fetch(member, url, headers, attemptMs) {

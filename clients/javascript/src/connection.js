@@ -198,9 +198,6 @@ export class Connection extends EventTarget {
     super();
     this.isOptional = isOptional;
     this.#members = members;
-    if (typeof WebSocket === 'undefined') {
-      throw new TypeError('the socket option requires WebSocket support (Node.js 22 or later)');
-    }
     if (isOptional) {
       return;
     }
@@ -396,7 +393,8 @@ export class Connection extends EventTarget {
 
   #connect(authorization) {
     try {
-      this.#handle = this.#members.openSocket('/watch');
+      // If a proxy strips the Upgrade header, the unknown parameter prevents an event stream.
+      this.#handle = this.#members.openSocket('/watch?socket=true');
     } catch (e) { // A page's security policy can forbid WebSockets.
       this.#subscriptions.forEach((each) => each.fail(e));
       this.#setState('idle');
@@ -422,7 +420,7 @@ export class Connection extends EventTarget {
       this.#onFrame(JSON.parse(data), data.length);
     };
     socket.onclose = this.#fail;
-    socket.onerror = this.#fail; // Node.js 22 sends no close event when the handshake fails.
+    socket.onerror = this.#fail;
   }
 
   #onOpen(authorization) {

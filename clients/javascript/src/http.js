@@ -9,14 +9,16 @@ import { QuorateError } from './error.js';
 export const STATUS = 'Quorate-Status';
 
 /** Node.js error codes for a connection that was never established, so that the request cannot have arrived. */
-const NEVER_SENT = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'EHOSTUNREACH', 'ENETUNREACH', 'UND_ERR_CONNECT_TIMEOUT']);
+const NEVER_SENT = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'EHOSTUNREACH', 'ENETUNREACH', 'ETIMEDOUT', 'UND_ERR_CONNECT_TIMEOUT']);
 
 /** Node.js error codes for a certificate that either side rejects, and for a port without TLS. */
 const HANDSHAKE = /CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|ALERT_(UNKNOWN_CA|HANDSHAKE|PROTOCOL)/;
 
 /** Whether `fetch` failed in the TLS handshake. */
 export function isHandshakeFailure(error) {
-  return HANDSHAKE.test(error?.cause?.code ?? '');
+  const { code = '', message } = error?.cause ?? {};
+  // A request that was queued during the handshake has OpenSSL's reason only in its message.
+  return HANDSHAKE.test(code === 'EPROTO' ? message.toUpperCase().replaceAll(' ', '_') : code);
 }
 
 /** Whether `fetch` is certain to have failed before sending the request. Browsers do not expose this. */
@@ -91,7 +93,7 @@ export class BufferedResponse {
   #isWrite;
 
   /**
-   * @param {Response} response
+   * @param {Response | import('./call-socket.js').CallResponse} response
    * @param {Uint8Array[]} chunks
    * @param {{isWrite: boolean, sent: import('./time.js').Stopwatch, begun: import('./time.js').Stopwatch}} call
    */

@@ -1,14 +1,15 @@
 import { parseAddresses } from './address.js';
 import { TokenMonitor, TokenState, authorizationOf } from './auth.js';
 import { Call } from './call.js';
-import { canBypass, globalDispatcher } from './dispatch.js';
+import { CallSockets } from './call-sockets.js';
 import { QuorateError } from './error.js';
+import { HeartbeatQueue } from './heartbeat-queue.js';
 import { STATUS } from './http.js';
 import { SequencedKeys } from './keys.js';
 import { ReadPolicy } from './reads.js';
-import { openSocket } from './socket.js';
 import { ConnectionState } from './state.js';
-import { ReloadingDispatcher } from './tls.js';
+
+const TRANSPORTS = ['websocket', 'http'];
 
 /** Wraps the application's logger, whose exception would stop the heartbeats or a cache. */
 function guarded(logger) {
@@ -28,7 +29,9 @@ function guarded(logger) {
  */
 export class Members {
   #options;
-  #dispatcher;
+  #network;
+  /** @type {CallSockets | undefined} undefined if all calls use plain HTTP */
+  #callSockets;
   #closed = new AbortController();
   #cleanups = new Set();
 
@@ -37,11 +40,18 @@ export class Members {
 
   keys = new SequencedKeys();
 
+  heartbeats = new HeartbeatQueue();
+
   /**
    * @param {string[]} addresses
    * @param {import('../index.js').Options & {timeoutMs: number}} options
+   * @param {typeof import('./network.js').BrowserNetwork} Network
    */
-  constructor(addresses, options) {
+  constructor(addresses, options, Network) {
+    const { transport = 'websocket' } = options;
+    if (!TRANSPORTS.includes(transport)) {
+      throw new TypeError(`transport must be "websocket" or "http", not ${JSON.stringify(transport)}`);
+    }
     const parsed = parseAddresses(addresses);
     this.#options = options;
     this.addresses = parsed.map(({ base }) => base);
@@ -50,7 +60,10 @@ export class Members {
     this.timeoutMs = options.timeoutMs;
     this.reads = new ReadPolicy(this, options.reads);
     this.logger = options.logger && guarded(options.logger);
-    this.#dispatcher = options.tls ? new ReloadingDispatcher(options.tls, this.logger) : undefined;
+    this.#network = new Network(options, this.logger);
+    /** A WebSocket would bypass the options of `fetch`, which may determine the client's identity. */
+    this.hasFetchOptions = Boolean(options.fetch || options.credentials);
+    this.#callSockets = transport === 'websocket' && !this.hasFetchOptions ? new CallSockets(this.#network) : undefined;
     this.reloadsTls = Boolean(options.tls?.caFile ?? options.tls?.certFile);
     this.state = new ConnectionState(this.addresses, this.logger);
     this.authorization = authorizationOf(options, parsed.find((each) => each.login)?.login);
@@ -85,40 +98,49 @@ export class Members {
     return new Call(this, method, resource, request).send();
   }
 
-  /** @returns {object | undefined} the dispatcher that `fetch` would use, if a request may bypass `fetch` */
-  directDispatcher() {
-    return !this.#options.fetch && canBypass(globalThis.fetch) ? (this.#dispatcher?.current() ?? globalDispatcher()) : undefined;
+  /**
+   * @param {number} member
+   * @param {string} [authorization]
+   * @returns {import('./call-socket.js').CallSocket | undefined} an open or opening socket, or undefined for plain HTTP
+   */
+  callSocket(member, authorization) {
+    const address = this.addresses[member];
+    const mayOpen = member === this.current && !this.closed.aborted;
+    return this.#callSockets?.find(address) ?? (mayOpen ? this.#callSockets?.open(address, authorization) : undefined);
   }
 
   fetch(url, init) {
-    const { fetch = globalThis.fetch, credentials } = this.#options;
-    const dispatcher = this.#dispatcher?.current();
-    return fetch(url, { ...init, ...(dispatcher && { dispatcher }), credentials, cache: 'no-store', redirect: 'manual' });
+    const { fetch, credentials } = this.#options;
+    const complete = { ...init, credentials, cache: 'no-store', redirect: 'manual' };
+    return fetch ? fetch(url, complete) : this.#network.fetch(url, complete);
   }
 
   /**
    * Opens a WebSocket to the member that responded last.
    *
-   * @returns {{socket: WebSocket, destroy: () => void, opened: () => void, fail: (reason?: string) => void}} the caller
+   * @returns {import('./network.js').SocketHandle & {opened: () => void, fail: (reason?: string) => void}} the caller
    *   reports the result through `opened` and `fail`
    */
   openSocket(resource) {
     const member = this.current;
     const address = this.addresses[member];
     return {
-      ...openSocket(address.replace(/^http/, 'ws') + resource, this.#dispatcher?.current()),
+      ...this.#network.openSocket(address.replace(/^http/, 'ws') + resource),
       opened: () => this.state.responded(address),
       fail: (reason) => this.failOver(member, reason),
     };
   }
 
-  /** Fails over from `member` to the next member. With a `reason`, `member` is also recorded as failed. */
+  /** Fails over from `member` to the next member. With a `reason`, `member` is also recorded as failed, and its connections are replaced. */
   failOver(member, reason) {
     if (this.current === member) {
       this.current = (member + 1) % this.addresses.length;
     }
     if (reason !== undefined) {
-      this.state.failed(this.addresses[member], reason);
+      const address = this.addresses[member];
+      this.#callSockets?.onFailure(address);
+      this.#network.closeIdleConnections(address);
+      this.state.failed(address, reason);
     }
   }
 
@@ -140,6 +162,6 @@ export class Members {
   async close() {
     this.state.change('closed');
     this.#closed.abort();
-    await Promise.all(Array.from(this.#cleanups, (cleanup) => cleanup()));
+    await Promise.all(Array.from(this.#cleanups, (cleanup) => cleanup())).finally(() => this.#callSockets?.close());
   }
 }

@@ -126,7 +126,8 @@ export class Queue {
   async #poll(leaseMs, request) {
     try {
       const query = { path: this.path, take: 1, lease: `${leaseMs}ms` };
-      const response = await this.#members.send('POST', '/queues', { query, fence: this.#fence, ...request });
+      const onLateResponse = (late) => this.#giveBack(late).catch(() => {}); // Otherwise its lease expires.
+      const response = await this.#members.send('POST', '/queues', { query, fence: this.#fence, onLateResponse, ...request });
       return response.status === 204 ? undefined : new Item(this.#members, this.path, response, this.#fence, leaseMs);
     } catch (e) {
       // The lease expired before the response arrived, so another client may have taken the item.
@@ -134,6 +135,14 @@ export class Queue {
         return undefined;
       }
       throw e;
+    }
+  }
+
+  /** @param {import('./http.js').BufferedResponse} response that of a cancelled take, which may have leased an item */
+  async #giveBack({ headers }) {
+    if (headers.has('Quorate-Item')) {
+      const query = { path: this.path, item: headers.get('Quorate-Item'), fence: headers.get('Quorate-Fence'), lease: '0ms' };
+      await this.#members.send('PUT', '/queues', { query, tries: 1 });
     }
   }
 

@@ -12,6 +12,9 @@ const SAFE_FRACTION = 0.9;
 /** The fraction of the timeout that a holder may lack because its session is reused. */
 const FRESH_FRACTION = 0.02;
 
+/** The fraction of an attempt's timeout for which a heartbeat may wait for those of other sessions. */
+const QUEUED_FRACTION = 0.25;
+
 /**
  * @typedef {object} DetachedSession an open session without heartbeats
  * @property {{id: string, token: string, timeoutMs: number}} grant
@@ -279,17 +282,22 @@ export class Session {
     return Math.min(MAX_ATTEMPT_MS, this.timeoutMs / HEARTBEATS_PER_TIMEOUT);
   }
 
-  #send(method, request) {
-    return this.#members.send(method, `/sessions/${this.id}`, {
+  #send(method, options) {
+    const isHeartbeat = method !== 'DELETE'; // or the read of the ephemerals that completes it
+    const request = {
       headers: this.headers,
       attemptMs: this.#attemptMs,
       withinMs: this.timeoutMs / 2,
       repeatable: true,
       tokenOptional: true,
-      urgent: method !== 'DELETE',
+      urgent: isHeartbeat,
+      needsHttp: isHeartbeat,
       signal: this.#stopped.signal,
-      ...request,
-    });
+      ...options,
+    };
+    const send = () => this.#members.send(method, `/sessions/${this.id}`, request);
+    const maxDelayMs = Math.min(request.attemptMs, request.withinMs, this.#remainingMs) * QUEUED_FRACTION;
+    return isHeartbeat ? this.#members.heartbeats.run(maxDelayMs, request.signal, send) : send();
   }
 
   #stop() {

@@ -1,3 +1,7 @@
+import { X509Certificate, createPrivateKey } from 'node:crypto';
+import { readFileSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
+
 const NAMES = ['ca', 'cert', 'key'];
 
 /** @typedef {{ca?: string, cert?: string, key?: string}} Contents */
@@ -18,17 +22,17 @@ export class TlsFiles {
         throw new TypeError(`tls.${name}File takes the name of a file; pass its content as tls.${name}`);
       }
       // Symbolic links stay unresolved, because Kubernetes replaces them to update a secret.
-      this.#paths[name] = file instanceof URL ? file : builtin('path').resolve(file);
+      this.#paths[name] = file instanceof URL ? file : resolve(file);
     }
   }
 
   /** @returns {Contents} */
   read() {
     return Object.fromEntries(Object.entries(this.#paths).map(([name, path]) => {
-      if (!builtin('fs').statSync(path).isFile()) {
+      if (!statSync(path).isFile()) {
         throw new TypeError(`${path} is not a regular file; pass the content of a pipe as tls.${name}`);
       }
-      return [name, builtin('fs').readFileSync(path, 'utf8')];
+      return [name, readFileSync(path, 'utf8')];
     }));
   }
 
@@ -41,7 +45,7 @@ export class TlsFiles {
     const parsed = {};
     for (const [name, pem] of Object.entries(contents)) {
       try {
-        parsed[name] = name === 'key' ? builtin('crypto').createPrivateKey(pem) : parseCertificates(pem);
+        parsed[name] = name === 'key' ? createPrivateKey(pem) : parseCertificates(pem);
       } catch (cause) {
         const expected = name === 'key' ? 'an unencrypted private key' : 'complete certificates';
         throw new TypeError(`${this.#paths[name]} must contain ${expected}, as PEM in ASCII or UTF-8`, { cause });
@@ -55,15 +59,6 @@ export class TlsFiles {
 
 /** @param {string} pem */
 function parseCertificates(pem) {
-  const { X509Certificate } = builtin('crypto');
   const blocks = pem.match(/^.*-----BEGIN CERTIFICATE[^]*?(-----END.*|(?![^]))/gm) ?? [pem];
   return blocks.map((block) => new X509Certificate(block));
-}
-
-/** @param {string} name */
-function builtin(name) {
-  if (!globalThis.process?.getBuiltinModule) {
-    throw new TypeError('tls.caFile, tls.certFile and tls.keyFile require Node.js 20.16, 22.3 or later');
-  }
-  return globalThis.process.getBuiltinModule(`node:${name}`);
 }

@@ -1,21 +1,18 @@
-import { globalDispatcher } from './dispatch.js';
+import { createSecureContext } from 'node:tls';
 import { Stopwatch } from './time.js';
 import { TlsFiles } from './tls-files.js';
 
 const POLL_MS = 1_000;
 
-/**
- * Replaces the connection pool, and with it the cached TLS sessions, when the content of a file changes. The previous
- * pool finishes its requests, and closes its connections once they are idle.
- */
-export class ReloadingDispatcher {
+/** The TLS options of new connections. They are replaced when the content of a file changes. */
+export class ReloadingTls {
   #tls;
   #logger;
   #files;
   /** @type {import('./tls-files.js').Contents | undefined} */
   #contents;
-  /** @type {object} */
-  #dispatcher;
+  /** @type {import('node:tls').ConnectionOptions} */
+  #options;
   #sincePoll = new Stopwatch();
   #problem = '';
 
@@ -30,7 +27,7 @@ export class ReloadingDispatcher {
     this.#loadIfChanged();
   }
 
-  /** @returns {object} the pool of the last usable files */
+  /** @returns {import('node:tls').ConnectionOptions} those of the last usable files */
   current() {
     if (this.#sincePoll.elapsedMs >= POLL_MS) {
       this.#sincePoll = new Stopwatch();
@@ -44,31 +41,24 @@ export class ReloadingDispatcher {
         }
       }
     }
-    return this.#dispatcher;
+    return this.#options;
   }
 
   #loadIfChanged() {
     const contents = this.#files.read();
     if (!this.#contents || Object.keys(contents).some((name) => contents[name] !== this.#contents[name])) {
       this.#files.validate(contents);
-      this.#dispatcher = createDispatcher({ ...this.#tls, ...contents });
+      this.#options = connectionOptions({ ...this.#tls, ...contents });
       this.#contents = contents;
     }
   }
 }
 
 /**
- * Creates the connection pool with which Node.js's `fetch` and `WebSocket` use custom certificates. Node.js does not
- * export the pool's class, undici's `Agent`, so it is taken from the default instance.
- *
  * @param {import('../index.js').Tls} tls
- * @returns {object} the value of their option `dispatcher`
+ * @returns {import('node:tls').ConnectionOptions} with the certificates too, by which an agent separates its pools
  */
-function createDispatcher(tls) {
-  const { process } = globalThis;
-  if (!process?.versions?.undici) {
-    throw new TypeError('the tls option requires Node.js; in a browser, import the certificates into the browser');
-  }
+function connectionOptions(tls) {
   for (const name of ['ca', 'cert', 'key']) {
     if (typeof tls[name] === 'string' && !tls[name].includes('-----BEGIN')) {
       throw new TypeError(`tls.${name} is not in PEM format; pass the content of the file, or its name as tls.${name}File`);
@@ -78,12 +68,5 @@ function createDispatcher(tls) {
     throw new TypeError('tls.cert and tls.key must be set together');
   }
   // Rejects a key that does not match its certificate, which would otherwise look like an outage.
-  const secureContext = process.getBuiltinModule?.('node:tls').createSecureContext(tls);
-
-  const Agent = globalDispatcher()?.constructor;
-  if (!/^_?(EnvHttpProxy)?Agent$/.test(Agent?.name)) {
-    throw new TypeError('the tls option does not work with a custom global dispatcher; set the certificates on that dispatcher');
-  }
-  const connect = { ...tls, secureContext };
-  return new Agent({ connect, requestTls: connect });
+  return { ...tls, secureContext: createSecureContext(tls) };
 }

@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import { afterEach, beforeEach, test } from 'node:test';
+import { afterEach, beforeEach, mock, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { connect } from '../index.js';
+import { BrowserNetwork } from '../src/network.js';
+import { NodeNetwork } from '../src/node-network.js';
 import { eventually } from './support/fake.js';
 
 const sockets = [];
+
+mock.method(NodeNetwork.prototype, 'openSocket', BrowserNetwork.prototype.openSocket);
 
 /** A fake WebSocket whose server side is driven by the test. */
 class FakeSocket {
@@ -58,7 +62,7 @@ afterEach(() => {
 });
 
 function client(options) {
-  return connect('http://a/below', 'http://b/below', { socket: true, check: false, ...options });
+  return connect('http://a/below', 'http://b/below', { socket: true, check: false, transport: 'http', ...options });
 }
 
 async function nextSocket() {

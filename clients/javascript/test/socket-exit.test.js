@@ -6,7 +6,7 @@ import process from 'node:process';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
-test('a closed client lets the process exit although its member ignores the close frame', { skip: !process.getBuiltinModule }, async (t) => {
+test('a closed client lets the process exit although its member ignores the close frame', async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
   t.after(() => server.close());
   server.on('upgrade', ({ headers }, socket) => {
@@ -20,7 +20,6 @@ test('a closed client lets the process exit although its member ignores the clos
     const q = await connect('127.0.0.1:${server.address().port}', { socket: true, check: false });
     q.connection.addEventListener('state', () => q.connection.state === 'live' && q.close());
     await q.watch('/a').next();`;
-  const options = typeof WebSocket === 'undefined' ? ['--experimental-websocket'] : [];
 
-  await promisify(execFile)(process.execPath, [...options, '--input-type=module', '-e', script], { timeout: 120_000 }); // rejects if killed
+  await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script], { timeout: 120_000 }); // rejects if killed
 });

@@ -6,11 +6,12 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, unlinkSync, 
 import { createServer } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import process from 'node:process';
 import { test } from 'node:test';
 import { connect } from '../index.js';
+import { FakeMember } from './support/fake-member.js';
+import { eventually } from './support/fake.js';
 
-const skip = Boolean(spawnSync('openssl', ['version']).error) || !process.getBuiltinModule;
+const skip = Boolean(spawnSync('openssl', ['version']).error);
 
 async function start(t) {
   const root = mkdtempSync(join(tmpdir(), 'quorate-tls-'));
@@ -73,6 +74,39 @@ test('a call outlasts a rejected handshake until the bundle arrives', { skip }, 
   server.once('connection', () => write('ca', bundle));
   assert.equal(await subject(), 'first');
   assert.equal(read('ca'), bundle);
+});
+
+test('a renewal replaces the call socket, whose calls finish first', { skip }, async (t) => {
+  const { path, read, write, bundle, subject } = await start(t);
+  const member = await FakeMember.start(t, () => {}, { ca: bundle, cert: read('first/cert'), key: read('first/key'), requestCert: true });
+  const q = await member.client({ tls: { caFile: path('ca'), certFile: path('data/cert'), keyFile: path('data/key') } });
+  const reads = [q.get('/before')];
+  await eventually(() => member.received.length === 1);
+
+  write('data/cert', read('second/cert'));
+  write('data/key', read('second/key'));
+  await subject();
+  reads.push(q.get('/after'));
+  await eventually(() => member.received.length === 2);
+  const subjects = member.upgrades.map(({ socket }) => socket.getPeerCertificate().subject.CN);
+  member.received.forEach(({ respond }) => respond(200, { 'Quorate-Version': 1 }));
+
+  await Promise.all(reads);
+  assert.deepEqual(subjects, ['first', 'second']);
+  await eventually(() => member.upgrades[0].socket.destroyed);
+});
+
+test('a rejected handshake fails a write at once, as not applied', { skip }, async (t) => {
+  const { read, bundle } = await start(t);
+  const secure = await FakeMember.start(t, () => {}, { ca: bundle, cert: read('first/cert'), key: read('first/key'), requestCert: true });
+  const plain = await FakeMember.start(t, () => {});
+  const cases = [[secure.address, 'second'], [secure.address, 'first'], [plain.address.replace('http', 'https'), 'first']];
+
+  for (const [address, trusted] of cases) {
+    const q = await connect(address, { tls: { ca: read(`${trusted}/cert`) }, check: false });
+
+    await assert.rejects(q.set('/a', 'x'), { code: 'CONNECTIONLOSS', outcome: 'not-applied', message: /the TLS handshake failed/ });
+  }
 });
 
 test('an unusable file is named at the start', { skip }, async (t) => {

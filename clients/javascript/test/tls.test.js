@@ -15,6 +15,10 @@ test('a certificate without its key is rejected', async () => {
   await assert.rejects(connectWith({ cert: '-----BEGIN CERTIFICATE-----' }), /must be set together/);
 });
 
+test('certificates that a custom fetch would ignore are rejected', async () => {
+  await assert.rejects(connect('https://127.0.0.1:1', { tls: {}, fetch, check: false }), /does not apply to the fetch option/);
+});
+
 test('a write whose connection closes during the handshake is retried and is not applied', async (t) => {
   let connections = 0;
   const server = createServer((socket) => {

@@ -49,6 +49,7 @@ function connected(credentials) {
   const { user, password, token, isSso } = credentials ?? {};
   return connect(address('.').href, {
     ...(token ? { token } : { user, password }), auth: isSso ? ssoToken : undefined, socket: true, session: '30s', check: false,
+    transport: 'http', // Nearly all requests are raw ones, which `/calls` does not carry.
   });
 }
 

@@ -1,8 +1,10 @@
-// Tests that a request which bypasses Node.js's `fetch` behaves like one that does not.
+// Tests that plain HTTP through `node:http` behaves like `fetch`.
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import dns from 'node:dns';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import http, { createServer } from 'node:http';
+import { syncBuiltinESMExports } from 'node:module';
 import process from 'node:process';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
@@ -13,7 +15,7 @@ import { eventually } from './support/fake.js';
 
 const VERSION = { 'Quorate-Version': '3' };
 
-/** Starts a server, and returns a client for each transport. */
+/** Starts a server, and returns a client with each HTTP implementation. */
 async function start(t, respond) {
   const received = [];
   const server = createServer(async (request, response) => {
@@ -23,12 +25,12 @@ async function start(t, respond) {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
   const address = `http://127.0.0.1:${server.address().port}/prefix`;
-  const direct = await connect(address, { check: false, token: 'abc' });
+  const direct = await connect(address, { check: false, token: 'abc', transport: 'http', tls: {} }); // `tls` selects node:http.
   const fetching = await connect(address, { check: false, token: 'abc', fetch });
   return { address, direct, fetching, received, server };
 }
 
-test('both transports send the same request', async (t) => {
+test('node:http and fetch send the same request', async (t) => {
   const { direct, fetching, received } = await start(t, (response) => response.writeHead(200, VERSION).end());
   const essence = ({ method, url, headers, body }) => [method, url, body, ...['content-type', 'authorization', 'accept', 'cache-control'].map((name) => headers[name])];
   const typed = [['{}', 'application/json'], ['a', '\ttext/plain\r\n'], ['a', new MIMEType('text/plain')]];
@@ -39,12 +41,12 @@ test('both transports send the same request', async (t) => {
 
     assert.deepEqual(essence(received.at(-2)), essence(received.at(-1)));
   }
-  assert.equal('sec-fetch-mode' in received[0].headers, !process.getBuiltinModule, 'fetch is bypassed');
+  assert.equal('sec-fetch-mode' in received[0].headers, false, 'only fetch sends it');
 });
 
 test('the data of a write is copied before the call returns', async (t) => {
   const { address, received } = await start(t, (response) => response.writeHead(200, VERSION).end());
-  const q = await connect(address, { check: false });
+  const q = await connect(address, { check: false, transport: 'http', tls: {} });
   const data = Uint8Array.of(1);
 
   const written = q.set('/a', data);
@@ -94,31 +96,38 @@ test('a cancelled call and a closed client close their connections', async (t) =
   await eventually(() => received.every(({ response }) => response.closed));
 });
 
-test('a replaced global fetch gets every request', async (t) => {
-  const { direct } = await start(t, (response) => response.writeHead(200, VERSION).end());
-  await direct.get('/a');
-  const { mock } = t.mock.method(globalThis, 'fetch');
+test('the global agent, which may be a proxy, gets requests and upgrades', async (t) => {
+  const { address } = await start(t, (response) => response.writeHead(200, VERSION).end());
+  const original = http.globalAgent;
+  http.globalAgent = new http.Agent();
+  t.after(() => {
+    http.globalAgent = original;
+  });
+  const { mock } = t.mock.method(http.globalAgent, 'createConnection');
 
-  await direct.get('/a');
+  await (await connect(address, { check: false, tls: {} })).get('/a');
 
-  assert.equal(mock.callCount(), 1);
+  assert.equal(mock.callCount(), 2);
 });
 
-test('a replaced global dispatcher gets every request', async (t) => {
-  const { direct } = await start(t, (response) => response.writeHead(200, VERSION).end());
-  await direct.get('/a');
-  const paths = [];
-  for (const symbol of [1, 2].map((version) => Symbol.for(`undici.globalDispatcher.${version}`)).filter((each) => globalThis[each])) {
-    const original = globalThis[symbol];
-    globalThis[symbol] = { dispatch: (request, handler) => paths.push(request.path) && original.dispatch(request, handler) };
-    t.after(() => {
-      globalThis[symbol] = original;
-    });
-  }
+test('a retry may reach another address of a host name', { skip: process.platform !== 'linux' && 'needs 127.0.0.2' }, async (t) => {
+  const { server, received } = await start(t, (response) => response.writeHead(response.socket.localAddress === '127.0.0.1' ? 200 : 503, VERSION).end());
+  const { port } = server.address();
+  const addresses = ['127.0.0.2', '127.0.0.1'].map((address) => ({ address, family: 4 }));
+  const partitioned = createServer(server.listeners('request')[0]);
+  await once(partitioned.listen(port, '127.0.0.2'), 'listening');
+  t.after(() => {
+    partitioned.close().closeAllConnections();
+    t.mock.restoreAll();
+    syncBuiltinESMExports();
+  });
+  t.mock.method(dns, 'lookup', (host, options, callback) => process.nextTick(callback, null, addresses));
+  t.mock.method(Math, 'random', () => (received.length === 0 ? 0 : 0.9));
+  syncBuiltinESMExports();
+  const q = await connect(`http://members.test:${port}`, { check: false, transport: 'http', tls: {} });
 
-  await direct.get('/b');
-
-  assert.deepEqual(paths, ['/prefix/znodes?path=%2Fb']);
+  assert.equal((await q.get('/a')).version, 3);
+  assert.equal(received.length, 2);
 });
 
 test('a raw request takes any body, and returns Headers', async (t) => {

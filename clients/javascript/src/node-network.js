@@ -1,0 +1,164 @@
+import { Buffer } from 'node:buffer';
+import { lookup } from 'node:dns';
+import http from 'node:http';
+import https from 'node:https';
+import { finished } from 'node:stream/promises';
+import WebSocket from 'ws';
+import { ReloadingTls } from './tls.js';
+
+/** The headers of `fetch` that a proxy may act on. */
+const DEFAULT_HEADERS = { accept: '*/*', 'accept-encoding': 'gzip', 'cache-control': 'no-cache', 'user-agent': 'node' };
+
+const STATUSES_WITHOUT_BODY = [204, 205, 304];
+
+/** @type {WeakMap<import('node:net').Socket, string>} the origin of each pooled connection that a client has used */
+const origins = new WeakMap();
+
+/**
+ * HTTP and WebSockets in Node.js, with the methods of `BrowserNetwork`. The built-in `fetch` and `WebSocket` have no public
+ * API to set certificates, to discard a dead connection, or to let the process exit.
+ *
+ * Connections come from the global agents of `node:http`, which have a separate pool for each set of certificates.
+ * Without `tls`, HTTP requests use the global `fetch` until an upgrade has shown that those agents reach the member: the
+ * only route may be the proxy agent of `fetch`.
+ */
+export class NodeNetwork {
+  #tls;
+  #prefersGlobalFetch;
+  /** @type {Set<string>} the origins that have accepted an upgrade */
+  #upgradedOrigins = new Set();
+
+  /**
+   * @param {import('../index.js').Options} options
+   * @param {import('../index.js').Logger} [logger]
+   */
+  constructor({ tls, fetch, transport }, logger) {
+    if (tls && fetch) {
+      throw new TypeError('the tls option does not apply to the fetch option; set the certificates in that function');
+    }
+    this.#tls = tls ? new ReloadingTls(tls, logger) : undefined;
+    this.#prefersGlobalFetch = transport === 'http';
+  }
+
+  /** @returns {import('node:tls').ConnectionOptions | undefined} */
+  tlsOptions() {
+    return this.#tls?.current();
+  }
+
+  /**
+   * @param {string} url
+   * @param {RequestInit} init
+   * @returns {Promise<Response>}
+   */
+  fetch(url, init) {
+    const usesAgent = this.#tls || (!this.#prefersGlobalFetch && this.#upgradedOrigins.has(new URL(url).origin));
+    return usesAgent ? request(url, init, this.#connectionOptions(url)) : fetch(url, init);
+  }
+
+  /**
+   * @param {string} url
+   * @param {Record<string, string>} [headers]
+   * @returns {import('./network.js').SocketHandle}
+   */
+  openSocket(url, headers) {
+    const socket = new WebSocket(url, { ...this.#connectionOptions(url), headers, perMessageDeflate: false });
+    /** @type {import('node:net').Socket | undefined} */
+    let connection;
+    socket.on('upgrade', (response) => {
+      connection = response.socket;
+    });
+    socket.on('open', () => this.#upgradedOrigins.add(new URL(url.replace(/^ws/, 'http')).origin));
+    socket.on('error', () => {}); // An aborted handshake is reported after the caller has removed its listeners.
+    return {
+      socket,
+      keepProcessAlive: (isNeeded) => (isNeeded ? connection?.ref() : connection?.unref()),
+      destroy() {
+        socket.close();
+        socket.terminate();
+      },
+    };
+  }
+
+  /** @param {string} address */
+  closeIdleConnections(address) {
+    const { origin } = new URL(address);
+    const idle = Object.values(moduleOf(address).globalAgent.freeSockets ?? {}).flat();
+    idle.filter((socket) => origins.get(socket) === origin).forEach((socket) => socket.destroy());
+  }
+
+  /** @param {string} url */
+  #connectionOptions(url) {
+    return { ...this.tlsOptions(), agent: moduleOf(url).globalAgent, lookup: lookupInRandomOrder };
+  }
+}
+
+/** @param {string} url */
+function moduleOf(url) {
+  return /^(https|wss):/.test(url) ? https : http;
+}
+
+/**
+ * Like the global `fetch`, without following redirects.
+ *
+ * @param {string} url
+ * @param {RequestInit} init
+ * @param {import('node:https').RequestOptions} options
+ * @returns {Promise<Response>}
+ */
+async function request(url, { method, headers, body, signal }, options) {
+  const encoded = new Request(url, { method, headers, body });
+  const bytes = encoded.body ? Buffer.from(await encoded.arrayBuffer()) : undefined;
+  const allHeaders = { ...DEFAULT_HEADERS, ...Object.fromEntries(encoded.headers), ...(bytes && { 'content-length': bytes.length }) };
+  const response = await new Promise((resolve, reject) => {
+    moduleOf(url)
+      .request(url, { ...options, method, headers: allHeaders, signal }, resolve)
+      .on('socket', (socket) => origins.set(socket, new URL(url).origin))
+      .on('error', (cause) => reject(new TypeError('fetch failed', { cause })))
+      .end(bytes);
+  });
+  const init = { status: response.statusCode, headers: response.headers };
+  if (method === 'HEAD' || STATUSES_WITHOUT_BODY.includes(response.statusCode)) {
+    await finished(response.resume()); // Returns the connection to the pool.
+    return new Response(null, init);
+  }
+  return new Response(bodyOf(response), init);
+}
+
+/**
+ * @param {import('node:http').IncomingMessage} response
+ * @returns {ReadableStream<Uint8Array>}
+ */
+function bodyOf(response) {
+  const chunks = response[Symbol.asyncIterator]();
+  // `Readable.toWeb` of Node.js 20 throws an uncaught error if data arrives after a cancellation.
+  const body = new ReadableStream({
+    async pull(controller) {
+      const { done, value } = await chunks.next();
+      return done ? controller.close() : controller.enqueue(value);
+    },
+    cancel: () => void response.destroy(),
+  });
+  return response.headers['content-encoding'] === 'gzip' ? body.pipeThrough(new DecompressionStream('gzip')) : body;
+}
+
+/**
+ * Node.js tries a name's next address only if it cannot connect, so a partitioned member at the first address would get
+ * every retry. The resolver's preference for IPv4 or IPv6 is kept.
+ *
+ * @type {import('node:net').LookupFunction}
+ */
+function lookupInRandomOrder(host, options, callback) {
+  lookup(host, { ...options, all: true }, (error, addresses) => {
+    if (error) {
+      callback(error);
+      return;
+    }
+    const preferred = addresses.filter(({ family }) => family === addresses[0].family);
+    const first = preferred[Math.floor(Math.random() * preferred.length)];
+    if (options.all) {
+      callback(null, [first, ...addresses.filter((each) => each !== first)]);
+    } else {
+      callback(null, first.address, first.family);
+    }
+  });
+}

@@ -1,0 +1,350 @@
+// Tests of the `/calls` socket, and of the choice between it and plain HTTP.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import process from 'node:process';
+import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { connect } from '../index.js';
+import { Kind } from '../src/records.js';
+import { FakeMember } from './support/fake-member.js';
+import { HELD, SESSION, stoppedClock } from './support/fake.js';
+
+const VERSION = { 'Quorate-Version': '3' };
+const ITEM = { 'Quorate-Item': 'item-1', 'Quorate-Fence': '0x7', 'Quorate-Attempt': '1' };
+
+const ok = ({ respond }) => respond(200, VERSION, 'blue');
+const silent = () => {};
+
+/** Stops the client's timers, so that only `advance` ends an attempt. The mock timers of Node.js 20 lose a timer if another is cleared twice. */
+function stopTime(t) {
+  const clock = stoppedClock(t);
+  const timers = new Set();
+  t.mock.method(globalThis, 'setTimeout', (callback, ms, ...args) => {
+    const timer = { fire: () => callback(...args), dueMs: clock.nowMs + ms, unref() {}, refresh() {} }; // `fetch` calls these methods.
+    timers.add(timer);
+    return timer;
+  });
+  const clearRealTimeout = clearTimeout;
+  t.mock.method(globalThis, 'clearTimeout', (timer) => timers.delete(timer) || clearRealTimeout(timer));
+  return async (ms) => {
+    for (let elapsedMs = 0; elapsedMs < ms; elapsedMs += 50) {
+      clock.nowMs += 50;
+      timers.forEach((timer) => timer.dueMs <= clock.nowMs && timers.delete(timer) && timer.fire());
+      await setImmediate();
+    }
+  };
+}
+
+/** Like `eventually`, without a timer. */
+async function until(condition) {
+  const deadline = process.uptime() + 60;
+  while (!condition()) {
+    assert.ok(process.uptime() < deadline, `never true: ${condition}`);
+    await setImmediate();
+  }
+}
+
+test('concurrent calls share one connection and one frame, and may end in any order', async (t) => {
+  stopTime(t);
+  const member = await FakeMember.start(t, silent);
+  const q = await member.client({ token: 'abc' });
+
+  const reads = Promise.all(['a', 'b', 'c'].map((name) => q.get(`/${name}`)));
+  await until(() => member.received.length === 3);
+  member.received.toReversed().forEach(({ respond, target }) => respond(200, VERSION, target.at(-1)));
+
+  assert.deepEqual((await reads).map(({ text }) => text), ['a', 'b', 'c']);
+  assert.deepEqual([member.connections.length, member.frames.length], [1, 1]);
+  assert.equal(member.upgrades[0].headers.authorization, 'Bearer abc');
+});
+
+test('a call has the same content as its HTTP request', async (t) => {
+  stopTime(t);
+  const member = await FakeMember.start(t, ok);
+  const clients = [await member.client({ token: 'abc' }), await member.client({ token: 'abc', transport: 'http' })];
+  const essence = ({ method, target, headers, body }) => [method, target, [...body], headers['content-type'], headers.authorization];
+
+  for (const [data, contentType] of [['größe'], [''], [Uint8Array.of(0, 255)], [new Uint8Array()], ['{}', 'application/json']]) {
+    for (const q of clients) {
+      await q.set("/ü a+'b", data, { contentType });
+    }
+
+    assert.deepEqual(member.envelopes.slice(-2), ['call', 'http']);
+    assert.deepEqual(essence(member.received.at(-2)), essence(member.received.at(-1)));
+  }
+});
+
+test('requests beyond the limits of a call use plain HTTP', async (t) => {
+  stopTime(t);
+  const member = await FakeMember.start(t, ok);
+  const q = await member.client();
+
+  await q.set('/a', new Uint8Array(64 << 10));
+  await q.set('/a', 'ü'.repeat((32 << 10) + 1));
+  await q.set('/a', '', { contentType: 'text/plain\n' });
+  await q.request('GET', '/znodes/a');
+
+  assert.deepEqual(member.envelopes, ['call', 'http', 'http', 'http']);
+});
+
+test('the options transport, fetch and credentials prevent the upgrade', async (t) => {
+  const member = await FakeMember.start(t, ok);
+
+  for (const options of [{ transport: 'http' }, { fetch }, { credentials: 'omit' }]) {
+    await (await member.client(options)).get('/a');
+  }
+
+  assert.deepEqual([member.upgrades.length, ...member.envelopes], [0, 'http', 'http', 'http']);
+  await assert.rejects(member.client({ transport: 'ws' }), /transport must be "websocket" or "http"/);
+});
+
+test('a member that only the global fetch reaches, as through its proxy agent, gets all requests', async (t) => {
+  const member = await FakeMember.start(t, ok);
+  const unreachable = await FakeMember.start(t, silent);
+  unreachable.server.close();
+  const builtIn = fetch;
+  t.mock.method(globalThis, 'fetch', (url, init) => builtIn(url.replace(unreachable.address, member.address), init));
+  const q = await unreachable.client();
+
+  await q.set('/a', 'x');
+
+  assert.equal((await q.get('/a')).text, 'blue');
+});
+
+test('parts are joined, and a reset discards them', async (t) => {
+  stopTime(t);
+  const member = await FakeMember.start(t, ({ send, respond }) => {
+    send(Kind.PART, 'stale');
+    send(Kind.RESET);
+    send(Kind.PART, 'bl');
+    respond(200, VERSION, 'ue');
+  });
+
+  assert.equal((await (await member.client()).get('/a')).text, 'blue');
+});
+
+test('a refused upgrade is tried again after a minute', async (t) => {
+  const advance = stopTime(t);
+  const member = Object.assign(await FakeMember.start(t, ok), { upgradePolicy: 'refuse' });
+  const q = await member.client();
+
+  await q.set('/a', 'x');
+  member.upgradePolicy = 'accept';
+  await q.get('/a');
+  await advance(60_000);
+  await q.get('/a');
+
+  assert.deepEqual([member.upgrades.length, ...member.envelopes], [2, 'http', 'http', 'call']);
+});
+
+test('a call uses plain HTTP if its upgrade gets no response', async (t) => {
+  const advance = stopTime(t);
+  const member = Object.assign(await FakeMember.start(t, ok), { upgradePolicy: 'ignore' });
+  const read = (await member.client()).get('/a');
+  await until(() => member.upgrades.length === 1);
+
+  await advance(2_000);
+
+  assert.equal((await read).text, 'blue');
+});
+
+test('an unreachable member leaves a write not applied, and does not count as a refusal', async (t) => {
+  stopTime(t);
+  const member = await FakeMember.start(t, ok);
+  const { port } = member.server.address();
+  const q = await member.client();
+  member.server.close();
+
+  await assert.rejects(q.set('/a', 'x', { timeout: 10 }), { code: 'CONNECTIONLOSS', outcome: 'not-applied' });
+  await new Promise((resolve) => member.server.listen(port, '127.0.0.1', resolve));
+  await q.get('/a');
+
+  assert.deepEqual(member.envelopes, ['call']);
+});
+
+test('a write on a broken socket is unknown, and is retried with its key', async (t) => {
+  const advance = stopTime(t);
+  const member = await FakeMember.start(t, (request) => (member.received.length <= 2 ? request.connection.destroy() : ok(request)));
+  const failures = [];
+  const q = await member.client({ logger: { debug: (line) => failures.push(line) } });
+
+  await assert.rejects(q.set('/a', 'x', { timeout: 10 }), { code: 'OPERATIONTIMEOUT', outcome: 'unknown' });
+  const write = q.set('/a', 'y');
+  await until(() => failures.length === 2);
+  await advance(100);
+  await write;
+
+  assert.equal(member.received[1].headers['idempotency-key'], member.received[2].headers['idempotency-key']);
+});
+
+test('a retry after a 503 gets a new connection, and the old one finishes its calls', async (t) => {
+  const advance = stopTime(t);
+  const member = await FakeMember.start(t, silent);
+  const failures = [];
+  const q = await member.client({ logger: { debug: (line) => failures.push(line) } });
+  const reads = Promise.all([q.get('/rejected'), q.get('/slow')]);
+  await until(() => member.received.length === 2);
+
+  member.received[0].respond(503, {}, '{"code":"CONNECTIONLOSS"}');
+  await until(() => failures.length === 1);
+  await advance(100);
+  await until(() => member.received.length === 3);
+  member.received.slice(1).forEach(ok);
+
+  await reads;
+  assert.notEqual(member.received[2].connection, member.received[0].connection);
+  await until(() => member.received[0].connection.destroyed);
+});
+
+test('an unanswered ping replaces the socket and the pooled connections', async (t) => {
+  const advance = stopTime(t);
+  const member = await FakeMember.start(t, (request) => request.method === 'GET' && ok(request));
+  const q = await member.client();
+  await q.get('/a');
+  await Promise.all([q.request('GET', '/cluster'), q.request('GET', '/cluster')]);
+  const old = [...member.connections];
+  member.respondsToPings = false;
+  q.queue('/a').take().catch(() => {});
+  await until(() => member.received.length === 4);
+
+  await advance(7_100); // The attempt of a take lasts 15 s.
+
+  await until(() => member.received.length === 5 && old.every((connection) => connection.destroyed));
+  assert.equal(old.length, 3);
+  assert.ok(member.frames.flat().some(({ kind }) => kind === Kind.PING));
+});
+
+test('a wait keeps a socket that responds to pings, and an idle socket is closed', async (t) => {
+  const advance = stopTime(t);
+  const member = await FakeMember.start(t, silent);
+  const taken = (await member.client()).queue('/a').take();
+  await until(() => member.received.length === 1);
+
+  await advance(10_000);
+  member.received[0].respond(200, ITEM, 'job');
+  assert.equal((await taken).text, 'job');
+  await advance(31_000);
+
+  assert.equal(member.received.length, 1);
+  await until(() => member.connections[0].destroyed);
+});
+
+test('an item that crosses the cancellation of its take is returned', async (t) => {
+  stopTime(t);
+  const member = await FakeMember.start(t, silent);
+  const stop = new AbortController();
+  const taken = (await member.client()).queue('/a').take({ signal: stop.signal });
+  await until(() => member.received.length === 1);
+
+  stop.abort('enough');
+  await assert.rejects(taken, (reason) => reason === 'enough');
+  await until(() => member.received[0].isCancelled);
+  member.received[0].respond(200, ITEM, 'job');
+
+  await until(() => member.received.length === 2);
+  assert.deepEqual([member.received[1].method, member.received[1].target], ['PUT', '/queues?path=%2Fa&item=item-1&fence=0x7&lease=0ms']);
+});
+
+test('calls beyond the limit are queued, and are not applied if the client closes', async (t) => {
+  stopTime(t);
+  const member = await FakeMember.start(t, silent);
+  const q = await member.client();
+  const writes = Promise.allSettled(Array.from({ length: 752 }, () => q.set('/a', new Uint8Array(1_000))));
+  await until(() => member.received.length === 750);
+
+  ok(member.received[0]);
+  await until(() => member.received.length === 751);
+  await q.close();
+
+  const outcomes = (await writes).map(({ reason }) => reason?.outcome);
+  assert.deepEqual(outcomes, [undefined, ...Array(750).fill('unknown'), 'not-applied']);
+  assert.ok(member.frames.every((records) => records.length <= 128));
+});
+
+test('waits leave capacity for other calls', async (t) => {
+  stopTime(t);
+  const member = await FakeMember.start(t, (request) => request.method === 'GET' && ok(request));
+  const q = await member.client();
+
+  Array.from({ length: 502 }, () => q.queue('/a').take().catch(() => {}));
+  await until(() => member.received.length === 502);
+  await q.get('/a');
+
+  assert.deepEqual(member.envelopes.slice(499), ['call', 'http', 'http', 'call']);
+});
+
+/** Grants sessions and the locks below `/free`, and keeps the others waiting. */
+function lockHandler({ method, target, respond }) {
+  if (method === 'POST' && target === '/sessions') {
+    respond(201, {}, JSON.stringify(SESSION));
+  } else if (method === 'POST' && target.includes('free')) {
+    respond(201, {}, JSON.stringify(HELD));
+  } else if (method === 'GET') {
+    respond(200, {}, JSON.stringify({ ephemerals: ['/free/place'] }));
+  } else if (method !== 'POST') {
+    respond(204);
+  }
+}
+
+test('32 held and 32 awaited locks use one connection for calls and one for heartbeats', async (t) => {
+  const advance = stopTime(t);
+  const member = await FakeMember.start(t, lockHandler);
+  const q = await member.client();
+  const count = (method) => member.received.filter((request) => request.method === method).length;
+  Array.from({ length: 32 }, () => q.lock('/busy').catch(() => {}));
+  const locks = await Promise.all(Array.from({ length: 32 }, () => q.lock('/free')));
+
+  await advance(SESSION.timeoutMs / 4);
+  await until(() => count('PUT') === 64 && count('GET') === 32);
+  await Promise.all(locks.map((lock) => lock.release()));
+  await q.close();
+
+  assert.equal(member.connections.length, 2);
+  assert.ok(member.received.every(({ method, envelope }) => ['PUT', 'GET'].includes(method) === (envelope === 'http')));
+});
+
+test('a heartbeat without a response delays the next one only briefly', async (t) => {
+  const advance = stopTime(t);
+  const member = await FakeMember.start(t, (request) => request.method !== 'PUT' && lockHandler(request));
+  const q = await member.client();
+  await Promise.all([q.lock('/free'), q.lock('/free')]);
+
+  await advance(SESSION.timeoutMs / 4 + 1_000);
+
+  await until(() => member.received.filter(({ method }) => method === 'PUT').length === 2);
+});
+
+test('a release without a token does not inherit that of the upgrade', async (t) => {
+  stopTime(t);
+  const member = await FakeMember.start(t, lockHandler);
+  let token = 'abc';
+  const lock = await (await member.client({ auth: () => token })).lock('/free');
+
+  token = undefined;
+  await lock.release();
+
+  assert.deepEqual(member.envelopes, ['call', 'call', 'http']);
+});
+
+test('a process exits without close, but not before its call has ended', async (t) => {
+  const member = await FakeMember.start(t, ok);
+  const script = `
+    import { connect } from ${JSON.stringify(new URL('../index.js', import.meta.url))};
+    const q = await connect('${member.address}', { check: false, timeout: Infinity });
+    await q.get('/a');
+    console.log((await q.get('/a')).text);`;
+
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script], { timeout: 25_000 }); // An idle socket lasts 30 s.
+
+  assert.equal(stdout, 'blue\n');
+});
+
+test('a failed connect closes its socket', async (t) => {
+  stopTime(t);
+  const member = await FakeMember.start(t, ({ respond }) => respond(200, {}, '<html>'));
+
+  await assert.rejects(connect(member.address), { code: 'BADRESPONSE' });
+
+  await until(() => member.connections[0].destroyed);
+});
