@@ -15,8 +15,8 @@ from typing import Any, Callable, Optional
 import quorate
 from fake import FakeMember, PausedClock, Received, Reply, document, problem, session
 from members import WAIT_SECONDS, eventually
-from quorate._http import Response
 from quorate._members import _retry_after
+from quorate._messages import Response
 
 WRITTEN = Reply(200, b"{}", (("Quorate-Version", "3"),))
 

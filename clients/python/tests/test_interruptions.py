@@ -18,8 +18,8 @@ from fake import FakeMember, Reply
 from members import WAIT_SECONDS, WithMembers, eventually
 from quorate import _cache
 from quorate._blocking_connection import BlockingConnection
-from quorate._http import Origin
 from quorate._keys import MAX_IN_FLIGHT, Key, Keys
+from quorate._messages import Origin
 from quorate._runtime import BlockingCall, run, spawn
 from quorate._state import ConnectionState, State
 

@@ -9,8 +9,8 @@ from unittest import mock
 import quorate
 from fake import FakeMember, problem
 from quorate import _keys
-from quorate._http import Request
 from quorate._members import Call
+from quorate._messages import Request
 from quorate._runtime import run
 from test_failures import WRITTEN, in_sequence
 

@@ -27,8 +27,8 @@ from ._errors import (
     UnknownOutcomeError,
 )
 from ._events import Event
-from ._http import Response
 from ._locks import AsyncHold, Hold, Leader, Leadership, Lock, WaitTimeoutError
+from ._messages import Response
 from ._queues import AsyncItem, AsyncQueue, Item, Queue
 from ._reads import Reads
 from ._services import AsyncRegistration, AsyncService, Registration, Service, ServiceInstance

@@ -10,9 +10,9 @@ from typing import Optional, Union
 
 from ._errors import QuorateError, error, not_sent, with_unknown_outcome
 from ._grants import Grant, lock_node
-from ._http import Request, Response
 from ._lock_sessions import LockSessions
 from ._members import JSON, LONG_POLL_SECONDS, Call, Members, backoff, duration, target
+from ._messages import Request, Response
 from ._runtime import Deadline, Interrupted, Signal, sleep, spawn
 from ._session import Session
 

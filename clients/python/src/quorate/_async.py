@@ -12,11 +12,11 @@ from ._cache import AsyncCache
 from ._counters import AsyncCounter
 from ._ephemerals import Ephemerals, Operation
 from ._errors import NodeExistsError, NoNodeError
-from ._http import Headers, Request, Response
 from ._lock_sessions import LockSessions
 from ._locks import AsyncHold, Leader, is_holder, send_fenced
 from ._members import JSON, Members, duration, target
 from ._members import query as query_string
+from ._messages import Headers, Request, Response
 from ._queues import AsyncQueue
 from ._runtime import Deadline, dispatch_to_current_loop
 from ._services import AsyncRegistration, AsyncService, ServiceInstance

@@ -13,7 +13,7 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import Optional
 
-from ._http import READ_BYTES, Connection, Origin, TransportError, is_transport_failure
+from ._messages import READ_BYTES, Connection, Origin, TransportError, is_transport_failure
 from ._runtime import Deadline, Interrupted, Signal, is_any_set
 
 # Below the limit of poll(2), whose timeout is a 32-bit number of milliseconds.

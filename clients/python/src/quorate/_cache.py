@@ -12,8 +12,8 @@ from typing import Any, Callable, Generic, Optional, TypeVar
 from . import _clock
 from ._errors import NoNodeError, QuorateError, UnavailableError, closed_error
 from ._events import IDLE_TIMEOUT_SECONDS, Event, EventStream, Observer
-from ._http import Request, Response
 from ._members import Members, backoff, target
+from ._messages import Request, Response
 from ._runtime import Dispatch, Signal, Worker, dispatch_to_current_loop, log, require_blocking, run, sleep, spawn
 from ._znodes import Znode
 

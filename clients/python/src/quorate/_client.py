@@ -10,10 +10,10 @@ from ._auth import AsyncCredentials
 from ._cache import Cache
 from ._counters import Counter
 from ._ephemerals import Ephemerals
-from ._http import Response
 from ._lock_sessions import LockSessions
 from ._locks import Leader, Leadership, Lock
 from ._members import Members
+from ._messages import Response
 from ._queues import Queue
 from ._reads import Reads
 from ._runtime import Worker, require_blocking, run

@@ -6,9 +6,9 @@ import json
 from typing import Optional
 
 from ._errors import NoNodeError
-from ._http import Request
 from ._locks import send_fenced
 from ._members import JSON, Members, target
+from ._messages import Request
 from ._runtime import run
 
 

@@ -14,8 +14,8 @@ import urllib.parse
 from typing import Optional, Union
 
 from ._blocking_connection import BlockingConnection
-from ._http import Connection, Origin
 from ._loop_connection import LoopConnection
+from ._messages import Connection, Origin
 from ._runtime import BlockingCall, Interrupted, call_later, is_blocking, race
 from ._tls import Tls, current_context
 

@@ -11,9 +11,9 @@ from collections.abc import AsyncIterator, Awaitable, Sequence
 from typing import Any, Callable, Literal, Optional
 
 from ._errors import QuorateError, UnavailableError, closed_error, not_sent
-from ._http import Headers, Request, Response
 from ._locks import fences
 from ._members import JSON, Members, backoff
+from ._messages import Headers, Request, Response
 from ._runtime import Deadline, Mutex, Signal, in_loop, log, sleep, spawn
 from ._session import Session
 

@@ -12,8 +12,8 @@ from typing import Any, Callable, NamedTuple, Optional, Union
 from . import _clock
 from ._auth import TOKEN_CHECK_SECONDS
 from ._errors import HistoryError, QuorateError, UnavailableError
-from ._http import Connection, Request, Response
 from ._members import Call, Members, Stream, backoff, target
+from ._messages import Connection, Request, Response
 from ._runtime import Deadline, Interrupted, Signal, log, sleep
 
 # A member sends a bookmark every 10 s, so a stream that is idle for this long is considered dead.

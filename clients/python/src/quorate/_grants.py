@@ -7,9 +7,9 @@ import urllib.parse
 from collections.abc import Sequence
 
 from ._errors import QuorateError
-from ._http import Request, Response
 from ._lock_sessions import LockSessions
 from ._members import Call, Members
+from ._messages import Request, Response
 from ._runtime import Signal, log, sleep
 from ._session import Session
 

@@ -8,8 +8,8 @@ import urllib.parse
 from typing import Optional
 
 from ._errors import QuorateError, UnavailableError
-from ._http import Request
 from ._members import Members
+from ._messages import Request
 from ._runtime import BlockingCall, log
 
 # Any port selects the same route.

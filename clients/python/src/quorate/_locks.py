@@ -12,9 +12,9 @@ from ._acquisitions import Acquisition, Waiter
 from ._claims import Caller, Claim, current_claims, current_task_or_thread, drop_claims, enter_loss_listener, has_ended
 from ._errors import LostError, QuorateError, closed_error
 from ._grants import Grant, lose_rejected, with_tokens
-from ._http import Request, Response
 from ._lock_sessions import LockSessions
 from ._members import Call, Members
+from ._messages import Request, Response
 from ._runtime import (
     Deadline,
     Dispatch,

@@ -11,7 +11,7 @@ import time
 from collections.abc import Iterator
 from typing import Any, Optional
 
-from ._http import READ_BYTES, Connection, Origin
+from ._messages import READ_BYTES, Connection, Origin
 from ._runtime import Deadline, Interrupted, Signal, call_in
 
 

@@ -16,8 +16,8 @@ from . import _clock
 from ._auth import AsyncCredentials, Authorization
 from ._endpoint import Endpoint
 from ._errors import Problem, QuorateError, bad_response, closed_error, error
-from ._http import Connection, Request, Response, is_transport_failure
 from ._keys import Key, Keys
+from ._messages import Connection, Request, Response, is_transport_failure
 from ._reads import ReadPolicy, Reads
 from ._runtime import Deadline, Interrupted, Signal, is_any_set, is_blocking, race, sleep
 from ._sockets import Frame, Sockets, Subscription

@@ -12,9 +12,9 @@ from typing import Callable, Optional, Union, overload
 from . import _clock
 from ._errors import LostError, QuorateError, closed_error
 from ._grants import lose_rejected, with_tokens
-from ._http import Request, Response
 from ._locks import guard_acquired, has_lost_a_lock, held_grants, send_fenced
 from ._members import LONG_POLL_SECONDS, Call, Members, duration, target
+from ._messages import Request, Response
 from ._runtime import (
     CoroutineCallbackError,
     Deadline,

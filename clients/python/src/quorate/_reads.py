@@ -7,7 +7,7 @@ from collections.abc import Awaitable
 from typing import Callable, Literal, get_args
 
 from ._errors import NoNodeError, QuorateError
-from ._http import Request, Response
+from ._messages import Request, Response
 from ._runtime import Deadline
 
 MAX_SESSION_READ_SECONDS = 30.0

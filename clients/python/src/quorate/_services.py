@@ -14,9 +14,9 @@ from ._ephemerals import Ephemerals, Operation
 from ._errors import NoNodeError, QuorateError
 from ._events import Event
 from ._host import host_address
-from ._http import Headers, Request, Response
 from ._locks import send_fenced
 from ._members import JSON, Call, Members, backoff, query
+from ._messages import Headers, Request, Response
 from ._ownership import Ownership
 from ._runtime import (
     Deadline,

@@ -12,8 +12,8 @@ from typing import Callable, Optional
 
 from . import _clock
 from ._errors import QuorateError
-from ._http import Request, Response
 from ._members import ATTEMPT_SECONDS, JSON, Call, Members, backoff, duration
+from ._messages import Request, Response
 from ._runtime import Interrupted, Signal, log, sleep, spawn
 
 # The fraction of the timeout after which a session counts as lost. The rest is a margin for a lock holder to stop

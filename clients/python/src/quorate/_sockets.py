@@ -15,7 +15,7 @@ from typing import Any, Callable, Optional
 from . import _websocket
 from ._endpoint import Endpoint
 from ._errors import Problem
-from ._http import Connection, Headers, Response
+from ._messages import Connection, Headers, Response
 from ._runtime import Interrupted, Signal, is_any_set, race, sleep, spawn
 
 Frame = dict[str, Any]

@@ -7,7 +7,7 @@ import hashlib
 import os
 from collections.abc import AsyncIterator
 
-from ._http import Connection, Headers, Request, Response
+from ._messages import Connection, Headers, Request, Response
 
 _ACCEPT_SUFFIX = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 _CONTINUATION, _TEXT, _PING, _PONG = 0, 1, 9, 10
