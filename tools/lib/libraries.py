@@ -111,7 +111,8 @@ def build_application(library: str) -> list[str]:
         jars = [jar for jar in zookeeper_classpath(CURATOR_VERSION).split(":") if "logback" not in Path(jar).name]
         return compile_java("CuratorApplication", jars, [])
     if library == "Python":
-        return python_command("quorate", HOME / "clients/python/src")
+        dependencies = subprocess.check_output([HOME / "tools/lib/python-dependencies", sys.executable], text=True)
+        return python_command("quorate", HOME / "clients/python/src", Path(dependencies.strip()))
     if library == "kazoo":
         packages = BUILD / f"kazoo-{KAZOO_VERSION}"
         if not packages.exists():
@@ -135,8 +136,9 @@ def compile_java(main_class: str, jars: list[str], library_sources: list[Path]) 
     return [JAVA, *options, "-cp", classpath, f"io.quorate.bench.libraries.{main_class}"]
 
 
-def python_command(library: str, packages: Path) -> list[str]:
-    return ["env", f"PYTHONPATH={packages}", sys.executable, str(SOURCES / "python/application.py"), library]
+def python_command(library: str, *packages: Path) -> list[str]:
+    path = os.pathsep.join(map(str, packages))
+    return ["env", f"PYTHONPATH={path}", sys.executable, str(SOURCES / "python/application.py"), library]
 
 
 def system_of(library: str) -> str:

@@ -23,7 +23,7 @@ public enum Prerequisite {
   NSS_TOOLS("certutil and pk12util on Linux: install libnss3-tools"),
   HELM("Helm: put helm on the PATH"),
   MINIO("MinIO's server: put minio on the PATH"),
-  PYTHON("Python 3.9 or newer: put python3 on the PATH"),
+  PYTHON("Python 3.9 or newer with the library's dependencies: pip install ./clients/python"),
   PYTEST("pytest: python3 -m pip install pytest"),
   KAZOO("kazoo 2.10 or newer: python3 -m pip install --upgrade kazoo"),
   NODE("Node.js 20 or newer: put node on the PATH"),
@@ -105,7 +105,12 @@ public enum Prerequisite {
           OS.LINUX.isCurrentOs() && succeeds("command -v certutil && command -v pk12util");
       case HELM -> succeeds("command -v helm");
       case MINIO -> succeeds("command -v minio");
-      case PYTHON -> succeeds("python3 -c 'import sys; sys.exit(sys.version_info < (3, 9))'");
+      case PYTHON ->
+          succeeds(
+              "python3 -c 'import sys, aiohttp, websockets.version;"
+                  + " v = lambda text: [int(n) for n in text.split(\".\")[:2]];"
+                  + " sys.exit(v(aiohttp.__version__) < [3, 13]"
+                  + " or v(websockets.version.version) < [15, 0])'");
       case PYTEST -> succeeds("python3 -c 'import pytest'");
       case KAZOO ->
           succeeds(
