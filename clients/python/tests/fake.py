@@ -47,6 +47,7 @@ class FakeMember:
 
     def __init__(self, handler: Callable[[Received], Optional[Reply]]) -> None:
         self.requests: list[Received] = []
+        self.upgrades: list[str] = []  # their targets
         member = self
 
         class Handler(BaseHTTPRequestHandler):
@@ -57,6 +58,7 @@ class FakeMember:
 
             def handle_any(self) -> None:
                 if "Upgrade" in self.headers:  # like a proxy without WebSocket support
+                    member.upgrades.append(self.path)
                     self.send_error(400)
                     return
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))

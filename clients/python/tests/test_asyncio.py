@@ -124,9 +124,9 @@ class AsyncioTest(WithMembers):
 
 
 class WithoutMembersTest(unittest.TestCase):
-    def test_cancelled_take_closes_its_connection(self) -> None:
+    def test_cancelled_take_over_http_closes_its_connection(self) -> None:
         async def main(listener: socket.socket) -> None:
-            client = await quorate.connect_async(f"127.0.0.1:{listener.getsockname()[1]}")
+            client = await quorate.connect_async(f"127.0.0.1:{listener.getsockname()[1]}", transport="http")
             take = asyncio.ensure_future(client.queue("/mail").take())
             loop = asyncio.get_running_loop()
             connection, _ = await loop.sock_accept(listener)

@@ -1,4 +1,4 @@
-"""Blocking calls, which use sockets on the calling thread."""
+"""Blocking calls over plain HTTP: deadlines, signal handlers and forks."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ class BlockingTest(unittest.TestCase):
         self.listener = self.cleanups.enter_context(socket.create_server(("127.0.0.1", 0)))
         self.listener.settimeout(WAIT_SECONDS)
         self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
-        self.client = self.cleanups.enter_context(quorate.connect(self.address, timeout=WAIT_SECONDS))
+        self.client = self.cleanups.enter_context(quorate.connect(self.address, timeout=WAIT_SECONDS, transport="http"))
 
     def accept(self) -> socket.socket:
         """Returns the next connection once it has sent something."""
@@ -69,15 +69,10 @@ class BlockingTest(unittest.TestCase):
         main = threading.get_ident()
         return lambda: signal.pthread_kill(main, signal.SIGUSR1)
 
-    def test_call_on_a_pooled_connection_does_not_use_the_background_loop(self) -> None:
-        with FakeMember(in_sequence(WRITTEN)) as member, quorate.connect(member.address, auth=lambda: "t") as client:
-            client.get("/a")
-
-            with mock.patch.object(_runtime._background().loop, "call_soon_threadsafe", side_effect=AssertionError):
-                self.assertEqual((client.get("/a").version, client.set("/a", "x")), (3, 3))
-
     def test_write_does_not_use_a_pooled_connection_that_the_member_has_closed(self) -> None:
-        self.pooled_connection().close()
+        connection = self.pooled_connection()
+        connection.shutdown(socket.SHUT_WR)
+        self.assertEqual(connection.recv(1), b"")
         self.listener.close()
 
         self.assertEqual(failure(lambda: self.client.set("/a", "x", timeout=0.2)), ("CONNECTIONLOSS", "not-applied"))
@@ -85,17 +80,6 @@ class BlockingTest(unittest.TestCase):
     def test_idle_connection_is_closed(self) -> None:
         with mock.patch("quorate._endpoint.IDLE_SECONDS", 0.05):
             self.assertEqual(self.pooled_connection().recv(1), b"")
-
-    def test_response_may_arrive_byte_by_byte(self) -> None:
-        read = self.threads.submit(self.client.get, "/a")
-        connection = self.accept()
-        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        head = b"HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\nQuorate-Version: 3\nTransfer-Encoding: chunked\n\n"
-        for byte in head + b"1;x\r\no\r\n1\r\nk\r\n0\r\nTrailer: 1\r\n\r\n":
-            connection.sendall(bytes([byte]))
-            time.sleep(0.001)
-
-        self.assertEqual(read.result(), ("/a", b"ok", 3))
 
     def test_deadline_ends_a_response_that_trickles(self) -> None:
         def trickle() -> Iterator[bytes]:
@@ -199,7 +183,7 @@ class BlockingTest(unittest.TestCase):
     def test_close_in_a_forked_child_leaves_the_call_of_its_parent_alone(self) -> None:
         program = """if True:
             import os, sys, threading, quorate
-            client = quorate.connect(sys.argv[1])
+            client = quorate.connect(sys.argv[1], transport="http")
             threading.Thread(target=lambda: print(client.get("/a").version)).start()
             sys.stdin.readline()
             if os.fork() == 0:

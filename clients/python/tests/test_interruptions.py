@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import functools
 import itertools
 import os
-import socket
 import sys
 import threading
 import unittest
@@ -17,9 +15,7 @@ import quorate
 from fake import FakeMember, Reply
 from members import WAIT_SECONDS, WithMembers, eventually
 from quorate import _cache
-from quorate._blocking_connection import BlockingConnection
 from quorate._keys import MAX_IN_FLIGHT, Key, Keys
-from quorate._messages import Origin
 from quorate._runtime import BlockingCall, run, spawn
 from quorate._state import ConnectionState, State
 
@@ -140,17 +136,6 @@ class InterruptionTest(unittest.TestCase):
         for line in itertools.count():
             if not interrupt(get, get, line):
                 break
-
-    def test_connection_can_be_closed_by_two_threads(self) -> None:
-        for line in itertools.count():
-            near, far = socket.socketpair()
-            with near, far:
-                connection = BlockingConnection(Origin("", ""), None, near, None)
-
-                if not interrupt(connection.close, functools.partial(in_background, connection.close), line):
-                    break
-
-                self.assertEqual((far.recv(1), near.fileno()), (b"", -1))
 
     def test_handler_closes_the_client_during_a_write(self) -> None:
         def write() -> None:

@@ -13,6 +13,7 @@ from ._auth import AsyncCredentials, Credentials
 from ._cache import AsyncCache, Cache
 from ._client import Client
 from ._counters import AsyncCounter, Counter
+from ._endpoint import Transport
 from ._errors import (
     BadVersionError,
     ConditionFailedError,
@@ -79,6 +80,7 @@ __all__ = [
     "State",
     "TlsFiles",
     "Transaction",
+    "Transport",
     "UnavailableError",
     "UnknownOutcomeError",
     "WaitTimeoutError",
@@ -96,6 +98,7 @@ def connect(
     session: float = 15,
     timeout: float = 30,
     reads: Reads = "linearizable",
+    transport: Transport = "websocket",
 ) -> Client:
     """Creates a client for the cluster whose members are at ``addresses``, such as ``http://a:8080``.
 
@@ -108,9 +111,11 @@ def connect(
     also after a failover. ``local`` may go back. With either, reads and the opening of a cache need no quorum. Recipes,
     and the reads of a lock's holder, are always linearizable.
 
+    With ``transport="http"``, each call is a plain HTTP request. By default, all calls share one WebSocket.
+
     The client connects lazily, so an application may start before its cluster.
     """
-    return Client(addresses, auth, tls, session, timeout, reads)
+    return Client(addresses, auth, tls, session, timeout, reads, transport)
 
 
 async def connect_async(
@@ -120,11 +125,12 @@ async def connect_async(
     session: float = 15,
     timeout: float = 30,
     reads: Reads = "linearizable",
+    transport: Transport = "websocket",
 ) -> AsyncClient:
     """Like `connect`, for asyncio. ``auth`` may also be a coroutine function."""
-    return AsyncClient(Client(addresses, auth, tls, session, timeout, reads))
+    return AsyncClient(Client(addresses, auth, tls, session, timeout, reads, transport))
 
 
 for _name in __all__:
-    if _name not in ("Permission", "Reads", "State"):  # aliases of objects from `typing`
+    if _name not in ("Permission", "Reads", "State", "Transport"):  # aliases of objects from `typing`
         globals()[_name].__module__ = __name__  # so that tracebacks and help() show the public name

@@ -262,9 +262,12 @@ class AsyncClient:
     ) -> Response:
         if not resource.startswith("/") or not all("!" <= char <= "~" for char in resource):
             raise ValueError(f"the resource must be a percent-encoded path such as /cluster, not {resource!r}")
+        fields = [(str(name), str(value)) for name, value in (headers or {}).items()]
+        if any("\r" in text or "\n" in text for field in fields for text in field):
+            raise ValueError("a header contains a line break")
         parameters = query_string(dict(query or {}))
         resource += "&" + parameters[1:] if parameters and "?" in resource else parameters
-        request = Request(method.upper(), resource, as_bytes(body), list((headers or {}).items()))
+        request = Request(method.upper(), resource, as_bytes(body), fields, is_raw=True)
         if json is not None:
             request = request._replace(body=jsonlib.dumps(json).encode(), headers=[*request.headers, JSON])
         if request.method in ("GET", "HEAD"):

@@ -9,6 +9,7 @@ from ._async import AsyncClient
 from ._auth import AsyncCredentials
 from ._cache import Cache
 from ._counters import Counter
+from ._endpoint import Transport
 from ._ephemerals import Ephemerals
 from ._lock_sessions import LockSessions
 from ._locks import Leader, Leadership, Lock
@@ -40,8 +41,9 @@ class Client:
         session: float,
         timeout: float,
         reads: Reads = "linearizable",
+        transport: Transport = "websocket",
     ) -> None:
-        self._members = Members(addresses, auth, tls, timeout, reads)
+        self._members = Members(addresses, auth, tls, timeout, reads, transport)
         self._ephemerals = Ephemerals(self._members, session)
         self._lock_sessions = LockSessions()
         self._session_timeout = session

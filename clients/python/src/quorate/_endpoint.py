@@ -1,130 +1,177 @@
-"""Opens and pools the connections to one member."""
+"""The connections to one member: chooses the envelope of each request, and replaces connections that have failed."""
 
 from __future__ import annotations
 
-import asyncio
-import contextlib
-import functools
-import ipaddress
+import collections
 import os
-import socket
 import ssl
 import time
-import urllib.parse
-from typing import Optional, Union
+from typing import Literal, Optional
 
-from ._blocking_connection import BlockingConnection
-from ._loop_connection import LoopConnection
-from ._messages import Connection, Origin
-from ._runtime import BlockingCall, Interrupted, call_later, is_blocking, race
-from ._tls import Tls, current_context
+from ._calls import CallSocket, encode_head
+from ._dialer import NO_STATUS, Dialer, UpgradeRefused
+from ._exchange import Exchange
+from ._plain_http import IDLE_SECONDS, HttpPool
+from ._runtime import Interrupted, Signal, call_in_background, race, sleep, spawn
+from ._tls import Tls
 
-MAX_IDLE_CONNECTIONS = 32
-IDLE_SECONDS = 15.0
+Transport = Literal["websocket", "http"]
 
+CHECK_SECONDS = 1.0
 
-class _Pool:
-    """Idle connections, which close after `IDLE_SECONDS`. Lock-free: the thread that removes a connection owns it."""
+# Younger connections survive a failed attempt, so that an overloaded member gets few handshakes.
+MIN_AGE_SECONDS = 1.0
 
-    def __init__(self) -> None:
-        self._idle: list[Connection] = []  # the oldest first
-        self._has_timer = False
-
-    def take(self) -> Optional[Connection]:
-        try:
-            return self._idle.pop()
-        except IndexError:
-            return None
-
-    def add(self, connection: Connection) -> None:
-        if len(self._idle) >= MAX_IDLE_CONNECTIONS:
-            connection.close()
-            return
-        connection.idle_since = time.monotonic()
-        self._idle.append(connection)
-        self._start_timer(IDLE_SECONDS)
-
-    def close(self) -> None:
-        while (connection := self.take()) is not None:
-            connection.close()
-
-    def _start_timer(self, seconds: float) -> None:
-        if not self._has_timer:
-            self._has_timer = True
-            call_later(seconds, self._close_expired)
-
-    def _close_expired(self) -> None:
-        self._has_timer = False
-        for connection in list(self._idle):
-            left = connection.idle_since + IDLE_SECONDS - time.monotonic()
-            if left > 0:
-                self._start_timer(left)
-                return
-            with contextlib.suppress(ValueError):  # A call has taken it.
-                self._idle.remove(connection)
-                connection.close()
+# Calls use plain HTTP for this long after a refused upgrade. An expired token or a restart passes sooner.
+REFUSAL_SECONDS = 60.0
+TRANSIENT_REFUSAL_SECONDS = 5.0
+_TRANSIENT = (NO_STATUS, 401, 429, 502, 503, 504)
 
 
 class Endpoint:
-    """The address of one member, with a pool for each event loop and one for blocking calls. Thread-safe."""
+    """Starts exchanges with one member. Thread-safe without a lock."""
 
     def __init__(self, address: str, tls: Tls) -> None:
-        self.address = address
-        self._url = urllib.parse.urlsplit(address)
-        self._tls = (tls or current_context(None)) if self._url.scheme == "https" else None
-        self._host = self._url.hostname or ""
-        self._origin = Origin(self._url.netloc.encode("idna").decode(), self._url.path)
-        self._port = self._url.port or (443 if self._tls else 80)
-        self._resolve = functools.partial(socket.getaddrinfo, self._host, self._port, type=socket.SOCK_STREAM)
-        self._resolve_off_loop = None if _is_ip_address(self._host) else BlockingCall("quorate-dns", self._resolve)
-        self._pools: dict[Union[asyncio.AbstractEventLoop, int], _Pool] = {}  # by process ID for blocking calls
+        self.dialer = Dialer(address, tls)
+        self._by_process: dict[int, _Inbox] = {}  # A forked child must not use its parent's connections.
 
-    async def connect(self, seconds: float, *, for_blocking_call: bool = False) -> Connection:
-        """Opens a connection. ``seconds`` is divided among the host's IP addresses; the caller enforces the total."""
-        kind = BlockingConnection if for_blocking_call else LoopConnection
-        candidates = await self._resolve_off_loop() if self._resolve_off_loop else self._resolve()
-        *others, last = [str(candidate[4][0]) for candidate in candidates]
-        for ip in others:
-            with contextlib.suppress(OSError, Interrupted):
-                opening = kind.open(ip, self._port, self._host, self._origin, self._tls_context())
-                return await race(opening, seconds / len(candidates))
-        return await kind.open(last, self._port, self._host, self._origin, self._tls_context())
-
-    def take_idle(self) -> Optional[Connection]:
-        pool = self._pool()
-        while (connection := pool.take()) is not None:
-            if connection.tls is self._tls_context() and connection.is_open():
-                return connection
-            connection.close()
-        return None
-
-    def release(self, connection: Connection) -> None:
-        """Returns the connection to the pool, or closes it."""
-        if connection.is_reusable:
-            self._pool().add(connection)
-        else:
-            connection.close()
+    def start(self, exchange: Exchange) -> None:
+        process = os.getpid()
+        inbox = self._by_process.get(process) or self._by_process.setdefault(process, _Inbox(self.dialer))
+        inbox.add(exchange, encode_head(exchange.request) if exchange.kind in ("call", "wait") else None)
 
     def close_idle(self) -> None:
-        for pool in list(self._pools.values()):
-            pool.close()
-
-    def _tls_context(self) -> Optional[ssl.SSLContext]:
-        return current_context(self._tls) if self._tls else None
-
-    def _pool(self) -> _Pool:
-        owner = os.getpid() if is_blocking() else asyncio.get_running_loop()
-        if owner not in self._pools:
-            for other in list(self._pools):
-                if not isinstance(other, int) and other.is_closed():
-                    self._pools.pop(other, None)
-            self._pools.setdefault(owner, _Pool())
-        return self._pools[owner]
+        """Closes the connections once their requests have ended."""
+        inbox = self._by_process.get(os.getpid())
+        if inbox is not None and inbox.connections is not None:
+            inbox.connections.retired.set()
 
 
-def _is_ip_address(host: str) -> bool:
-    try:
-        ipaddress.ip_address(host)
-    except ValueError:
-        return False
-    return True
+class _Inbox:
+    """Hands exchanges from any thread to the background loop, with one wake-up for all that are waiting."""
+
+    def __init__(self, dialer: Dialer) -> None:
+        self.connections: Optional[_Connections] = None
+        self._dialer = dialer
+        self._waiting: collections.deque[tuple[Exchange, Optional[bytes]]] = collections.deque()
+        self._wake_ups: list[None] = []  # not empty once a `_drain` is scheduled; each `_drain` replaces the list
+
+    def add(self, exchange: Exchange, head: Optional[bytes]) -> None:
+        self._waiting.append((exchange, head))
+        wake_ups = self._wake_ups
+        if not wake_ups:
+            call_in_background(self._drain)
+            wake_ups.append(None)  # last, because a signal handler may interrupt this method, and make a call
+
+    def _drain(self) -> None:
+        self._wake_ups = []
+        connections = None
+        while self._waiting:
+            exchange, head = self._waiting.popleft()
+            if not exchange.is_withdrawn:
+                connections = connections or self._current()
+                connections.start(exchange, head)
+        if connections is not None:
+            connections.flush()
+
+    def _current(self) -> _Connections:
+        current, tls = self.connections, self._dialer.tls_context()
+        if current is not None:
+            if current.tls is tls and not current.retired.is_set:
+                return current
+            current.retired.set()
+        self.connections = _Connections(self._dialer, tls, current.refused_until if current else 0.0)
+        return self.connections
+
+
+class _Connections:
+    """A socket for calls and a pool for plain HTTP, each opened on demand. Confined to the background loop.
+
+    They are retired together, because whatever has silenced one connection has probably silenced the others. Retired
+    connections get no new requests, and close after their last one.
+    """
+
+    def __init__(self, dialer: Dialer, tls: Optional[ssl.SSLContext], refused_until: float) -> None:
+        self.tls = tls
+        self.refused_until = refused_until
+        self.retired = Signal()  # Any thread may set it.
+        self._dialer = dialer
+        self._socket: Optional[CallSocket] = None
+        self._pool: Optional[HttpPool] = None
+        self._closed = Signal()  # ends the socket
+        self._opened_at = self._used_at = time.monotonic()
+        spawn(self._supervise())
+
+    def start(self, exchange: Exchange, head: Optional[bytes]) -> None:
+        """Queues a call until `flush`. Without the ``head`` of a call, it uses plain HTTP."""
+        exchange.retire_connections = self._retire_after_failure
+        self._used_at = now = time.monotonic()
+        if head is not None and now >= self.refused_until:
+            if self._socket is None:
+                self._socket = CallSocket()
+                spawn(self._run_socket(self._socket, exchange))
+            # Other waits could keep a wait in the queue for longer than its timeout.
+            if exchange.kind != "wait" or self._socket.has_capacity_for_wait:
+                self._socket.queued.append((exchange, head))
+                return
+        self._pool = self._pool or HttpPool(self._dialer, self.tls)
+        self._pool.start(exchange)
+
+    def flush(self) -> None:
+        if self._socket is not None:
+            self._socket.flush()
+
+    def _retire_after_failure(self) -> None:
+        """Behind a load balancer or a host name, only a new connection can reach another member. Thread-safe."""
+        if not self.retired.is_set and time.monotonic() - self._opened_at >= MIN_AGE_SECONDS:
+            socket = self._socket
+            if socket is not None and socket.is_mute(MIN_AGE_SECONDS):  # A proxy may drop only WebSocket traffic.
+                self.refused_until = time.monotonic() + REFUSAL_SECONDS
+            self._dialer.rotate()
+            self.retired.set()
+
+    async def _run_socket(self, socket: CallSocket, first: Exchange) -> None:
+        # A proxy sees only the upgrade, and may require credentials.
+        headers = [header for header in first.request.headers if header[0] == "Authorization"]
+        failure: Exception = ConnectionError("no response to a ping")
+        try:
+            connection = await race(self._dialer.open_websocket("/calls", headers, self.tls), None, self._closed)
+            try:
+                await race(socket.serve(connection), None, self._closed)
+            finally:
+                spawn(connection.close())
+        except UpgradeRefused as e:
+            self._use_plain_http(socket, e.response.status)
+            return
+        except Interrupted:
+            pass
+        except Exception as e:
+            failure = e
+        self._socket = None
+        self._retire_after_failure()
+        socket.fail(failure)
+
+    def _use_plain_http(self, refused: CallSocket, status: int) -> None:
+        self.refused_until = time.monotonic() + (TRANSIENT_REFUSAL_SECONDS if status in _TRANSIENT else REFUSAL_SECONDS)
+        self._socket = None
+        for exchange, _ in refused.queued:
+            if not exchange.is_withdrawn:
+                self.start(exchange, None)
+
+    async def _supervise(self) -> None:
+        while self._is_busy() or not self.retired.is_set:
+            await sleep(CHECK_SECONDS, *(() if self.retired.is_set else (self.retired,)))
+            if self._socket is not None and not self._socket.check_liveness():
+                self._retire_after_failure()
+                self.retired.set()
+                self._closed.set()
+            if self._is_busy():
+                self._used_at = time.monotonic()
+            elif time.monotonic() - self._used_at >= IDLE_SECONDS:
+                self.retired.set()
+        self._closed.set()
+        if self._pool is not None:
+            await self._pool.close()
+
+    def _is_busy(self) -> bool:
+        return any(each is not None and each.is_busy for each in (self._socket, self._pool))

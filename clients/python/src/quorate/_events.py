@@ -13,7 +13,8 @@ from . import _clock
 from ._auth import TOKEN_CHECK_SECONDS
 from ._errors import HistoryError, QuorateError, UnavailableError
 from ._members import Call, Members, Stream, backoff, target
-from ._messages import Connection, Request, Response
+from ._messages import Request, Response
+from ._plain_http import StreamExchange
 from ._runtime import Deadline, Interrupted, Signal, log, sleep
 
 # A member sends a bookmark every 10 s, so a stream that is idle for this long is considered dead.
@@ -159,9 +160,8 @@ class EventStream:
 
     async def _read(self, stream: Stream, head: Response) -> None:
         stop = (self.closed, self._members.closed)
-        if isinstance(stream, Connection):
-            with stream.limited(IDLE_TIMEOUT_SECONDS, Deadline(None), *stop):
-                await self._read_sse(stream, head)
+        if isinstance(stream, StreamExchange):
+            await self._read_sse(stream.chunks(IDLE_TIMEOUT_SECONDS, *stop))
         else:
             self._on_start(head.header("Quorate-Zxid"))
             async for frame in stream.messages(IDLE_TIMEOUT_SECONDS, *stop):
@@ -173,10 +173,10 @@ class EventStream:
             self.position = zxid  # All later changes follow this position.
         self.opened.set()
 
-    async def _read_sse(self, connection: Connection, head: Response) -> None:
+    async def _read_sse(self, chunks: AsyncIterator[bytes]) -> None:
         """Source: HTML Living Standard §9.2, "Server-sent events". A member sends one data line for each event."""
         kind = ""
-        async for line in _lines(connection.body(head)):
+        async for line in _lines(chunks):
             name, _, value = line.partition(b": ")
             if name == b"event":
                 kind = value.decode()

@@ -7,8 +7,11 @@ thread. Django, for one, rejects database access wherever it finds a running loo
 from __future__ import annotations
 
 import asyncio
+import os
 import selectors
 import sys
+import threading
+from collections.abc import Mapping
 from typing import Any, Callable, Optional
 
 _Tracer = Callable[[str, tuple[object, object]], object]
@@ -16,44 +19,64 @@ _Tracer = Callable[[str, tuple[object, object]], object]
 
 def run_forever(loop: asyncio.AbstractEventLoop, selector: selectors.BaseSelector) -> None:
     """Runs ``loop``, which waits in ``selector``, in the current thread or greenlet."""
-    greenlet = sys.modules.get("greenlet")
-    if greenlet is None or greenlet.getcurrent().parent is None:
-        loop.run_forever()
-    else:
-        _HiddenLoop(greenlet, loop, selector).run_forever()
+    if isinstance(selector, HidingSelector) and sys.modules["greenlet"].getcurrent().parent is not None:
+        selector.hidden = _HiddenLoop(sys.modules["greenlet"], loop)
+    loop.run_forever()
+
+
+class HidingSelector(selectors.BaseSelector):
+    """A selector that hides its loop while it waits, if the loop runs in a greenlet."""
+
+    def __init__(self, selector: selectors.BaseSelector) -> None:
+        self.hidden: Optional[_HiddenLoop] = None
+        self._selector = selector
+        self._process = os.getpid()
+
+    def select(self, timeout: Optional[float] = None) -> list[tuple[selectors.SelectorKey, int]]:
+        if self.hidden is None:
+            return self._selector.select(timeout)
+        self.hidden.leave()
+        try:
+            return self._selector.select(timeout)
+        finally:
+            if self._process != os.getpid():  # A fork copies greenlets. This one would read the parent's sockets.
+                threading.Event().wait()
+            self.hidden.enter()
+
+    def register(self, fileobj: Any, events: int, data: Any = None) -> selectors.SelectorKey:
+        return self._selector.register(fileobj, events, data)
+
+    def unregister(self, fileobj: Any) -> selectors.SelectorKey:
+        return self._selector.unregister(fileobj)
+
+    def get_map(self) -> Mapping[Any, selectors.SelectorKey]:
+        return self._selector.get_map()
 
 
 class _HiddenLoop:
-    """Makes a loop the thread's running loop only while its greenlet runs.
+    """Makes a loop the thread's running loop only while its greenlet runs. Created in that greenlet.
 
     The greenlet usually yields in its selector, but also when a task logs or starts a thread. A tracer covers those
     switches. It is removed during the selector's wait, to leave the application's switches and tracers alone.
     """
 
-    def __init__(self, greenlet: Any, loop: asyncio.AbstractEventLoop, selector: selectors.BaseSelector) -> None:
+    def __init__(self, greenlet: Any, loop: asyncio.AbstractEventLoop) -> None:
         self._greenlet = greenlet
         self._own = greenlet.getcurrent()
         self._loop = loop
-        self._application_loop: Optional[asyncio.AbstractEventLoop] = None
+        self._application_loop = asyncio._get_running_loop()
         self._application_tracer: Optional[_Tracer] = None
         self._is_tracing = False
-        self._select = selector.select
-        selector.select = self._select_hidden  # type: ignore[method-assign]
-
-    def run_forever(self) -> None:
-        self._application_loop = asyncio._get_running_loop()
         asyncio._set_running_loop(None)
         self._start_tracing()
-        self._loop.run_forever()
 
-    def _select_hidden(self, timeout: Optional[float] = None) -> list[tuple[selectors.SelectorKey, int]]:
+    def enter(self) -> None:
+        self._show()
+        self._start_tracing()
+
+    def leave(self) -> None:
         self._stop_tracing()
         self._hide()
-        try:
-            return self._select(timeout)
-        finally:
-            self._show()
-            self._start_tracing()
 
     def _on_switch(self, event: str, greenlets: tuple[object, object]) -> None:
         origin, target = greenlets

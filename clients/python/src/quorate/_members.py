@@ -3,29 +3,32 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import math
 import os
 import random
 import re
 import ssl
+import time
 import urllib.parse
 from collections.abc import Collection, Sequence
-from typing import Callable, Optional, Union
+from typing import Callable, Optional, Union, get_args
 
 from . import _clock
 from ._auth import AsyncCredentials, Authorization
-from ._endpoint import Endpoint
+from ._endpoint import Endpoint, Transport
 from ._errors import Problem, QuorateError, bad_response, closed_error, error
+from ._exchange import Exchange, Kind
 from ._keys import Key, Keys
-from ._messages import Connection, Request, Response, is_transport_failure
+from ._messages import Request, Response
+from ._plain_http import StreamExchange
 from ._reads import ReadPolicy, Reads
-from ._runtime import Deadline, Interrupted, Signal, is_any_set, is_blocking, race, sleep
+from ._runtime import Deadline, Interrupted, Signal, is_any_set, sleep
 from ._sockets import Frame, Sockets, Subscription
 from ._state import ConnectionState
 from ._tls import Tls, TlsFiles
 
 ATTEMPT_SECONDS = 5.0
-CONNECT_SECONDS = 3.0
 MIN_ATTEMPT_SECONDS = 0.1
 MIN_BACKOFF_SECONDS = 0.1
 MAX_BACKOFF_SECONDS = 2.0
@@ -38,7 +41,7 @@ LONG_POLL_SECONDS = 10.0
 EVENT_STREAM = "text/event-stream"
 JSON = ("Content-Type", "application/json")
 
-Stream = Union[Connection, Subscription]
+Stream = Union[StreamExchange, Subscription]
 
 _CERTIFICATE_ALERT = re.compile("ALERT_(.*CERTIFICATE|UNKNOWN_CA)")
 _PLAIN_PATH = re.compile("[A-Za-z0-9_.~/-]*")
@@ -89,15 +92,24 @@ class Members:
     """The members of one cluster. Thread-safe, and usable from any event loop."""
 
     def __init__(
-        self, addresses: Sequence[str], auth: AsyncCredentials, tls: Tls, timeout: float, reads: Reads
+        self,
+        addresses: Sequence[str],
+        auth: AsyncCredentials,
+        tls: Tls,
+        timeout: float,
+        reads: Reads,
+        transport: Transport,
     ) -> None:
+        if transport not in get_args(Transport):
+            raise ValueError(f"transport must be 'websocket' or 'http', not {transport!r}")
+        self.transport = transport
         self.reads = ReadPolicy(reads)
         named = [one.strip() for text in addresses for one in text.split(",") if one.strip()]
         known = dict(_address(one) for one in named or ["http://localhost:8080"])
         self.addresses = list(known)
         self.endpoints = [Endpoint(address, tls) for address in known]
         self.reloads_tls = isinstance(tls, TlsFiles)
-        self.sockets = Sockets(self.endpoints)
+        self.sockets = Sockets([endpoint.dialer for endpoint in self.endpoints])
         self.authorization = Authorization(auth, next((login for login in known.values() if login), ""))
         self.keys = Keys()
         self.timeout = timeout
@@ -182,19 +194,21 @@ class Call:
         is_idempotent: bool = False,
         is_cleanup: bool = False,
         is_token_optional: bool = False,
-        is_urgent: bool = False,
+        is_heartbeat: bool = False,
         is_single_attempt: bool = False,
         stop: Sequence[Signal] = (),
         check: Callable[[], object] = lambda: None,
+        undo: Optional[Callable[[Response], object]] = None,
     ) -> None:
         """``expect`` lists the success statuses that a member sends, and ``wait`` is the long-poll duration.
 
         An idempotent write needs no idempotency key. A cleanup is sent even after the client is closed. The ``stop``
         signals abort the call with `Interrupted`. An optional bearer token is sent with the first attempt only, unless
         a proxy requires it. The call may wait ``token_wait`` seconds for a valid token, which restarts its timeout.
-        ``check`` runs before each attempt, and ends the call by raising a `QuorateError`. An urgent call, such as
-        a heartbeat, does not wait for the ``Retry-After`` of an unavailable member. A single-attempt call fails
-        instead of retrying. If the wait is shared, each attempt waits only for the rest of it.
+        ``check`` runs before each attempt, and ends the call by raising a `QuorateError`. A heartbeat waits
+        neither behind calls nor for the ``Retry-After`` of an unavailable member. A single-attempt call fails instead
+        of retrying. If the wait is shared, each attempt waits only for the rest of it. ``undo``, which must not block,
+        gets a response that the caller does not get because the call was interrupted or timed out.
         """
         seconds = members.timeout if timeout is None else timeout
         self.sent_at = 0.0  # when the last attempt began
@@ -202,6 +216,7 @@ class Call:
         self._request = request
         self._expect = expect
         self._check = check
+        self._undo = undo
         self._set_wait(wait)
         self._wait_deadline = Deadline(wait) if is_wait_shared else None
         self._timeout = max(Deadline(seconds).left, MIN_ATTEMPT_SECONDS) + self._wait
@@ -224,10 +239,12 @@ class Call:
         self._is_repeatable = True
         self._may_be_applied = False
         self._watch: Optional[Frame] = None
-        self._is_urgent = is_urgent
+        self._is_heartbeat = is_heartbeat
         self._retry_after = 0.0
         self._round_retry_after: list[float] = []  # of the members that were unavailable in this round
         self._stream: Optional[tuple[int, Stream]] = None
+        self._last_exchange: Optional[Exchange] = None
+        self._cancelled: list[Exchange] = []  # If a retry succeeds, its idempotency key gets it the same result.
 
     def _set_wait(self, seconds: float) -> None:
         self._wait_ms = max(1, round(seconds * 1000)) if seconds > 0 else 0
@@ -253,12 +270,18 @@ class Call:
             if self._needs_key:
                 self._key = self._members.keys.take()
             return await self._send()
-        except Interrupted:
-            if self._members.closed.is_set:
+        except BaseException as e:
+            for exchange in self._cancelled:
+                exchange.done.subscribe(functools.partial(self._undo_response, exchange))
+            if isinstance(e, Interrupted) and self._members.closed.is_set:
                 raise closed_error(may_be_applied=self._may_be_applied) from None
             raise
         finally:
             self._finish_key()
+
+    def _undo_response(self, exchange: Exchange) -> None:
+        if self._undo is not None and exchange.response is not None:
+            self._undo(exchange.response)
 
     def _finish_key(self) -> None:
         key, self._key = self._key, None
@@ -291,6 +314,8 @@ class Call:
                 problem = retry.problem
             if problem is None or problem.status != 429:
                 members.fail_over(index)
+                if self._last_exchange is not None and self._last_exchange.retire_connections is not None:
+                    self._last_exchange.retire_connections()
                 members.state.failed(address, failures[address][0])
             attempts += 1
             pause = self._retry_after
@@ -338,36 +363,64 @@ class Call:
 
     async def _exchange(self, index: int, request: Request) -> Response:
         endpoint = self._members.endpoints[index]
-        # The member may have closed an idle connection, so a request that cannot be retried uses a new one.
-        connection = (endpoint.take_idle() if self._is_repeatable else None) or await self._connect(endpoint)
-        idle_timeout = self._attempt_seconds + self._wait if self._is_repeatable else math.inf
+        exchange = self._last_exchange = self._new_exchange(request)
+        idle_seconds = self._attempt_seconds + self._wait if self._is_repeatable else math.inf
         earlier = self._may_be_applied
-        self._may_be_applied = earlier or self._is_write
         self.sent_at = _clock.now()
-        self._requests_sent += 1
         try:
-            with connection.limited(idle_timeout, self._deadline, *self._signals):
-                response = await connection.send(request)
-                if self._watch and response.status == 200:
-                    if not response.headers.get("content-type", EVENT_STREAM).startswith(EVENT_STREAM):
-                        raise bad_response(request.method, 200, "is not an event stream")
-                    self._stream = (index, connection)
-                else:
-                    response = await connection.complete(response)
-        except BaseException as e:
-            connection.close()
-            if isinstance(e, ssl.SSLError) and _CERTIFICATE_ALERT.search(str(e)):
-                self._may_be_applied = earlier  # TLS 1.3 rejects a client certificate after the request was written.
-                raise _handshake_failure(e, self._members) from None
-            if isinstance(e, OSError) and is_transport_failure(e):
-                raise _Retry(f"failed: {str(e) or type(e).__name__}") from None
+            endpoint.start(exchange)
+            await exchange.wait(idle_seconds, self._deadline, self._signals)
+        except BaseException:
+            self._cancel(exchange)
             raise
+        finally:
+            if exchange.was_sent():
+                self._may_be_applied = earlier or self._is_write
+                self._requests_sent += 1
+            if self._members.closed.is_set:
+                endpoint.close_idle()
+        response = exchange.response
+        if response is None:
+            self._cancel(exchange)
+            raise self._failure_of(exchange, earlier)
         self._is_answered = True
-        if self._stream is None:
-            endpoint.release(connection)
-        if self._members.closed.is_set:
-            endpoint.close_idle()
+        if isinstance(exchange, StreamExchange) and response.status == 200:
+            if not response.headers.get("content-type", EVENT_STREAM).startswith(EVENT_STREAM):
+                exchange.close()
+                raise bad_response(request.method, 200, "is not an event stream")
+            self._stream = (index, exchange)
         return response
+
+    def _cancel(self, exchange: Exchange) -> None:
+        exchange.cancel()
+        if self._undo is not None and exchange.failure is None and exchange.was_sent():
+            self._cancelled.append(exchange)
+
+    def _new_exchange(self, request: Request) -> Exchange:
+        if self._watch is not None:
+            return StreamExchange(request, self._attempt_seconds)
+        # A call without a token would have that of the upgrade, which may have expired.
+        omits_token = self._is_token_optional and not self.sent_authorization
+        kind: Kind = "wait" if self._wait else "call"
+        if self._is_heartbeat:
+            kind = "heartbeat"
+        elif self._request.is_raw or omits_token or self._members.transport == "http":
+            kind = "http"
+        return Exchange(request, kind, self._attempt_seconds)
+
+    def _failure_of(self, exchange: Exchange, earlier: bool) -> Exception:
+        """Classifies an attempt without a response. ``earlier`` is whether a previous one may have been applied."""
+        failure = exchange.failure or TimeoutError(f"no response for {time.monotonic() - exchange.active_at:.1f} s")
+        if not isinstance(failure, OSError):
+            return failure
+        if isinstance(failure, ssl.SSLError):
+            is_closed = isinstance(failure, (ssl.SSLEOFError, ssl.SSLZeroReturnError))
+            # TLS 1.3 rejects a client certificate after the request was written.
+            if _CERTIFICATE_ALERT.search(str(failure)) or not (exchange.was_sent() or is_closed):
+                self._may_be_applied = earlier
+                return _handshake_failure(failure, self._members)
+        event = "failed" if exchange.was_sent() else "cannot be reached"
+        return _Retry(f"{event}: {str(failure) or type(failure).__name__}")
 
     async def _with_headers(self) -> Request:
         headers = list(self._request.headers)
@@ -415,21 +468,6 @@ class Call:
             detail = "no token: the auth function did not return in time"
             raise error(detail, "AUTHFAILED", may_be_applied=self._may_be_applied) from None
 
-    async def _connect(self, endpoint: Endpoint) -> Connection:
-        seconds = min(CONNECT_SECONDS, self._attempt_seconds, self._deadline.left)
-        try:
-            return await race(endpoint.connect(seconds, for_blocking_call=is_blocking()), seconds, *self._signals)
-        except Interrupted:
-            if is_any_set(self._signals):
-                raise
-            raise _Retry(f"cannot be reached: no connection within {seconds:.1f} s") from None
-        except OSError as e:
-            if not is_transport_failure(e):
-                raise
-            if isinstance(e, ssl.SSLError) and not isinstance(e, (ssl.SSLEOFError, ssl.SSLZeroReturnError)):
-                raise _handshake_failure(e, self._members) from None
-            raise _Retry(f"cannot be reached: {str(e) or type(e).__name__}") from None
-
     async def _rejected(self, index: int, response: Response, earlier: bool) -> Response:
         """Handles an error response. ``earlier`` is whether a previous attempt may have been applied."""
         state, address = self._members.state, self._members.addresses[index]
@@ -448,7 +486,7 @@ class Call:
             self._is_token_optional = False  # A proxy requires it.
             return await self._attempt(index)
         if status in (502, 503, 504) or (status in (404, 408, 500) and not problem.is_from_member):
-            if "retry-after" in response.headers and not self._is_urgent:
+            if "retry-after" in response.headers and not self._is_heartbeat:
                 self._round_retry_after.append(_retry_after(response))
             raise _Retry(reason, is_permanent=status == 404 and not state.has_connected, problem=problem)
         if problem.is_from_member:

@@ -84,12 +84,13 @@ class _Lease:
                 return
             if closed.is_set:
                 if self.has_worker:  # An application may pass on an item that it took itself.
-                    await self._return_on_close()
+                    await self.abandon()
                 return
             await self.renew()
             await sleep(min(0.1, self.seconds / 10), self.ended, closed)
 
-    async def _return_on_close(self) -> None:
+    async def abandon(self) -> None:
+        """Returns the item to its queue, even if the client is closed."""
         self.until = 0
         with contextlib.suppress(QuorateError):  # The lease expires anyway.
             await Call(self.members, self.request("PUT", 0), CLOSE_SECONDS, is_cleanup=True).send()
@@ -227,7 +228,7 @@ class AsyncQueue:
     async def take(self, timeout: Optional[float], *, lease: float = 30) -> Optional[AsyncItem]: ...
 
     async def take(self, timeout: Optional[float] = None, *, lease: float = 30) -> Optional[AsyncItem]:
-        """See `Queue.take`. A cancelled call closes its connection, so the member leases no item to it."""
+        """See `Queue.take`. A cancelled call ends its wait on the member."""
         return await self._take(None, timeout, lease)
 
     async def work(
@@ -300,7 +301,16 @@ class AsyncQueue:
         request = with_tokens(Request("POST", target("/queues", self.path, take=1, lease=duration(lease))), grants)
         timeout, stops = members.timeout_of_wait(deadline), [stop, *(grant.ended for grant in grants)]
         is_timed = deadline.left != math.inf
-        call = Call(members, request, timeout, wait=wait, is_wait_shared=is_timed, token_wait=deadline.left, stop=stops)
+        call = Call(
+            members,
+            request,
+            timeout,
+            wait=wait,
+            is_wait_shared=is_timed,
+            token_wait=deadline.left,
+            stop=stops,
+            undo=self._return_undelivered,
+        )
         try:
             return await call.send()
         except Interrupted:
@@ -314,6 +324,11 @@ class AsyncQueue:
                 raise
         held_grants(members)  # Raises FENCED, unless the caller's block has ended or has acquired again.
         return None
+
+    def _return_undelivered(self, response: Response) -> None:
+        name, fence = response.headers.get("quorate-item"), response.headers.get("quorate-fence")
+        if name and fence:
+            spawn(_Lease(self._members, self.path, name, int(fence, 16), 0, 0).abandon())
 
 
 def _log_failure(error: Exception, item: Union[Item, AsyncItem]) -> None:

@@ -1,9 +1,9 @@
 """Concurrency primitives that work across threads and event loops.
 
-The client is written once, as coroutines. A request of `AsyncClient` runs in the event loop of its caller. Heartbeats,
-lease renewals and watch streams run in one background loop per process, so an application that blocks its own loop
-keeps its locks. `Client` runs the same coroutines on the calling thread without an event loop: there, `sleep`, `race`
-and a connection block instead of suspending. Code that `Client` reaches must therefore not use asyncio directly.
+The client is written once, as coroutines. A call of `AsyncClient` runs in the event loop of its caller. All I/O,
+heartbeats, lease renewals and watch streams run in one background loop per process, so an application that blocks its
+own loop keeps its locks. `Client` runs the same coroutines on the calling thread without an event loop: there, `sleep`
+blocks instead of suspending. Code that `Client` reaches must therefore not use `race`, or asyncio directly.
 
 Application code could block the background loop, so it runs on a `Worker` or on a dedicated thread instead.
 
@@ -24,6 +24,7 @@ import logging
 import math
 import os
 import selectors
+import sys
 import threading
 from collections.abc import Awaitable, Coroutine, Iterable, Iterator
 from typing import Any, Callable, Generic, Optional, Protocol, TypeVar
@@ -178,8 +179,6 @@ def _block(seconds: Optional[float], signals: tuple[Signal, ...]) -> None:
 
 async def race(work: Coroutine[Any, Any, T], seconds: Optional[float], *signals: Signal) -> T:
     """Returns the result of ``work``. On timeout or on one of ``signals``, cancels it and raises `Interrupted`."""
-    if is_blocking():
-        return await in_loop(race(work, seconds, *signals))
     task = asyncio.ensure_future(work)
     try:
         with _alarm(seconds, signals) as alarm:
@@ -218,6 +217,11 @@ def call_in(loop: asyncio.AbstractEventLoop, callback: Callable[[], object]) -> 
         loop.call_soon_threadsafe(callback, context=_loop_context())
 
 
+def call_in_background(callback: Callable[[], object]) -> None:
+    """Schedules ``callback`` in the background loop, from any thread and without the caller's fencing tokens."""
+    _background().loop.call_soon_threadsafe(callback, context=contextvars.Context())
+
+
 def call_later(seconds: float, callback: Callable[[], object]) -> None:
     """Schedules ``callback`` in the current event loop, which for a blocking call is the background loop."""
     if is_blocking():
@@ -238,7 +242,8 @@ class _Background:
 
     def __init__(self) -> None:
         # An epoll set is shared with a forked child, which would unregister the parent's sockets.
-        self.selector = getattr(selectors, "PollSelector", selectors.SelectSelector)()
+        selector = getattr(selectors, "PollSelector", selectors.SelectSelector)()
+        self.selector = _greenlets.HidingSelector(selector) if "greenlet" in sys.modules else selector
         self.loop = asyncio.SelectorEventLoop(self.selector)
         self.tasks: set[asyncio.Task[Any]] = set()  # asyncio keeps only weak references
         self.has_thread = False
@@ -281,7 +286,7 @@ def spawn(work: Coroutine[Any, Any, object]) -> Signal:
             log.error("Background task failed", exc_info=task.exception())
         finished.set()
 
-    background.loop.call_soon_threadsafe(start, context=contextvars.Context())
+    call_in_background(start)
     return finished
 
 

@@ -237,7 +237,7 @@ class Session:
             is_idempotent=True,
             is_cleanup=closes and timeout < math.inf,
             is_token_optional=True,
-            is_urgent=not closes,
+            is_heartbeat=not closes,
             is_single_attempt=is_single_attempt,
             stop=() if closes else (self.closing, *stop),
         )

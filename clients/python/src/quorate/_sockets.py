@@ -12,10 +12,12 @@ import time
 from collections.abc import AsyncIterator, Coroutine
 from typing import Any, Callable, Optional
 
-from . import _websocket
-from ._endpoint import Endpoint
+from websockets.asyncio.client import ClientConnection
+from websockets.exceptions import ConnectionClosed
+
+from ._dialer import Dialer, UpgradeRefused, send_now
 from ._errors import Problem
-from ._messages import Connection, Headers, Response
+from ._messages import Headers, Response
 from ._runtime import Interrupted, Signal, is_any_set, race, sleep, spawn
 
 Frame = dict[str, Any]
@@ -49,48 +51,50 @@ class _Socket:
         self.rejection: Optional[Response] = None  # of the handshake
         self._headers = headers
         self._received_at = time.monotonic()
-        self._unsent: list[bytes] = []
-        self._connection: Optional[Connection] = None
+        self._unsent: list[str] = []
+        self._connection: Optional[ClientConnection] = None
 
     def accepts(self, member: int, headers: Headers) -> bool:
         is_healthy = not self.is_retired and time.monotonic() - self._received_at < MAX_IDLE_SECONDS
         return is_healthy and (member, headers) == (self.member, self._headers) and len(self.requests) < MAX_REQUESTS
 
     def send(self, frame: Frame) -> None:
-        data = _websocket.encode(json.dumps(frame).encode())
+        message = json.dumps(frame)
         if self._connection is None:
-            self._unsent.append(data)
+            self._unsent.append(message)
         elif not self.closed.is_set:
-            self._connection.write(data)
+            send_now(self._connection, message)
 
-    async def run(self, endpoint: Endpoint, connect_seconds: float) -> None:
+    async def run(self, dialer: Dialer) -> None:
         try:
-            with contextlib.suppress(OSError, ValueError, Interrupted):
-                await race(self._read(endpoint, connect_seconds), None, self.closed)
+            await race(self._read(dialer), None, self.closed)
+        except UpgradeRefused as e:
+            self.rejection = e.response
+        except (OSError, ValueError, ConnectionClosed, Interrupted):
+            pass
         finally:
             self.closed.set()
             for frames in self.requests.values():
                 frames.put_nowait({"op": "closed"})
 
-    async def _read(self, endpoint: Endpoint, connect_seconds: float) -> None:
-        with contextlib.closing(await endpoint.connect(connect_seconds)) as connection:
-            # If a proxy strips the Upgrade header, the unknown parameter prevents an event stream.
-            head = await _websocket.handshake(connection, "/watch?socket=1", self._headers)
-            if head.status in _BUSY:
-                self.rejection = await connection.complete(head)
-            if head.status != 101:
-                return
+    async def _read(self, dialer: Dialer) -> None:
+        # If a proxy strips the Upgrade header, the unknown parameter prevents an event stream.
+        connection = await dialer.open_websocket("/watch?socket=1", self._headers, dialer.tls_context())
+        try:
             self._connection = connection
-            connection.write(b"".join(self._unsent))
+            for unsent in self._unsent:
+                send_now(connection, unsent)
             self._unsent.clear()
-            async for message in _websocket.messages(connection):
+            async for message in connection:
                 self._received_at = time.monotonic()
                 frame = json.loads(message)
                 if frame.get("id") in self.requests:
                     self.requests[frame["id"]].put_nowait(frame)
+        finally:
+            spawn(connection.close())
 
 
-class _Exchange:
+class _Request:
     """A request on a socket, and the frames with its ID."""
 
     def __init__(self, socket: _Socket, request: Frame) -> None:
@@ -117,7 +121,7 @@ class _Exchange:
             self._socket.closed.set()
 
 
-class Subscription(_Exchange):
+class Subscription(_Request):
     """A watch on a socket. The member pauses it until each window has been consumed."""
 
     async def next(self, seconds: float, *stop: Signal) -> Frame:
@@ -142,8 +146,8 @@ class Subscription(_Exchange):
 class Sockets:
     """The sockets of a client. There is more than one only while watches use different members or tokens."""
 
-    def __init__(self, endpoints: list[Endpoint]) -> None:
-        self._endpoints = endpoints
+    def __init__(self, dialers: list[Dialer]) -> None:
+        self._dialers = dialers
         self._by_process: dict[int, list[_Socket]] = {}  # A forked child must not use its parent's.
         self._timeouts_left = MAX_TIMEOUTS
         self._suspended_until = 0.0
@@ -161,7 +165,7 @@ class Sockets:
         if socket is None:
             socket = _Socket(member, headers)
             self._open().insert(0, socket)
-            spawn(socket.run(self._endpoints[member], seconds))
+            spawn(socket.run(self._dialers[member]))
         with contextlib.ExitStack() as cleanup:
             subscription = Subscription(socket, {"op": "subscribe", **watch, "window": WINDOW_BYTES})
             cleanup.callback(subscription.close)
@@ -202,7 +206,7 @@ class Sockets:
         responded, acknowledged = Signal(), Signal()
 
         async def receive() -> None:
-            frame.update(await exchange.next(math.inf))
+            frame.update(await request.next(math.inf))
             responded.set()
             if frame["op"] == "alive":
                 acknowledged.set()
@@ -210,7 +214,7 @@ class Sockets:
         def has_failed() -> bool:
             return not (acknowledged.is_set or stop.is_set or frame.get("code") == "SESSIONEXPIRED")
 
-        exchange = _Exchange(socket, {"op": "heartbeat", "token": token})
+        request = _Request(socket, {"op": "heartbeat", "token": token})
         receiver = asyncio.ensure_future(receive())
         try:
             await sleep(seconds, responded, stop)
@@ -226,7 +230,7 @@ class Sockets:
                 raise
         finally:
             receiver.cancel()
-            exchange.close()
+            request.close()
             if has_failed():
                 socket.heartbeats_from = time.monotonic() + HEARTBEAT_SUSPENSION_SECONDS
         return socket.member, frame
@@ -234,6 +238,7 @@ class Sockets:
     def _on_timeout(self, socket: _Socket) -> None:
         if not socket.is_retired:
             socket.is_retired = True
+            self._dialers[socket.member].rotate()
             self._timeouts_left -= 1
         if self._timeouts_left <= 0:
             self._suspended_until = time.monotonic() + SUSPENSION_SECONDS

@@ -1,0 +1,151 @@
+"""Resolves the address of a member, and opens sockets and WebSockets to it. Runs in the background loop."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import ipaddress
+import logging
+import os
+import socket
+import ssl
+import urllib.parse
+from typing import Any, Optional, Union
+
+import aiohappyeyeballs
+from websockets.asyncio.client import ClientConnection, connect
+from websockets.asyncio.server import broadcast
+from websockets.exceptions import InvalidStatus, WebSocketException
+
+from ._messages import Headers, Response
+from ._runtime import BlockingCall, Interrupted, race
+from ._tls import Tls, current_context
+
+CONNECT_SECONDS = 3.0
+CLOSE_SECONDS = 1.0
+
+# RFC 8305 §5: the delay before the next address of a host name is tried as well.
+NEXT_ADDRESS_SECONDS = 0.25
+
+NO_STATUS = 0  # of a handshake that got no valid response
+
+# At DEBUG, websockets logs headers and frames, which contain credentials.
+_SILENT = logging.Logger("quorate.websockets", logging.CRITICAL + 1)
+
+
+class UpgradeRefused(ConnectionError):
+    """A member or a proxy responded to a WebSocket handshake without accepting it."""
+
+    def __init__(self, response: Response) -> None:
+        super().__init__(f"the WebSocket handshake got status {response.status}")
+        self.response = response
+
+
+class _Socket(socket.socket):
+    """A socket whose peer notices `close` at once, even if a forked child has inherited it."""
+
+    def __init__(self, address: aiohappyeyeballs.AddrInfoType) -> None:
+        super().__init__(*address[:3])
+        self._process = os.getpid()
+
+    def close(self) -> None:
+        if self._process == os.getpid():
+            with contextlib.suppress(OSError):
+                self.shutdown(socket.SHUT_RDWR)
+        super().close()
+
+
+class Dialer:
+    """The address of one member. A host name stands for all of its IP addresses."""
+
+    new_socket = _Socket
+
+    def __init__(self, address: str, tls: Tls) -> None:
+        parts = urllib.parse.urlsplit(address)
+        self.url = parts._replace(netloc=parts.netloc.encode("idna").decode()).geturl()
+        self._tls = (tls or current_context(None)) if parts.scheme == "https" else None
+        host, port = parts.hostname or "", parts.port or (443 if self._tls else 80)
+        self._resolve = functools.partial(socket.getaddrinfo, host, port, type=socket.SOCK_STREAM)
+        self._resolve_off_loop = None if _is_ip_address(host) else BlockingCall("quorate-dns", self._resolve)
+        self._rotation = 0
+
+    def tls_context(self) -> Optional[ssl.SSLContext]:
+        return current_context(self._tls) if self._tls else None
+
+    def rotate(self) -> None:
+        """Prefers the next IP address, since a frozen or partitioned member still accepts connections."""
+        self._rotation += 1
+
+    async def resolve(self) -> list[aiohappyeyeballs.AddrInfoType]:
+        found = await self._resolve_off_loop() if self._resolve_off_loop else self._resolve()
+        first = self._rotation % len(found)
+        return [*found[first:], *found[:first]]
+
+    async def open_websocket(self, target: str, headers: Headers, tls: Optional[ssl.SSLContext]) -> ClientConnection:
+        """Raises `UpgradeRefused`, or another `OSError`. The caller limits the time of the handshake."""
+        lost: list[Exception] = []
+
+        class Connection(ClientConnection):
+            def connection_lost(self, exc: Optional[Exception]) -> None:
+                if exc is not None:  # such as the alert by which TLS 1.3 rejects a client certificate
+                    lost.append(exc)
+                super().connection_lost(exc)
+
+        connected = await self._connect()
+        options: dict[str, Any] = {"ssl": tls} if tls else {}
+        try:
+            # Given a socket, websockets uses no proxy from the environment, and follows no redirect.
+            return await connect(
+                "ws" + self.url.removeprefix("http") + target,
+                sock=connected,
+                additional_headers=headers,
+                user_agent_header=None,
+                compression=None,
+                open_timeout=None,
+                ping_interval=None,
+                close_timeout=CLOSE_SECONDS,
+                max_size=None,
+                logger=_SILENT,
+                create_connection=Connection,
+                **options,
+            )
+        except OSError:
+            raise
+        except (WebSocketException, ValueError) as e:
+            raise _handshake_failure(e, lost) from None
+
+    async def _connect(self) -> socket.socket:
+        async def dial() -> socket.socket:
+            return await aiohappyeyeballs.start_connection(
+                await self.resolve(), happy_eyeballs_delay=NEXT_ADDRESS_SECONDS, socket_factory=_Socket
+            )
+
+        try:
+            return await race(dial(), CONNECT_SECONDS)
+        except Interrupted:
+            raise ConnectionError(f"no connection within {CONNECT_SECONDS:.1f} s") from None
+
+
+def send_now(connection: ClientConnection, message: Union[str, bytes]) -> None:
+    """Sends without a task or backpressure. The reader notices a failure."""
+    broadcast([connection], message)
+
+
+def _handshake_failure(failure: Exception, lost: list[Exception]) -> Exception:
+    for cause in (failure, failure.__cause__):  # A redirect is the cause.
+        if isinstance(cause, InvalidStatus):
+            response = cause.response
+            headers = {name.lower(): value for name, value in response.headers.raw_items()}
+            return UpgradeRefused(Response(response.status_code, headers, bytes(response.body or b"")))
+    if lost and isinstance(lost[0], ssl.SSLError):
+        return lost[0]
+    # Plain HTTP either understands this peer, or reports the exact error.
+    return UpgradeRefused(Response(NO_STATUS, {}))
+
+
+def _is_ip_address(host: str) -> bool:
+    try:
+        ipaddress.ip_address(host)
+    except ValueError:
+        return False
+    return True

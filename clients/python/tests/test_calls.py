@@ -1,0 +1,329 @@
+"""Calls on one WebSocket, and the fallback to plain HTTP. See docs/using/calls.md."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import importlib.util
+import os
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+from unittest import mock
+
+import quorate
+from fake import FakeMember
+from fake_calls import CALL, CANCEL, PART, RESET, RESPONSE, FakeCallsMember, Record
+from members import WAIT_SECONDS
+from quorate import _calls, _endpoint, _members, _runtime
+from quorate._messages import Request
+from test_blocking import OK, failure
+from test_failures import WRITTEN, in_sequence
+
+ITEM = "200\nQuorate-Item: item-1\nQuorate-Fence: 0x7\nQuorate-Attempt: 1"
+
+FORKING_APPLICATION = """
+import os, select, sys, threading, quorate
+client = quorate.connect(sys.argv[1])
+def read():
+    try:
+        print(client.get("/parent").text, flush=True)
+    except quorate.UnavailableError:  # in the child, where gevent reports an error if a copied thread ends
+        threading.Event().wait()
+reader = threading.Thread(target=read, daemon=True)
+reader.start()
+select.select([sys.stdin], [], [])
+if os.fork() == 0:
+    print(client.get("/child").text, flush=True)
+    client.close()
+    sys.exit()
+os.wait()
+print("exited", flush=True)
+reader.join()
+"""
+
+
+class TransportTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.cleanups = contextlib.ExitStack()
+        self.addCleanup(self.cleanups.close)
+        self.threads = self.cleanups.enter_context(ThreadPoolExecutor(16))
+
+    def connect(self, *addresses: str, **options: Any) -> quorate.Client:
+        return self.cleanups.enter_context(quorate.connect(*addresses, **{"timeout": WAIT_SECONDS, **options}))
+
+    def patch(self, module: object, **constants: float) -> None:
+        for name, value in constants.items():
+            self.cleanups.enter_context(mock.patch.object(module, name, value))
+
+
+class CallsTest(TransportTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.member = self.cleanups.enter_context(FakeCallsMember())
+        self.client = self.connect(self.member.address)
+
+    def open_socket(self) -> Record:
+        read = self.threads.submit(self.client.get, "/a")
+        call = self.member.next()
+        call.respond()
+        read.result()
+        return call
+
+    def test_concurrent_calls_share_a_socket_and_complete_in_any_order(self) -> None:
+        writes = [self.threads.submit(self.client.set, "/a", str(n)) for n in range(16)]
+        calls = [self.member.next() for _ in writes]
+
+        replies = [call.encode_reply(RESPONSE, "200\nQuorate-Version: " + call.body.decode()) for call in calls]
+        calls[0].socket.send(b"".join(reversed(replies)))
+
+        self.assertEqual([write.result() for write in writes], list(range(16)))
+        self.assertEqual(len(self.member.sockets), 1)
+
+    def test_queued_calls_are_sent_as_one_frame(self) -> None:
+        async def main() -> None:
+            reads = [asyncio.ensure_future(quorate.AsyncClient(self.client).get("/a")) for _ in range(50)]
+            await asyncio.sleep(0)
+            resume.set()
+            for _ in reads:
+                self.member.next().respond()
+            await asyncio.gather(*reads)
+
+        self.open_socket()
+        resume = threading.Event()
+        _runtime.call_in_background(lambda: resume.wait(WAIT_SECONDS))
+
+        asyncio.run(main())
+
+        self.assertEqual(max(self.member.frame_sizes), 50)
+
+    def test_prefix_is_only_in_the_upgrade_and_credentials_are_in_both(self) -> None:
+        self.client = self.connect(self.member.address + "/quorate", auth="token")
+
+        call = self.open_socket()
+
+        upgrade = call.socket.request
+        assert upgrade is not None
+        self.assertEqual((upgrade.path, upgrade.headers["Authorization"]), ("/quorate/calls", "Bearer token"))
+        self.assertEqual((call.lines[0], call.header("Authorization")), ("GET /znodes?path=%2Fa", "Bearer token"))
+
+    def test_parts_are_joined_and_a_reset_discards_them(self) -> None:
+        read = self.threads.submit(self.client.get, "/a")
+        call = self.member.next()
+
+        for kind, body in ((PART, b"discarded"), (RESET, b""), (PART, b"a"), (PART, b"b")):
+            call.socket.send(call.encode_reply(kind, "", body))
+        call.respond(body=b"c")
+
+        self.assertEqual(read.result().data, b"abc")
+
+    def test_write_on_a_broken_socket_is_retried_with_the_same_key(self) -> None:
+        for frame in (None, b"\x04truncated"):
+            with self.subTest(frame):
+                write = self.threads.submit(self.client.set, "/a", "x")
+                first = self.member.next()
+
+                first.socket.close() if frame is None else first.socket.send(frame)
+                second = self.member.next()
+                second.respond()
+
+                self.assertEqual(write.result(), 3)
+                self.assertIsNot(second.socket, first.socket)
+                self.assertEqual(second.header("Idempotency-Key"), first.header("Idempotency-Key"))
+
+    def test_timed_out_write_is_cancelled_and_has_an_unknown_outcome(self) -> None:
+        self.open_socket()
+
+        result = failure(lambda: self.client.set("/a", "x", timeout=1))
+
+        call, cancel = self.member.next(), self.member.next()
+        self.assertEqual(result, ("OPERATIONTIMEOUT", "unknown"))
+        self.assertEqual((call.kind, cancel.kind, cancel.call_id), (CALL, CANCEL, call.call_id))
+
+    def test_write_that_times_out_behind_the_call_limit_is_never_sent(self) -> None:
+        self.patch(_calls, MAX_CALLS=1)
+        self.patch(_endpoint, MIN_AGE_SECONDS=3600)
+        read = self.threads.submit(self.client.get, "/a")
+        call = self.member.next()
+
+        result = failure(lambda: self.client.set("/a", "x", timeout=0.2))
+        call.respond()
+        read.result()
+
+        self.assertEqual(result, ("CONNECTIONLOSS", "not-applied"))
+        self.assertEqual(self.open_socket().lines[0], "GET /znodes?path=%2Fa")
+
+    def test_unanswered_ping_replaces_the_socket_of_a_wait(self) -> None:
+        self.patch(_calls, PING_SECONDS=0, PONG_SECONDS=0.5)
+        self.patch(_endpoint, CHECK_SECONDS=0.05)
+        self.member.silent.append(self.open_socket().socket)
+
+        call = _members.Call(self.client._members, Request("GET", "/locks"), wait=3600)
+        wait = self.threads.submit(_runtime.run, call.send())
+        first, second = self.member.next(), self.member.next()
+        second.respond()
+
+        self.assertEqual(wait.result().status, 200)
+        self.assertIsNot(second.socket, first.socket)
+
+    def test_item_in_the_response_to_a_cancelled_take_is_returned(self) -> None:
+        async def cancel_take() -> Record:
+            take = asyncio.ensure_future(quorate.AsyncClient(self.client).queue("/q").take())
+            call = await asyncio.to_thread(self.member.next)
+            take.cancel()
+            await asyncio.wait([take])
+            return call
+
+        self.assert_late_item_is_returned(asyncio.run(cancel_take()))
+
+    def test_item_in_the_response_to_a_timed_out_take_is_returned(self) -> None:
+        self.client = self.connect(self.member.address, timeout=1)
+        self.open_socket()
+
+        self.assertEqual(failure(lambda: self.client.queue("/q").take(0)), ("OPERATIONTIMEOUT", "unknown"))
+
+        self.assert_late_item_is_returned(self.member.next())
+
+    def assert_late_item_is_returned(self, take: Record) -> None:
+        self.assertEqual(self.member.next().kind, CANCEL)
+        take.respond(ITEM)
+        returned = self.member.next()
+        returned.respond()
+        self.assertRegex(returned.lines[0], "^PUT /queues.*item-1.*lease=0")
+
+    @unittest.skipUnless(hasattr(signal, "pthread_kill"), "requires POSIX signals")
+    def test_keyboard_interrupt_cancels_the_call_and_keeps_the_socket(self) -> None:
+        self.addCleanup(signal.signal, signal.SIGUSR1, signal.signal(signal.SIGUSR1, signal.default_int_handler))
+        main = threading.get_ident()
+        self.threads.submit(self.member.next).add_done_callback(lambda _: signal.pthread_kill(main, signal.SIGUSR1))
+
+        self.assertRaises(KeyboardInterrupt, self.client.set, "/a", "x")
+
+        cancel = self.member.next()
+        self.assertEqual(cancel.kind, CANCEL)
+        self.assertIs(self.open_socket().socket, cancel.socket)
+
+    def test_close_closes_the_socket(self) -> None:
+        call = self.open_socket()
+
+        self.client.close()
+
+        self.assertIs(self.member.closed.get(timeout=WAIT_SECONDS), call.socket)
+
+    def test_idle_socket_closes_and_the_next_call_opens_another(self) -> None:
+        self.patch(_endpoint, CHECK_SECONDS=0.05, IDLE_SECONDS=0.05)
+        first = self.open_socket()
+
+        self.assertIs(self.member.closed.get(timeout=WAIT_SECONDS), first.socket)
+        self.assertIsNot(self.open_socket().socket, first.socket)
+
+    def test_host_name_stands_for_all_its_addresses(self) -> None:
+        def resolve(*arguments: object, **options: object) -> list[Any]:
+            return [(socket.AF_INET, socket.SOCK_STREAM, 0, "", ("127.0.0.1", port)) for port in ports]
+
+        unbound = self.cleanups.enter_context(socket.socket())
+        unbound.bind(("127.0.0.1", 0))
+        ports = [unbound.getsockname()[1], int(self.member.address.rpartition(":")[2])]
+        with mock.patch.object(socket, "getaddrinfo", resolve):
+            self.client = self.connect("http://localhost")
+
+            self.assertEqual(self.open_socket().kind, CALL)
+
+    def test_line_break_cannot_add_a_header(self) -> None:
+        request = Request("GET", "/znodes", headers=[("If-Match", "1\nQuorate-Session: other")])
+
+        self.assertRaises(ValueError, _runtime.run, self.client._members.call(request, None))
+
+    def test_forked_child_uses_its_own_socket(self) -> None:
+        self.check_fork("")
+
+    @unittest.skipUnless(importlib.util.find_spec("gevent"), "requires gevent")
+    def test_forked_child_uses_its_own_socket_under_gevent(self) -> None:
+        self.check_fork("from gevent import monkey; monkey.patch_all()")
+
+    def check_fork(self, patch: str) -> None:
+        if not hasattr(os, "fork"):
+            self.skipTest("requires fork")
+        command = [sys.executable, "-W", "ignore", "-c", patch + FORKING_APPLICATION, self.member.address]
+        environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
+        pipe = subprocess.PIPE
+        parent = subprocess.Popen(command, env=environment, stdin=pipe, stdout=pipe, stderr=subprocess.STDOUT)
+        self.cleanups.enter_context(parent)
+        self.cleanups.callback(parent.kill)
+        assert parent.stdin and parent.stdout
+        of_parent = self.member.next()
+
+        parent.stdin.close()
+        of_child = self.member.next()
+        of_child.respond(body=b"child")
+        printed = [parent.stdout.readline(), parent.stdout.readline()]
+        of_parent.respond(body=b"parent")
+
+        self.assertEqual([*printed, parent.stdout.read()], [b"child\n", b"exited\n", b"parent\n"])
+        self.assertIsNot(of_child.socket, of_parent.socket)
+
+
+class FallbackTest(TransportTest):
+    def test_refused_upgrade_is_remembered(self) -> None:
+        with FakeMember(in_sequence(WRITTEN)) as proxy:
+            client = self.connect(proxy.address)
+
+            self.assertEqual([client.set("/a", "x") for _ in range(3)], [3, 3, 3])
+            self.assertEqual((proxy.upgrades, len(proxy.requests)), (["/calls"], 3))
+
+    def test_refused_upgrade_is_retried_later(self) -> None:
+        self.patch(_endpoint, REFUSAL_SECONDS=3600)
+        with FakeMember(in_sequence(WRITTEN)) as proxy:
+            client = self.connect(proxy.address)
+            client.get("/a")
+            (inbox,) = client._members.endpoints[0]._by_process.values()
+            assert inbox.connections is not None
+
+            inbox.connections.refused_until -= 3600
+
+            self.assertEqual(client.get("/a").version, 3)
+            self.assertEqual(proxy.upgrades, ["/calls", "/calls"])
+
+    def test_transport_http_attempts_no_upgrade(self) -> None:
+        with FakeMember(in_sequence(WRITTEN)) as member:
+            self.connect(member.address, transport="http").set("/a", "x")
+
+            self.assertEqual((member.upgrades, len(member.requests)), ([], 1))
+
+    def test_unknown_transport_is_rejected(self) -> None:
+        self.assertRaisesRegex(ValueError, "transport must be", self.connect, transport="grpc")
+
+    def test_large_body_and_raw_request_use_plain_http(self) -> None:
+        with FakeMember(in_sequence(WRITTEN)) as member:
+            client = self.connect(member.address)
+
+            client.set("/a", bytes(_calls.MAX_BODY_BYTES + 1))
+            client.request("GET", "/cluster")
+
+            self.assertEqual((member.upgrades, len(member.requests)), ([], 2))
+
+    def test_proxy_that_drops_or_ignores_the_upgrade_gets_plain_http(self) -> None:
+        self.patch(_endpoint, MIN_AGE_SECONDS=0)
+        for drops in (True, False):
+            with self.subTest(drops=drops), socket.create_server(("127.0.0.1", 0)) as listener:
+                listener.settimeout(WAIT_SECONDS)
+                read = self.threads.submit(self.connect(f"127.0.0.1:{listener.getsockname()[1]}").get, "/a")
+                upgrade = self.cleanups.enter_context(listener.accept()[0])
+                self.assertIn(b"GET /calls ", upgrade.recv(1 << 16))
+
+                if drops:
+                    upgrade.close()
+
+                plain = self.cleanups.enter_context(listener.accept()[0])
+                self.assertIn(b"GET /znodes", plain.recv(1 << 16))
+                plain.sendall(OK)
+                self.assertEqual(read.result().version, 3)
+
+
+if __name__ == "__main__":
+    unittest.main()
