@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import functools
 import ipaddress
@@ -23,6 +24,7 @@ from ._tls import Tls, current_context
 
 CONNECT_SECONDS = 3.0
 CLOSE_SECONDS = 1.0
+READ_BUFFER_BYTES = 64 << 10
 
 # RFC 8305 §5: the delay before the next address of a host name is tried as well.
 NEXT_ADDRESS_SECONDS = 0.25
@@ -55,6 +57,27 @@ class _Socket(socket.socket):
         super().close()
 
 
+class _WebSocket(ClientConnection, asyncio.BufferedProtocol):
+    """Reuses its read buffer, because asyncio would otherwise map and unmap 256 KB of memory for each read."""
+
+    def __init__(self, lost: list[Exception], *arguments: Any, **options: Any) -> None:
+        """``lost`` gets the error that ends the connection, such as a TLS 1.3 alert about the client certificate."""
+        super().__init__(*arguments, **options)
+        self.__lost = lost
+        self.__buffer = memoryview(bytearray(READ_BUFFER_BYTES))
+
+    def get_buffer(self, sizehint: int) -> memoryview:
+        return self.__buffer
+
+    def buffer_updated(self, nbytes: int) -> None:
+        self.data_received(bytes(self.__buffer[:nbytes]))
+
+    def connection_lost(self, exc: Optional[Exception]) -> None:
+        if exc is not None:
+            self.__lost.append(exc)
+        super().connection_lost(exc)
+
+
 class Dialer:
     """The address of one member. A host name stands for all of its IP addresses."""
 
@@ -85,12 +108,6 @@ class Dialer:
         """Raises `UpgradeRefused`, or another `OSError`. The caller limits the time of the handshake."""
         lost: list[Exception] = []
 
-        class Connection(ClientConnection):
-            def connection_lost(self, exc: Optional[Exception]) -> None:
-                if exc is not None:  # such as the alert by which TLS 1.3 rejects a client certificate
-                    lost.append(exc)
-                super().connection_lost(exc)
-
         connected = await self._connect()
         options: dict[str, Any] = {"ssl": tls} if tls else {}
         try:
@@ -106,7 +123,7 @@ class Dialer:
                 close_timeout=CLOSE_SECONDS,
                 max_size=None,
                 logger=_SILENT,
-                create_connection=Connection,
+                create_connection=functools.partial(_WebSocket, lost),  # type: ignore[arg-type]
                 **options,
             )
         except OSError:
