@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.ConnectionSettings;
 import io.quorate.cli.client.ControlCharacters;
@@ -126,11 +127,14 @@ public final class Cli {
     }
     // Not System.out, which swallows write errors.
     CommandLine commandLine = commandLine(offline, new FileOutputStream(FileDescriptor.out), args);
-    return ProcessArguments.hasLocale()
-        ? commandLine.execute(args)
-        : commandLine
-            .setErr(new PrintWriter(System.err, true, StandardCharsets.UTF_8))
-            .execute(args);
+    if (!ProcessArguments.hasLocale()) {
+      commandLine.setErr(new PrintWriter(System.err, true, StandardCharsets.UTF_8));
+    }
+    try {
+      return commandLine.execute(args);
+    } finally {
+      CliClient.closeAll();
+    }
   }
 
   /**

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ServerSocketFactory;
 import javax.net.SocketFactory;
 import javax.net.ssl.SSLContext;
@@ -107,6 +108,8 @@ public final class PlayerProxy implements AutoCloseable {
   /** The connections of the latest requests, oldest first. Guarded by {@link #lock}. */
   private final Deque<Socket> recentSenders = new ArrayDeque<>();
 
+  private final AtomicInteger acceptedConnections = new AtomicInteger();
+  private final AtomicInteger httpHeartbeats = new AtomicInteger();
   private final Object lock = new Object();
   private final int diversionTarget;
   private Condition condition = Condition.HEALTHY; // guarded by lock
@@ -174,6 +177,14 @@ public final class PlayerProxy implements AutoCloseable {
     return hasCarriedCalls;
   }
 
+  int acceptedConnections() {
+    return acceptedConnections.get();
+  }
+
+  int httpHeartbeats() {
+    return httpHeartbeats.get();
+  }
+
   /** Counts the connections with a watch or one of the latest HTTP requests, but not idle ones. */
   int connectionsInUse() {
     var used = new HashSet<>(watchSockets);
@@ -195,6 +206,7 @@ public final class PlayerProxy implements AutoCloseable {
     while (!listener.isClosed()) {
       try {
         Socket client = listener.accept();
+        acceptedConnections.incrementAndGet();
         sockets.add(client);
         Socket upstream = transport.upstreams().createSocket();
         startThread(() -> connect(client, upstream, member));
@@ -356,6 +368,9 @@ public final class PlayerProxy implements AutoCloseable {
     if (text.startsWith(CALLS_UPGRADE)) {
       upgradingSockets.add(client);
       return;
+    }
+    if (text.startsWith("PUT /sessions/")) {
+      httpHeartbeats.incrementAndGet();
     }
     if (text.startsWith("GET /watch")) {
       watchSockets.add(client);

@@ -15,6 +15,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -28,6 +30,8 @@ import tools.jackson.databind.JsonNode;
  * statuses, and remedies that name CLI options. Thread-safe.
  */
 public final class CliClient {
+  private static final Queue<Quorate> OPEN_CLIENTS = new ConcurrentLinkedQueue<>();
+
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
 
   /** Maximum length of a non-JSON response body that is quoted in an error message. */
@@ -56,6 +60,7 @@ public final class CliClient {
     this.settings = settings;
     // The owner is unused, and its default costs a DNS lookup.
     Quorate quorate = connection().owner("cli").connectLater().uninterruptibly();
+    OPEN_CLIENTS.add(quorate);
     this.transport =
         request ->
             quorate
@@ -378,6 +383,16 @@ public final class CliClient {
             List.of(server), settings.credentials(), settings.tokens(), settings.tls()),
         writeHeaders,
         warnings);
+  }
+
+  /**
+   * Closes all clients of this process. The JVM's exit would wait 300 ms for the I/O thread of an
+   * open one.
+   */
+  public static void closeAll() {
+    for (Quorate client = OPEN_CLIENTS.poll(); client != null; client = OPEN_CLIENTS.poll()) {
+      client.close();
+    }
   }
 
   /**

@@ -1,11 +1,9 @@
 package io.quorate.client;
 
-import java.net.ConnectException;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URLDecoder;
-import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;
@@ -21,9 +19,9 @@ import java.util.stream.Stream;
  * @param userInfo the {@code user:password} part of the original URL, if any
  */
 record Address(String base, Optional<String> userInfo) {
-  /** Splits a URL in which {@link URI} finds no host, e.g. because the host has an underscore. */
+  /** Also splits a URL in which {@link URI} finds no host, because it has an underscore. */
   private static final Pattern URL_PARTS =
-      Pattern.compile("(?i)(https?)://([^/:@]+)((?::\\d+)?(?:/.*)?)");
+      Pattern.compile("(?i)(https?)://(\\[.+?]|[^/:@?#]+)((?::\\d*)?(?:[/?#].*)?)");
 
   /**
    * Parses a comma-separated list of addresses, as found in environment variables. Whitespace
@@ -69,36 +67,34 @@ record Address(String base, Optional<String> userInfo) {
     return URI.create(base.concat(target));
   }
 
-  /**
-   * Like {@link #uri}, but replaces a host name that {@link URI} and a member reject with its IP
-   * address.
-   *
-   * @throws ConnectException if such a host name does not resolve, or is used with HTTPS
-   */
-  URI resolve(String target) throws ConnectException {
-    URI uri = uri(target);
-    if (uri.getHost() != null) {
-      return uri;
-    }
+  boolean isHttps() {
+    return base.regionMatches(true, 0, "https:", 0, "https:".length());
+  }
+
+  /** Returns a name or an IP address, with brackets if it is IPv6. */
+  String host() {
+    return parts().group(2);
+  }
+
+  boolean hasIpAddress() {
+    return host().matches("\\[.*|[\\d.]+");
+  }
+
+  /** Returns the base URL with {@code ipAddress} in place of the host. */
+  String baseAt(InetAddress ipAddress) {
+    String host = ipAddress.getHostAddress();
+    Matcher parts = parts();
+    return parts.group(1)
+        + "://"
+        + (ipAddress instanceof Inet6Address ? "[" + host + "]" : host)
+        + parts.group(3);
+  }
+
+  private Matcher parts() {
     Matcher parts = URL_PARTS.matcher(base);
     if (!parts.matches()) {
-      return uri;
+      throw invalidAddress(base);
     }
-    if (parts.group(1).equalsIgnoreCase("https")) { // an IP address would not match the certificate
-      throw new ConnectException(
-          "Java's HTTP client does not accept this host name for HTTPS: " + parts.group(2));
-    }
-    // Resolved on every request, because a container may restart with a different IP address.
-    try {
-      InetAddress ipAddress = InetAddress.getByName(parts.group(2));
-      String host = ipAddress.getHostAddress();
-      return URI.create(
-          "http://"
-              + (ipAddress instanceof Inet6Address ? "[" + host + "]" : host)
-              + parts.group(3)
-              + target);
-    } catch (UnknownHostException e) {
-      throw new ConnectException("cannot resolve host " + parts.group(2));
-    }
+    return parts;
   }
 }

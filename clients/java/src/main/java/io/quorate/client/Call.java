@@ -1,7 +1,6 @@
 package io.quorate.client;
 
 import io.quorate.client.QuorateException.Outcome;
-import io.quorate.client.Transport.NotSentException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -64,6 +63,7 @@ final class Call {
   private long delayMs;
 
   private Throwable lastFailure = NO_ATTEMPT;
+  private Address lastAddress;
   private WireResponse lastResponse;
 
   Call(ClusterClient cluster, Request request) {
@@ -107,7 +107,12 @@ final class Call {
   RawResponse executeRaw() {
     connectionTracker.preferFirstMember();
     Response response = execute();
-    return lastResponse.toRaw(
+    return new RawResponse(
+        lastAddress.uri(request.target()),
+        lastResponse.status(),
+        lastResponse.headers().toHttpHeaders(),
+        lastResponse.body(),
+        lastResponse.stream(),
         response.isSuccess() ? Optional.empty() : Optional.of(rejection(response)));
   }
 
@@ -212,14 +217,24 @@ final class Call {
     Stopwatch sinceSent = cluster.stopwatches.get();
     request.updateWait(sinceStart.elapsedMs());
     request.attemptCount++;
+    lastAddress = connectionTracker.addresses().get(member);
+    Exchange exchange = cluster.transport.send(lastAddress, request.toWire(), attemptTimeoutMs());
     try {
-      lastResponse =
-          cluster.transport.exchange(
-              connectionTracker.addresses().get(member), request, attemptTimeoutMs());
+      lastResponse = exchange.await();
+    } catch (InterruptedException e) {
+      mayBeApplied = wasPossiblyApplied || (mayBeApplied && exchange.isSent());
+      if (cluster.isInterruptible) {
+        request.lateResponseListener.ifPresent(
+            listener ->
+                exchange.lateResponse.thenAcceptAsync(
+                    late -> listener.accept(toResponse(late, sinceSent)),
+                    Thread::startVirtualThread));
+      }
+      throw e;
     } catch (NotSentException e) {
       mayBeApplied = wasPossiblyApplied;
       backoff.onFailure();
-      boolean awaitsRenewal = cluster.transport.reloadsTls() && connectionTracker.hasConnected();
+      boolean awaitsRenewal = cluster.options.reloadsTls() && connectionTracker.hasConnected();
       onAttemptFailed(member, e, e.isTlsRejection() && !awaitsRenewal);
       return Optional.empty();
     } catch (IOException e) {
@@ -228,15 +243,12 @@ final class Call {
       return Optional.empty();
     }
     mayBeApplied = wasPossiblyApplied;
-    return handle(
-        member,
-        new Response(
-            lastResponse.status(),
-            lastResponse.headers(),
-            lastResponse.body(),
-            request.isRead(),
-            sinceStart,
-            sinceSent));
+    return handle(member, toResponse(lastResponse, sinceSent));
+  }
+
+  private Response toResponse(WireResponse wire, Stopwatch sinceSent) {
+    return new Response(
+        wire.status(), wire.headers(), wire.body(), request.isRead(), sinceStart, sinceSent);
   }
 
   private void authenticate() throws InterruptedException {
@@ -365,7 +377,7 @@ final class Call {
   private void onAttemptFailed(int member, Throwable failure, boolean isMisconfigured) {
     recordFailure(member, failure);
     configFailures = isMisconfigured ? configFailures + 1 : 0;
-    connectionTracker.onFailure(member, reason(failure));
+    connectionTracker.onFailure(member, Failures.reason(failure));
   }
 
   private void recordFailure(int member, Throwable failure) {
@@ -380,19 +392,14 @@ final class Call {
       return "returned "
           + error.status()
           + ": "
-          + (isFromProxy ? "the proxy cannot reach a member" : reason(error));
+          + (isFromProxy ? "the proxy cannot reach a member" : Failures.reason(error));
     }
     if (failure instanceof SSLException || failure.getCause() instanceof SSLException) {
-      return "failed with a TLS error: " + reason(failure);
+      return "failed with a TLS error: " + Failures.reason(failure);
     }
     return failure instanceof NotSentException
         ? "cannot be reached"
-        : "did not complete the request: " + reason(failure);
-  }
-
-  static String reason(Throwable failure) {
-    return Optional.ofNullable(failure.getMessage())
-        .orElseGet(() -> failure.getClass().getSimpleName());
+        : "did not complete the request: " + Failures.reason(failure);
   }
 
   private QuorateException withOutcome(QuorateException error) {
@@ -415,7 +422,7 @@ final class Call {
       details.addFirst(
           "%s %s failed after %d ms"
               .formatted(request.method, request.target(), sinceStart.elapsedMs()));
-      details.add("last error: " + reason(lastFailure));
+      details.add("last error: " + Failures.reason(lastFailure));
     }
     return new QuorateException(
         (mayBeApplied ? ErrorCode.OPERATIONTIMEOUT : ErrorCode.CONNECTIONLOSS).name(),

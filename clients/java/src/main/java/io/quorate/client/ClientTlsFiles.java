@@ -106,7 +106,7 @@ public final class ClientTlsFiles {
     try {
       loadIfChanged(contents);
     } catch (RuntimeException e) {
-      problems.add("Ignoring the changed TLS files until they are usable: " + Call.reason(e));
+      problems.add("Ignoring the changed TLS files until they are usable: " + Failures.reason(e));
     }
     if (Instant.now().isAfter(loaded.expiry())) {
       problems.add(

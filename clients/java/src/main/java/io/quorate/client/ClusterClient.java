@@ -15,7 +15,8 @@ import java.util.function.Supplier;
  * retries and failover. Thread-safe. Copies with different call options share all other state.
  */
 final class ClusterClient implements AutoCloseable {
-  final Transport transport;
+  final Options options;
+  final ClusterTransport transport;
   final ConnectionTracker connectionTracker;
   final Credentials credentials;
   final SharedSockets sockets;
@@ -23,6 +24,7 @@ final class ClusterClient implements AutoCloseable {
 
   final IdleSessions idleSessions;
   final LeasedItems leasedItems;
+  final HeartbeatScheduler heartbeats;
 
   /**
    * Empty for a short-lived client, whose keys are plain: a member would keep a record of its
@@ -43,14 +45,21 @@ final class ClusterClient implements AutoCloseable {
 
   private final Set<Session> sessions;
 
+  /**
+   * @param reloadsTls whether a rejected certificate may be renewed
+   */
+  record Options(boolean isShortLived, boolean reloadsTls) {}
+
   ClusterClient(
-      Transport transport,
+      Options options,
+      ClusterTransport transport,
       ConnectionTracker connectionTracker,
       Credentials credentials,
       Optional<IdempotencyKeys> sequencedKeys,
       Reads reads,
       Duration timeout,
       Supplier<Stopwatch> stopwatches) {
+    this.options = options;
     this.transport = transport;
     this.connectionTracker = connectionTracker;
     this.credentials = credentials;
@@ -64,6 +73,7 @@ final class ClusterClient implements AutoCloseable {
     this.sessions = ConcurrentHashMap.newKeySet();
     this.idleSessions = new IdleSessions(this);
     this.leasedItems = new LeasedItems();
+    this.heartbeats = new HeartbeatScheduler();
   }
 
   private ClusterClient(
@@ -71,6 +81,7 @@ final class ClusterClient implements AutoCloseable {
       Duration timeout,
       boolean isInterruptible,
       boolean forcesLinearizableReads) {
+    this.options = shared.options;
     this.transport = shared.transport;
     this.connectionTracker = shared.connectionTracker;
     this.credentials = shared.credentials;
@@ -84,6 +95,7 @@ final class ClusterClient implements AutoCloseable {
     this.sessions = shared.sessions;
     this.idleSessions = shared.idleSessions;
     this.leasedItems = shared.leasedItems;
+    this.heartbeats = shared.heartbeats;
   }
 
   ClusterClient withTimeout(Duration newTimeout) {

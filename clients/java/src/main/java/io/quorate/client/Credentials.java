@@ -158,7 +158,7 @@ final class Credentials {
       return withToken;
     } catch (ExecutionException e) {
       throw authFailed(
-          isFinal(e.getCause()) ? Call.reason(e.getCause()) : "the token function failed", e);
+          isFinal(e.getCause()) ? Failures.reason(e.getCause()) : "the token function failed", e);
     } catch (TimeoutException e) {
       throw authFailed("the token function did not return within " + timeoutMs + " ms", e);
     }

@@ -67,8 +67,8 @@ final class EventStream implements Flow.Subscriber<String>, WatchStream {
     credentials = cluster.credentials;
     this.member = member;
     response =
-        cluster.transport.sendAsync(
-            connectionTracker.addresses().get(member), request, this::bodySubscriber);
+        cluster.transport.openStream(
+            connectionTracker.addresses().get(member), request.toWire(), this::bodySubscriber);
     // A successful response completes before its last lines are delivered, so only onComplete may
     // signal the end of that stream.
     response.whenComplete(

@@ -8,68 +8,69 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The headers of a response, which are decoded only on demand: most calls read 1 of about 13. Names
+ * The headers of a response, which are decoded only on demand: most calls read 2 of about 13. Names
  * are case-insensitive. Immutable.
  */
 final class HeaderLines {
-  private final List<String> lines;
+  private final String text;
 
   /**
-   * @param lines each of the form {@code name:value}
+   * @param text a first line, which is ignored, then a line feed and {@code name:value} per header
    */
-  HeaderLines(List<String> lines) {
-    this.lines = lines;
+  HeaderLines(String text) {
+    this.text = text;
   }
 
   static HeaderLines of(HttpHeaders headers) {
-    var lines = new ArrayList<String>();
-    headers.map().forEach((name, values) -> values.forEach(value -> lines.add(name + ":" + value)));
-    return new HeaderLines(lines);
+    var text = new StringBuilder();
+    headers
+        .map()
+        .forEach(
+            (name, values) ->
+                values.forEach(value -> text.append('\n').append(name).append(':').append(value)));
+    return new HeaderLines(text.toString());
   }
 
   Optional<String> firstValue(String name) {
-    for (String line : lines) {
-      if (hasName(line, name)) {
-        return Optional.of(line.substring(name.length() + 1).trim());
-      }
-    }
-    return Optional.empty();
+    int start = findValue(name, 0);
+    return start < 0 ? Optional.empty() : Optional.of(valueAt(start));
   }
 
   List<String> allValues(String name) {
     var values = new ArrayList<String>();
-    for (String line : lines) {
-      if (hasName(line, name)) {
-        values.add(line.substring(name.length() + 1).trim());
-      }
+    for (int start = findValue(name, 0); start >= 0; start = findValue(name, start)) {
+      values.add(valueAt(start));
     }
     return values;
   }
 
-  /** Returns the elements of a header whose value is a comma-separated list. */
-  List<String> elements(String name) {
-    var elements = new ArrayList<String>();
-    for (String value : allValues(name)) {
-      for (String element : value.split(",", -1)) {
-        elements.add(element.trim());
-      }
-    }
-    return elements;
+  /** Whether a proxy has sent or forwarded the response. Members send neither header. */
+  boolean isProxied() {
+    return findValue("Server", 0) >= 0 || findValue("Via", 0) >= 0;
   }
 
   HttpHeaders toHttpHeaders() {
-    // HttpHeaders rejects names that differ only in case, which a proxy may add.
     Map<String, List<String>> fields = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    for (String line : lines) {
-      String name = line.substring(0, line.indexOf(':'));
-      fields.putIfAbsent(name, allValues(name));
+    for (int at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) {
+      fields.computeIfAbsent(text.substring(at + 1, text.indexOf(':', at)), this::allValues);
     }
     return HttpHeaders.of(fields, (name, value) -> true);
   }
 
-  private static boolean hasName(String line, String name) {
-    return line.length() > name.length()
-        && line.charAt(name.length()) == ':'
-        && line.regionMatches(true, 0, name, 0, name.length());
+  /** Returns the position of the header's next value after {@code from}, or -1. */
+  private int findValue(String name, int from) {
+    for (int at = text.indexOf('\n', from); at >= 0; at = text.indexOf('\n', at + 1)) {
+      int colon = at + 1 + name.length();
+      boolean hasColon = colon < text.length() && text.charAt(colon) == ':';
+      if (hasColon && text.regionMatches(true, at + 1, name, 0, name.length())) {
+        return colon + 1;
+      }
+    }
+    return -1;
+  }
+
+  private String valueAt(int start) {
+    int end = text.indexOf('\n', start);
+    return text.substring(start, end < 0 ? text.length() : end).trim();
   }
 }

@@ -272,8 +272,7 @@ public final class Holding extends Znodes implements AutoCloseable {
       if (loss.isEmpty()) {
         if (lossCallbacks.isEmpty() && !released) {
           watcher =
-              Optional.of(
-                  Thread.ofPlatform().daemon().name("quorate-place").start(this::watchLockNode));
+              Optional.of(Thread.ofVirtual().name("quorate-lock-node").start(this::watchLockNode));
         }
         lossCallbacks.add(task);
         return;

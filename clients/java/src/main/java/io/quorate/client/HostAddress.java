@@ -66,7 +66,7 @@ final class HostAddress {
       throw QuorateException.notApplied(
           ErrorCode.CONNECTIONLOSS,
           "cannot find this host's address on the route to %s: %s; specify the address"
-              .formatted(member, Call.reason(e)));
+              .formatted(member, Failures.reason(e)));
     }
   }
 

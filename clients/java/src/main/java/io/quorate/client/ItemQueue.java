@@ -96,7 +96,15 @@ public final class ItemQueue {
         .fencedBy(holder);
   }
 
+  /** Returns an item that the member had leased before it received the cancellation. */
+  private void returnUnclaimed(Response response) {
+    if (response.headers().firstValue("Quorate-Item").isPresent()) {
+      requeue(new Item(cluster, holder, path, lease, response), Duration.ZERO);
+    }
+  }
+
   private Optional<Item> sendTake(ClusterClient caller, Request request) {
+    request.lateResponseListener = Optional.of(this::returnUnclaimed);
     try {
       Response response = caller.execute(request);
       if (response.status() != 200) {

@@ -75,6 +75,7 @@ public final class Quorate extends Znodes implements AutoCloseable {
     private Consumer<String> warningListener = warning -> {};
     private boolean isShortLived;
     private Reads reads = Reads.LINEARIZABLE;
+    private Transport transport = Transport.WEBSOCKET;
     private Duration session = Duration.ofSeconds(15);
     private Optional<Duration> timeToStop = Optional.empty();
     private Duration timeout = Duration.ofSeconds(30);
@@ -183,8 +184,9 @@ public final class Quorate extends Znodes implements AutoCloseable {
     }
 
     /**
-     * Optimizes for a short-lived process, such as a command-line tool: watches open no WebSocket,
-     * idempotency keys are plain random ones, and logging is off unless a {@link #logger} is set.
+     * Optimizes for a short-lived process, such as a command-line tool: the client opens no
+     * WebSocket, idempotency keys are plain random ones, and logging is off unless a {@link
+     * #logger} is set.
      */
     public Connection shortLived() {
       isShortLived = true;
@@ -222,6 +224,12 @@ public final class Quorate extends Znodes implements AutoCloseable {
      */
     public Connection reads(Reads level) {
       this.reads = Objects.requireNonNull(level, "reads must be LINEARIZABLE, SESSION or LOCAL");
+      return this;
+    }
+
+    /** Sets the way in which calls reach a member (default {@link Transport#WEBSOCKET}). */
+    public Connection transport(Transport transport) {
+      this.transport = Objects.requireNonNull(transport, "transport must be WEBSOCKET or HTTP");
       return this;
     }
 
@@ -271,10 +279,15 @@ public final class Quorate extends Znodes implements AutoCloseable {
                 "Waiting for a valid token: reason=" + failure.getMessage());
             tracker.deliver(listener, failure);
           };
+      Consumer<String> warnings = warning -> tracker.log(System.Logger.Level.WARNING, warning);
       var cluster =
           new ClusterClient(
-              new Transport(
-                  tls, warning -> tracker.log(System.Logger.Level.WARNING, warning), isShortLived),
+              new ClusterClient.Options(
+                  isShortLived, tls.filter(ClientTlsFiles::isReloadable).isPresent()),
+              new ClusterTransport(
+                  transport == Transport.WEBSOCKET && !isShortLived,
+                  Map.copyOf(headers),
+                  tls.map(files -> () -> files.reload(warnings))),
               tracker,
               new Credentials(Map.copyOf(headers), tokenSupplier, onTokenWait),
               isShortLived ? Optional.empty() : Optional.of(new IdempotencyKeys()),

@@ -46,7 +46,7 @@ public final class QuorateException extends RuntimeException {
     }
     return response.isRead() && error.outcome == Outcome.UNKNOWN
         ? new QuorateException(
-            error.code, error.status, Outcome.NOT_APPLIED, Call.reason(error), null)
+            error.code, error.status, Outcome.NOT_APPLIED, Failures.reason(error), null)
         : error;
   }
 
@@ -61,7 +61,7 @@ public final class QuorateException extends RuntimeException {
             code,
             status,
             Outcome.UNKNOWN,
-            NOTHING_APPLIED.matcher(Call.reason(this)).replaceAll("")
+            NOTHING_APPLIED.matcher(Failures.reason(this)).replaceAll("")
                 + "; the write may have been applied",
             this);
   }

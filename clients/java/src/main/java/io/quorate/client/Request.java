@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * A mutable HTTP request for {@link ClusterClient}. A write gets a new idempotency key from each
@@ -29,9 +30,7 @@ final class Request {
   /** Whether the call adds an idempotency key: not to a read, nor to a caller's own key. */
   boolean needsKey;
 
-  /**
-   * The number of attempts so far. Only {@link UrlConnectionExchange} may repeat a write uncounted.
-   */
+  /** The number of attempts so far. */
   int attemptCount;
 
   /** Whether the write is sent without an idempotency key and therefore must not arrive twice. */
@@ -42,6 +41,12 @@ final class Request {
   boolean isTokenOptional;
   boolean isUrgent;
   boolean isBestEffort;
+
+  /** Whether {@code /calls} lacks the route. */
+  private boolean needsHttp;
+
+  /** Receives a response that arrives after an interrupt has ended the call. */
+  Optional<Consumer<Response>> lateResponseListener = Optional.empty();
 
   /** Whether the request comes from {@link Quorate#send}, which has its own retry limits. */
   boolean isRaw;
@@ -87,6 +92,21 @@ final class Request {
   /** Returns the path and query string. */
   String target() {
     return target.toString();
+  }
+
+  /** Returns the next attempt. */
+  WireRequest toWire() {
+    return new WireRequest(method, target(), headers, body, kind(), outlivesClose);
+  }
+
+  private WireRequest.Kind kind() {
+    if (isRaw) {
+      return options.contains(SendOption.STREAM) ? WireRequest.Kind.STREAM : WireRequest.Kind.RAW;
+    }
+    if (needsHttp) {
+      return WireRequest.Kind.HTTP;
+    }
+    return waitSeconds > 0 ? WireRequest.Kind.WAIT : WireRequest.Kind.CALL;
   }
 
   Request with(String parameter, Object value) {
@@ -181,10 +201,16 @@ final class Request {
     return headers.containsKey(IDEMPOTENCY_KEY);
   }
 
-  /** Removes the idempotency key, and forbids the transport to resend the request on its own. */
+  /** Removes the idempotency key, and forbids a retry once an attempt may have been applied. */
   void atMostOnce() {
     headers.remove(IDEMPOTENCY_KEY);
     isAtMostOnce = true;
+  }
+
+  /** Marks a request that is never a call on the {@code /calls} socket. */
+  Request overHttp() {
+    needsHttp = true;
+    return this;
   }
 
   /** Makes the call fail instead of retrying. */

@@ -115,12 +115,9 @@ final class Response {
 
   /**
    * Whether this may reject only a proxy's second copy of a write, whose first copy was applied.
-   * Members send neither {@code Server} nor {@code Via}.
    */
   boolean mayRejectResentWrite() {
-    boolean isProxied =
-        headers.firstValue("Server").isPresent() || headers.firstValue("Via").isPresent();
-    return !isRead && isProxied && isOverloadedOrUnavailable();
+    return !isRead && headers.isProxied() && isOverloadedOrUnavailable();
   }
 
   /** These have {@code Quorate-Zxid} too, although the key may not have been checked. */

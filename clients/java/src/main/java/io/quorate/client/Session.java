@@ -11,12 +11,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * A client session, kept alive by its own heartbeat thread until it is closed. Thread-safe.
+ * A client session, kept alive by heartbeats until it is closed. Thread-safe.
  *
  * <p>The leader measures the timeout from the arrival of the last heartbeat. The client measures it
  * from when that heartbeat was sent, which is earlier. A lock holder therefore learns of the loss
@@ -26,6 +25,9 @@ import java.util.function.Consumer;
 final class Session implements AutoCloseable {
   private static final int HEARTBEATS_PER_TIMEOUT = 4;
 
+  /** A heartbeat waits for those of other sessions for at most 1/10 of the time to its deadline. */
+  private static final int SPARE_TIME_DIVISOR = 10;
+
   /**
    * Limit on attempts to open a session that is still known to be alive when the response arrives.
    */
@@ -34,7 +36,7 @@ final class Session implements AutoCloseable {
   /** The fraction of the timeout that a holder may lack because its session is reused. */
   private static final double FRESH_FRACTION = 0.02;
 
-  /** Receives session events, on the heartbeat thread. */
+  /** Receives session events, on a heartbeat thread. */
   interface Listener {
     /** The session may have expired. Called once, unless the session has been closed. */
     default void lost() {}
@@ -56,10 +58,12 @@ final class Session implements AutoCloseable {
   private final Map<String, String> headers;
   private final long timeoutMs;
   private final long validityMs;
-  private final Thread heartbeatThread;
 
   /** Guarded by this. */
   private final List<Listener> listeners = new ArrayList<>();
+
+  /** Cancels the next heartbeat, or the one in flight. Guarded by this. */
+  private Runnable cancelHeartbeat = () -> {};
 
   private final AtomicBoolean isClosing = new AtomicBoolean();
   private final AtomicBoolean isClosingInBackground = new AtomicBoolean();
@@ -90,7 +94,7 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Opens a session and starts its heartbeat thread.
+   * Opens a session and starts its heartbeats.
    *
    * @param retryForever whether to retry throughout an outage of any length
    */
@@ -120,7 +124,6 @@ final class Session implements AutoCloseable {
     this.headers = Map.of("Quorate-Session", response.field("token").toString());
     this.timeoutMs = response.longField("timeoutMs");
     this.validityMs = config.validityMs(timeoutMs);
-    this.heartbeatThread = newHeartbeatThread();
   }
 
   private Session(Session predecessor, Stopwatch sinceLastHeartbeat) {
@@ -130,15 +133,7 @@ final class Session implements AutoCloseable {
     this.headers = predecessor.headers;
     this.timeoutMs = predecessor.timeoutMs;
     this.validityMs = predecessor.validityMs;
-    this.heartbeatThread = newHeartbeatThread();
     this.isReuseForbidden = true;
-  }
-
-  private Thread newHeartbeatThread() {
-    return Thread.ofPlatform()
-        .daemon()
-        .name("quorate-session-" + id)
-        .unstarted(this::heartbeatLoop);
   }
 
   /** Registers the session with the client, and starts its heartbeats. */
@@ -148,7 +143,7 @@ final class Session implements AutoCloseable {
       close();
       throw ClusterClient.closedError();
     }
-    heartbeatThread.start();
+    scheduleHeartbeat();
     return this;
   }
 
@@ -223,6 +218,7 @@ final class Session implements AutoCloseable {
         .idempotent()
         .tokenOptional()
         .urgent()
+        .overHttp()
         .accept(ErrorCode.SESSIONEXPIRED, ErrorCode.AUTHFAILED)
         .timeouts(Duration.ofMillis(attemptTimeoutMs), Duration.ofMillis(totalTimeoutMs));
   }
@@ -339,24 +335,32 @@ final class Session implements AutoCloseable {
     return List.copyOf(listeners);
   }
 
-  private void heartbeatLoop() {
+  private synchronized void scheduleHeartbeat() {
+    if (stopped) {
+      return;
+    }
+    long intervalMs = timeoutMs / HEARTBEATS_PER_TIMEOUT;
+    // The deadline counts from the last send, so a slow response must not delay the next one.
+    long dueMs =
+        authFailure.isPresent()
+            ? intervalMs
+            : Math.max(intervalMs / 10, intervalMs - sinceLastHeartbeat.elapsedMs());
+    long delayMs = lost ? intervalMs : Math.max(0, Math.min(dueMs, remainingMs()));
+    long spareMs = lost ? timeoutMs : Math.max(0, remainingMs() - delayMs);
+    cancelHeartbeat =
+        cluster.heartbeats.schedule(this::runHeartbeat, delayMs, spareMs / SPARE_TIME_DIVISOR);
+  }
+
+  private void runHeartbeat() {
     try {
-      while (!stopped) {
-        long intervalMs = timeoutMs / HEARTBEATS_PER_TIMEOUT;
-        // The deadline counts from the last send, so a slow response must not delay the next one.
-        long dueMs =
-            authFailure.isPresent()
-                ? intervalMs
-                : Math.max(intervalMs / 10, intervalMs - sinceLastHeartbeat.elapsedMs());
-        TimeUnit.MILLISECONDS.sleep(
-            lost ? intervalMs : Math.max(0, Math.min(dueMs, remainingMs())));
-        heartbeat();
-        if (!lost && remainingMs() <= 0) {
-          markLost(Cause.SILENCE);
-        }
-      }
+      heartbeat();
     } catch (InterruptedException e) {
       // The heartbeats were stopped.
+    } finally {
+      if (!lost && remainingMs() <= 0) {
+        markLost(Cause.SILENCE);
+      }
+      scheduleHeartbeat();
     }
   }
 
@@ -503,13 +507,9 @@ final class Session implements AutoCloseable {
     cluster.sessions().remove(this);
   }
 
-  private void stopHeartbeats() {
-    synchronized (this) {
-      stopped = true;
-    }
-    if (Thread.currentThread() != heartbeatThread) {
-      heartbeatThread.interrupt();
-    }
+  private synchronized void stopHeartbeats() {
+    stopped = true;
+    cancelHeartbeat.run();
   }
 
   /**

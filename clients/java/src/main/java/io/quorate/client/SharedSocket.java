@@ -79,7 +79,8 @@ final class SharedSocket implements WebSocket.Listener, AutoCloseable {
             (socket, failure) -> {
               if (failure == null) {
                 opened.complete(socket);
-              } else if (failure.getCause() instanceof WebSocketHandshakeException rejection) {
+              } else if (Failures.unwrap(failure)
+                  instanceof WebSocketHandshakeException rejection) {
                 var response = rejection.getResponse();
                 close(
                     new Frame(

@@ -27,7 +27,7 @@ final class SharedSockets implements AutoCloseable {
   /** Returns empty if the watch should use server-sent events. */
   synchronized Optional<WatchStream> subscribe(
       ClusterClient cluster, int member, Map<String, String> headers, Map<String, Object> query) {
-    if (cluster.transport.isShortLived
+    if (cluster.options.isShortLived()
         || cluster.isClosed()
         || (timeoutsLeft <= 0 && sinceTimeout.elapsedMs() < SUSPENSION_MS)) {
       return Optional.empty();

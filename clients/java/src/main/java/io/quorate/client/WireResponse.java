@@ -1,17 +1,18 @@
 package io.quorate.client;
 
+import java.io.ByteArrayInputStream;
 import java.io.InputStream;
-import java.net.URI;
-import java.util.Optional;
 
 /**
- * The response to one attempt, as {@link Transport} has read it.
+ * The response to one attempt, in either envelope.
  *
  * @param body the complete body; empty if it is streamed
- * @param stream the body of a successful {@link SendOption#STREAM} request
+ * @param stream the body of a successful {@link WireRequest.Kind#STREAM} request
  */
-record WireResponse(URI uri, int status, HeaderLines headers, byte[] body, InputStream stream) {
-  RawResponse toRaw(Optional<QuorateException> error) {
-    return new RawResponse(uri, status, headers.toHttpHeaders(), body, stream, error);
+record WireResponse(int status, HeaderLines headers, byte[] body, InputStream stream) {
+  private static final InputStream NO_STREAM = new ByteArrayInputStream(new byte[0]);
+
+  WireResponse(int status, HeaderLines headers, byte[] body) {
+    this(status, headers, body, NO_STREAM);
   }
 }

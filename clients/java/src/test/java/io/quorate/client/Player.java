@@ -50,6 +50,8 @@ public final class Player {
     var connection = Quorate.to(addresses).session(Duration.parse("PT" + session));
     String reads = System.getenv().getOrDefault("QUORATE_READS", "linearizable");
     connection.reads(Reads.valueOf(reads.toUpperCase(Locale.ROOT)));
+    String transport = System.getenv().getOrDefault("QUORATE_TRANSPORT", "websocket");
+    connection.transport(Transport.valueOf(transport.toUpperCase(Locale.ROOT)));
     if (System.getenv("QUORATE_CERTIFICATE") != null) {
       connection.tls(
           Path.of(System.getenv("QUORATE_TRUSTED")),

@@ -49,7 +49,6 @@ class QuorateTest {
     }
   }
 
-  /** {@code HttpURLConnection} resends the request itself, possibly to the same member. */
   @Test
   void shortLivedClientRetriesWriteWithSameIdempotencyKey() throws IOException {
     var count = new AtomicInteger();

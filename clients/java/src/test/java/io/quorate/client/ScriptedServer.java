@@ -68,7 +68,11 @@ final class ScriptedServer implements AutoCloseable {
 
     /** Returns the body. */
     byte[] readRequest() throws IOException {
-      Matcher length = CONTENT_LENGTH.matcher(readHead());
+      return readBody(readHead());
+    }
+
+    byte[] readBody(String head) throws IOException {
+      Matcher length = CONTENT_LENGTH.matcher(head);
       return read(length.find() ? Integer.parseInt(length.group(1)) : 0);
     }
 

@@ -1,24 +1,16 @@
 package io.quorate.client;
 
-import static io.quorate.client.ScriptedServer.OK;
 import static io.quorate.client.ScriptedServer.RESPONSIVE;
 import static io.quorate.client.ScriptedServer.respondingOnce;
 import static io.quorate.client.TransportTest.NEVER_MS;
 import static io.quorate.client.TransportTest.get;
 import static io.quorate.client.TransportTest.put;
-import static io.quorate.client.TransportTest.raw;
-import static io.quorate.client.TransportTest.text;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.client.Transport.NotSentException;
 import java.io.IOException;
-import java.net.Authenticator;
-import java.net.CookieHandler;
-import java.net.CookieManager;
-import java.net.PasswordAuthentication;
 import java.net.Proxy;
 import java.net.ProxySelector;
 import java.net.SocketAddress;
@@ -27,7 +19,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Properties;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -35,21 +26,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The JVM's proxy settings and its default {@link Authenticator} and {@link CookieHandler}. */
+/** The JVM's proxy settings. */
 @Timeout(Waits.LIMIT_SECONDS)
 class TransportProxyTest {
   private static final String PROXY_CHALLENGE =
       "HTTP/1.1 407 \r\nProxy-Authenticate: Basic realm=\"out\"\r\nContent-Length: 0\r\n\r\n";
 
   private final ProxySelector originalSelector = ProxySelector.getDefault();
-  private final Authenticator originalAuthenticator = Authenticator.getDefault();
-  private final Transport transport = new Transport(Optional.empty(), warning -> {}, false);
+  private final TestTransport transport = TestTransport.overHttp();
 
   @AfterEach
   void restoreSettings() {
     transport.close();
     ProxySelector.setDefault(originalSelector);
-    Authenticator.setDefault(originalAuthenticator);
   }
 
   private static void select(Proxy.Type type, ScriptedServer proxy) {
@@ -77,7 +66,10 @@ class TransportProxyTest {
 
       select(Proxy.Type.HTTP, proxy);
       transport.exchange(member.address(), get(), NEVER_MS);
-      Waits.result(transport.sendAsync(member.address(), get(), BodyHandlers.discarding()));
+      Waits.result(
+          transport
+              .transport()
+              .openStream(member.address(), get().toWire(), BodyHandlers.discarding()));
 
       assertEquals(List.of(), proxy.heads);
     }
@@ -93,24 +85,6 @@ class TransportProxyTest {
     try (var member = new ScriptedServer(RESPONSIVE)) {
       assertThrows(
           NotSentException.class, () -> transport.exchange(member.address(), put(1), NEVER_MS));
-    }
-  }
-
-  @Test
-  void onlyRawRequestUsesTheDefaultCookieHandler() throws Exception {
-    CookieHandler original = CookieHandler.getDefault();
-    try (var member = new ScriptedServer(RESPONSIVE)) {
-      var cookies = new CookieManager();
-      cookies.put(member.address().uri("/"), Map.of("Set-Cookie", List.of("route=1")));
-      CookieHandler.setDefault(cookies);
-
-      transport.exchange(member.address(), get(), NEVER_MS);
-      transport.exchange(member.address(), raw("GET"), NEVER_MS);
-
-      assertFalse(member.heads.getFirst().contains("route=1"));
-      assertTrue(member.heads.getLast().contains("Cookie: route=1"));
-    } finally {
-      CookieHandler.setDefault(original);
     }
   }
 
@@ -154,11 +128,10 @@ class TransportProxyTest {
       secure.exchange(member.address("https://localhost"), request, NEVER_MS);
       secure.exchange(member.address("https://localhost"), request, NEVER_MS);
 
-      assertEquals(
-          List.of(
-              "CONNECT %1$s HTTP/1.1\r\nHost: %1$s\r\nProxy-Authorization: Bearer p\r\n\r\n"
-                  .formatted("localhost:" + member.port())),
-          proxy.heads);
+      assertEquals(1, proxy.heads.size());
+      assertTrue(proxy.heads.getFirst().startsWith("CONNECT localhost:" + member.port()));
+      assertTrue(proxy.heads.getFirst().contains("Proxy-Authorization: Bearer p"));
+      assertFalse(proxy.heads.getFirst().contains("Bearer m"));
       assertTrue(member.heads.getLast().startsWith("GET /a HTTP/1.1"));
       assertTrue(member.heads.getLast().contains("Bearer m"));
       assertFalse(member.heads.getLast().contains("Bearer p"));
@@ -170,7 +143,7 @@ class TransportProxyTest {
     try (var member = new ScriptedServer(RESPONSIVE);
         var denying = new ScriptedServer(respondingOnce("HTTP/1.1 403 \r\n\r\n"));
         var challenging = new ScriptedServer(respondingOnce(PROXY_CHALLENGE));
-        var second = new Transport(Optional.empty(), warning -> {}, false)) {
+        var second = TestTransport.overHttp()) {
       Address address = member.address("https://127.0.0.1");
       Request request = put(1).headers(Map.of("Proxy-Authorization", "Basic a"));
 
@@ -181,53 +154,6 @@ class TransportProxyTest {
 
       assertFalse(challenging.heads.getFirst().contains("Basic"));
       assertEquals(List.of(), member.peers);
-    }
-  }
-
-  @Test
-  void onlyRawRequestUsesSocks() throws Exception {
-    try (var member = new ScriptedServer(RESPONSIVE);
-        var proxy =
-            new ScriptedServer(
-                peer -> {
-                  peer.read(peer.read(2)[1]); // the version and the authentication methods
-                  peer.write("\5\0");
-                  peer.read(10); // a request for an IPv4 address
-                  peer.write("\5\0\0\1\0\0\0\0\0\0");
-                  peer.relayTo(member);
-                })) {
-      select(Proxy.Type.SOCKS, proxy);
-
-      assertEquals("ok", text(transport.exchange(member.address(), get(), NEVER_MS)));
-      assertEquals(0, proxy.peers.size());
-      assertEquals("ok", text(transport.exchange(member.address(), raw("GET"), NEVER_MS)));
-      assertEquals(1, proxy.peers.size());
-    }
-  }
-
-  @Test
-  void onlyRawRequestUsesTheDefaultAuthenticator() throws Exception {
-    Authenticator.setDefault(
-        new Authenticator() {
-          @Override
-          protected PasswordAuthentication getPasswordAuthentication() {
-            return new PasswordAuthentication(
-                getRequestorType().name(), getRequestingPrompt().toCharArray());
-          }
-        });
-    ScriptedServer.Script script =
-        peer -> {
-          while (true) {
-            String credentials = Credentials.basic("PROXY:out");
-            peer.write(peer.readHead().contains(credentials) ? OK : PROXY_CHALLENGE);
-          }
-        };
-
-    try (var proxy = new ScriptedServer(script)) {
-      select(Proxy.Type.HTTP, proxy);
-
-      assertEquals(407, transport.exchange(proxy.address(), get(), NEVER_MS).status());
-      assertEquals(200, transport.exchange(proxy.address(), raw("GET"), NEVER_MS).status());
     }
   }
 }

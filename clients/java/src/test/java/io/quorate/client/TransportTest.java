@@ -13,26 +13,22 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import io.quorate.client.Transport.NotSentException;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
-import java.net.URI;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -52,7 +48,7 @@ class TransportTest {
 
   private static final long SHORT_MS = 200;
 
-  private final Transport transport = new Transport(Optional.empty(), warning -> {}, false);
+  private final TestTransport transport = TestTransport.overHttp();
 
   static Request get() {
     return Request.of("GET", "/a");
@@ -97,10 +93,10 @@ class TransportTest {
       transport.exchange(member, request, NEVER_MS);
 
       assertEquals(
-          List.of(
+          Set.of(
               "POST /q/%C3%A9?path=%2Fa%20b HTTP/1.1",
-              "Host: localhost:" + server.port(), "user-agent: test", "Content-Length: 0", ""),
-          server.heads.getFirst().lines().toList());
+              "Host: localhost:" + server.port(), "User-Agent: test", "Content-Length: 0", ""),
+          Set.copyOf(server.heads.getFirst().replace("user-agent", "User-Agent").lines().toList()));
     }
   }
 
@@ -112,10 +108,11 @@ class TransportTest {
               get().headers(Map.of("Name", "secret\r\nOther: b")),
               get().headers(Map.of("Name", "secret\n")),
               get().headers(Map.of("Name", "secret\0")),
+              get().headers(Map.of("Name", "secret\u00e9")),
               get().headers(Map.of("Name\r\nOther", "b")),
               get().headers(Map.of("Name: a", "b")),
               get().headers(Map.of("", "b")),
-              Request.of("GET", "/a HTTP/1.1\r\n"),
+              Request.of("GET", "/a HTTP/1.1\r\n").overHttp(),
               Request.of("GET /b", "/a"))) {
         var error = assertThrows(IllegalArgumentException.class, () -> send(server, request));
 
@@ -138,14 +135,6 @@ class TransportTest {
 
       assertTrue(server.heads.getFirst().contains("Host: [::1]:" + server.port()));
     }
-  }
-
-  @ParameterizedTest
-  @CsvSource({"http://a:81/c, a, 81", "http://a/c, a, 80", "http://[::1]/c, [::1], 80"})
-  void routeHasTheHostAndPortOfTheUrl(URI uri, String host, int port) {
-    ConnectionRoute route = ConnectionRoute.of(uri, Proxy.NO_PROXY, Optional.empty(), true);
-
-    assertEquals(List.of(host, port), List.of(route.host(), route.port()));
   }
 
   @ParameterizedTest
@@ -221,27 +210,6 @@ class TransportTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"", "HTTP/1.1 408 \r\nContent-Length: 0\r\n\r\n"})
-  void writeAvoidsConnectionThatTheServerHasClosed(String unsolicited) throws Exception {
-    var isIdle = new CountDownLatch(1);
-    ScriptedServer.Script script =
-        peer -> {
-          respondingOnce(OK).run(peer);
-          isIdle.await();
-          peer.write(unsolicited);
-        };
-
-    try (var server = new ScriptedServer(script)) {
-      send(server, put(1));
-      isIdle.countDown();
-      Waits.until(() -> server.peers.getFirst().isClosed);
-
-      assertEquals("ok", text(send(server, put(1))));
-      assertEquals(2, server.heads.size());
-    }
-  }
-
   @Test
   void readOutlastsConnectionThatTheServerHasClosed() throws Exception {
     try (var server = new ScriptedServer(respondingOnce(OK))) {
@@ -265,24 +233,32 @@ class TransportTest {
       assertEquals("ok", text(send(server, get())));
       assertEquals(3, server.heads.size());
 
-      assertThrows(EOFException.class, () -> send(server, put(1)));
+      assertThrows(IOException.class, () -> send(server, put(1)));
       assertEquals(4, server.heads.size());
     }
   }
 
   @Test
-  void idleConnectionIsClosedAfterItsTimeout() throws Exception {
-    var pool = new ConnectionPool(SHORT_MS);
-    try (var server = new ScriptedServer(RESPONSIVE)) {
-      URI uri = server.address().uri("/a");
-      ConnectionRoute route = ConnectionRoute.of(uri, Proxy.NO_PROXY, Optional.empty(), true);
-
-      for (int round = 1; round <= 2; round++) {
-        new Exchange(pool, get(), uri, NEVER_MS, Transport.CONNECT_TIMEOUT_MS).send(route);
-
-        Waits.until(() -> server.peers.getLast().isClosed);
-        assertEquals(round, server.peers.size());
+  void timeoutReplacesAllPooledConnections() throws Exception {
+    var arePooled = new CountDownLatch(4);
+    ScriptedServer.Script script =
+        peer -> {
+          peer.readRequest();
+          arePooled.countDown();
+          arePooled.await();
+          peer.write(OK);
+          peer.read(Integer.MAX_VALUE);
+        };
+    try (var server = new ScriptedServer(script)) {
+      for (var call :
+          Stream.generate(() -> Waits.start(() -> send(server, get()))).limit(4).toList()) {
+        Waits.result(call);
       }
+
+      assertThrows(IOException.class, () -> transport.exchange(server.address(), get(), SHORT_MS));
+
+      assertEquals("ok", text(send(server, get())));
+      Waits.until(() -> server.peers.stream().filter(peer -> peer.isClosed).count() >= 4);
     }
   }
 
@@ -338,18 +314,6 @@ class TransportTest {
       server.peers.getFirst().write(OK);
       assertEquals("ok", text(Waits.result(longPoll)));
     }
-  }
-
-  @Test
-  void errorResponseDuringALargeBodyIsReturned() throws Exception {
-    try (var server = new ScriptedServer(TransportTest::rejectEarly)) {
-      assertEquals(413, send(server, put(BLOCKING_BODY_BYTES)).status());
-    }
-  }
-
-  static void rejectEarly(ScriptedServer.Peer peer) throws IOException {
-    peer.readHead();
-    peer.write(TOO_LARGE);
   }
 
   @ParameterizedTest
