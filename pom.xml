@@ -1012,6 +1012,11 @@
                       <include>io.quorate.member.EmbeddedMember</include>
                       <include>io.quorate.member.EmbeddedMember$Builder</include>
                     </includes>
+                    <excludes>
+                      <exclude>io.quorate.client.Quorate#hold(java.lang.String,io.quorate.client.Quorate$Line)</exclude>
+                      <exclude>io.quorate.client.Quorate$Line</exclude>
+                      <exclude>io.quorate.client.Quorate$Place</exclude>
+                    </excludes>
                     <onlyModified>true</onlyModified>
                     <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                     <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>

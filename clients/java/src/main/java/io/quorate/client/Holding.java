@@ -1,6 +1,5 @@
 package io.quorate.client;
 
-import io.quorate.client.Quorate.Place;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,13 +84,13 @@ public final class Holding extends Znodes implements AutoCloseable {
       EphemeralRegistry ephemeralRegistry,
       Session session,
       LockAcquirer.Target target,
-      Place lockNode) {
+      LockAcquirer.LockNode lockNode) {
     super(cluster.linearizable(), ephemeralRegistry);
     this.session = session;
     this.target = target;
     this.path = target.path();
     this.lockNodePath = (path.equals("/") ? "" : path) + "/" + lockNode.name();
-    this.fencingToken = lockNode.fence();
+    this.fencingToken = lockNode.fencingToken();
   }
 
   /** Registers for the events of the session. */

@@ -1,6 +1,5 @@
 package io.quorate.client;
 
-import io.quorate.client.Quorate.Place;
 import io.quorate.client.QuorateException.Outcome;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -43,12 +42,19 @@ final class LockAcquirer {
     }
   }
 
+  /** A lock node that has been granted. */
+  record LockNode(String name, String fencingToken) {
+    static LockNode of(Response granted) {
+      return new LockNode(granted.field("place").toString(), granted.field("fence").toString());
+    }
+  }
+
   private interface Attempt {
     /**
      * Waits until the lock node is granted. Returns empty to give up, and then forbids the reuse of
      * a session that still has a lock node.
      */
-    Optional<Place> stand(Session session);
+    Optional<LockNode> awaitGrant(Session session);
 
     /** Returns the session in which to hold the granted lock node. */
     default Session onGranted(Session session) {
@@ -56,35 +62,19 @@ final class LockAcquirer {
     }
   }
 
-  /** Acquires a lock through the caller's own requests, in a session that serves no other lock. */
-  Optional<Holding> hold(String path, Quorate.Line line) {
-    return acquire(
-        new Target(LOCKS, path),
-        () -> Session.open(cluster, sessionConfig, false),
-        session -> {
-          session.forbidReuse();
-          return line.stand(session.headers());
-        });
-  }
-
-  /** Runs {@code attempt} in an idle session or else a new one. */
+  /**
+   * Runs {@code attempt} in an idle session or else a new one, and repeats it in another session if
+   * its session or lock node is lost first.
+   */
   private Optional<Holding> acquire(Target target, boolean retryForever, Attempt attempt) {
-    return acquire(
-        target,
-        () ->
-            cluster
-                .idleSessions
-                .poll(cluster.timeout)
-                .orElseGet(() -> Session.open(cluster, sessionConfig, retryForever)),
-        attempt);
-  }
-
-  /** Repeats {@code attempt} in another session if its session or lock node is lost first. */
-  private Optional<Holding> acquire(Target target, Supplier<Session> sessions, Attempt attempt) {
     while (true) {
-      Session session = sessions.get();
+      Session session =
+          cluster
+              .idleSessions
+              .poll(cluster.timeout)
+              .orElseGet(() -> Session.open(cluster, sessionConfig, retryForever));
       try {
-        Optional<Place> lockNode = attempt.stand(session);
+        Optional<LockNode> lockNode = attempt.awaitGrant(session);
         if (lockNode.isEmpty()) {
           if (!cluster.idleSessions.offer(session)) {
             session.closeWithin(MAX_CLOSE_WAIT_MS);
@@ -158,7 +148,7 @@ final class LockAcquirer {
     }
 
     @Override
-    public Optional<Place> stand(Session session) {
+    public Optional<LockNode> awaitGrant(Session session) {
       return deadline
           .poll(
               cluster,
@@ -199,13 +189,13 @@ final class LockAcquirer {
     }
   }
 
-  private Optional<Place> awaitLock(
+  private Optional<LockNode> awaitLock(
       Target target, LockBuilder lock, Session session, WaitDeadline deadline) {
     // A retry in the same session gets the same lock node.
     Supplier<Request> requests = () -> lockRequest(target, lock).idempotent();
     if (!deadline.isUnlimited()) {
       Request tryOnce = deadline.first(acceptingRejection(requests.get()));
-      Optional<Place> free = grantedLockNode(send(cluster, session, lock, tryOnce));
+      Optional<LockNode> free = grantedLockNode(send(cluster, session, lock, tryOnce));
       if (free.isPresent() || deadline.hasPassed()) {
         return free;
       }
@@ -218,7 +208,7 @@ final class LockAcquirer {
           int seconds = lock.listener.isPresent() ? 1 : longPollSeconds(session);
           while (true) {
             Request request = deadline.later(caller, requests.get().longPoll(seconds));
-            Optional<Place> lockNode = grantedLockNode(send(caller, session, lock, request));
+            Optional<LockNode> lockNode = grantedLockNode(send(caller, session, lock, request));
             if (lockNode.isPresent()) {
               return lockNode;
             }
@@ -247,8 +237,8 @@ final class LockAcquirer {
     return response;
   }
 
-  private static Optional<Place> grantedLockNode(Response response) {
-    return response.status() == 201 ? Optional.of(Place.of(response)) : Optional.empty();
+  private static Optional<LockNode> grantedLockNode(Response response) {
+    return response.status() == 201 ? Optional.of(LockNode.of(response)) : Optional.empty();
   }
 
   /** Joins the leader election of a group, and waits until this client is the leader. */
@@ -261,7 +251,8 @@ final class LockAcquirer {
         target,
         deadline.isUnlimited(),
         session -> {
-          Optional<Place> first = leadership(session.execute(cluster, deadline.first(joins.get())));
+          Optional<LockNode> first =
+              leadership(session.execute(cluster, deadline.first(joins.get())));
           return first.isPresent()
               ? first
               : waitInQueue(
@@ -271,7 +262,7 @@ final class LockAcquirer {
         });
   }
 
-  private static Optional<Place> awaitLeadership(
+  private static Optional<LockNode> awaitLeadership(
       ClusterClient caller,
       Target target,
       Supplier<Request> joins,
@@ -289,7 +280,7 @@ final class LockAcquirer {
       } else {
         caller.pause(UNREADABLE_GROUP_POLL_MS);
       }
-      Optional<Place> lockNode =
+      Optional<LockNode> lockNode =
           leadership(session.execute(caller, deadline.later(caller, joins.get())));
       if (lockNode.isPresent()) {
         return lockNode;
@@ -297,9 +288,9 @@ final class LockAcquirer {
     }
   }
 
-  private static Optional<Place> leadership(Response joined) {
+  private static Optional<LockNode> leadership(Response joined) {
     boolean isLeader = Boolean.TRUE.equals(joined.json().get("leader"));
-    return isLeader ? Optional.of(Place.of(joined)) : Optional.empty();
+    return isLeader ? Optional.of(LockNode.of(joined)) : Optional.empty();
   }
 
   /**
@@ -307,12 +298,12 @@ final class LockAcquirer {
    * deadline. The session is then closed, which also releases a lock that was granted at the last
    * moment.
    */
-  private Optional<Place> waitInQueue(
-      Session session, WaitDeadline deadline, Function<ClusterClient, Optional<Place>> polls) {
+  private Optional<LockNode> waitInQueue(
+      Session session, WaitDeadline deadline, Function<ClusterClient, Optional<LockNode>> polls) {
     if (deadline.isUnlimited()) {
       return polls.apply(cluster);
     }
-    Optional<Place> lockNode =
+    Optional<LockNode> lockNode =
         deadline.hasPassed() ? Optional.empty() : new CancellableWait(cluster).run(deadline, polls);
     if (lockNode.isEmpty()) {
       session.forbidReuse();

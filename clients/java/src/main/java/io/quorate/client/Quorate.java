@@ -515,47 +515,6 @@ public final class Quorate extends Znodes implements AutoCloseable {
     return new LockBuilder(lockAcquirer, path, owner);
   }
 
-  /**
-   * Acquires a lock or leadership through the caller's own HTTP requests. The client opens the
-   * session, keeps it alive and detects the loss of the lock.
-   *
-   * @param path the path of the lock or group
-   * @param line sends the requests; called again with a new session if the session expires, or its
-   *     lock node is deleted, before the lock is granted
-   * @return empty if {@code line} gave up
-   */
-  public Optional<Holding> hold(String path, Line line) {
-    return lockAcquirer.hold(path, line);
-  }
-
-  /**
-   * A callback for {@link Quorate#hold} that joins the wait queue of a lock or a leader election.
-   */
-  public interface Line {
-    /**
-     * Creates a lock node and blocks until it is granted.
-     *
-     * @param session the request headers that bind the lock node to the session that the client
-     *     keeps alive
-     * @return the granted lock node, or empty to give up
-     * @throws QuorateException if a request is rejected; create it with {@link
-     *     QuorateException#of(int, byte[])}
-     */
-    Optional<Place> stand(Map<String, String> session);
-  }
-
-  /**
-   * A lock node that has been granted.
-   *
-   * @param name the name of the znode under the lock or group
-   * @param fence the fencing token, such as {@code 0x2a}
-   */
-  public record Place(String name, String fence) {
-    static Place of(Response response) {
-      return new Place(response.field("place").toString(), response.field("fence").toString());
-    }
-  }
-
   /** Joins the leader election of a group, and blocks until this client is the leader. */
   public Holding lead(String path) {
     return lead(path, owner, "");

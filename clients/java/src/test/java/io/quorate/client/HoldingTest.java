@@ -5,9 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.Holding.Cause;
 import io.quorate.client.Holding.Loss;
-import io.quorate.client.Quorate.Place;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -132,23 +130,23 @@ class HoldingTest {
   }
 
   @Test
-  void customLockRequestIsRetriedWithNewSession() throws IOException {
+  void lockRequestOfAnExpiredSessionIsRepeatedInANewOne() throws IOException {
     var count = new AtomicInteger();
-    byte[] expired = "{\"code\":\"SESSIONEXPIRED\"}".getBytes(StandardCharsets.UTF_8);
+    FakeMember.Handler handler =
+        request -> {
+          if (request.path().equals("/sessions")) {
+            count.incrementAndGet();
+          }
+          if (request.path().equals("/locks") && count.get() == 1) {
+            request.reject(410, "SESSIONEXPIRED", Map.of());
+          } else {
+            QuorateTest.grantLock(request);
+          }
+        };
 
-    try (var member = new FakeMember(QuorateTest::grantLock);
+    try (var member = new FakeMember(handler);
         var q = QuorateTest.to(member).connect();
-        var holding =
-            q.hold(
-                    "/jobs",
-                    session -> {
-                      assertEquals("t", session.get("Quorate-Session"));
-                      if (count.incrementAndGet() == 1) {
-                        throw QuorateException.of(410, expired);
-                      }
-                      return Optional.of(new Place("p", "0x2a"));
-                    })
-                .orElseThrow()) {
+        var holding = q.lock("/jobs")) {
       assertEquals(42, holding.fence());
       assertEquals(2, count.get());
     }

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -105,15 +104,14 @@ class SessionReuseTest {
   }
 
   @Test
-  void sessionThatWasExposedOrOwnsAZnodeIsClosed() throws IOException {
+  void sessionThatOwnsAZnodeIsClosed() throws IOException {
     try (var member = new FakeMember(this::serve);
         var q = to(member).connect()) {
-      q.hold("/a", session -> Optional.of(new Quorate.Place("p", "0x1"))).orElseThrow().release();
       try (var lock = q.lock("/a")) {
         lock.create("/e", new byte[0], CreateMode.EPHEMERAL);
       }
 
-      assertEquals(2, closedSessions(member));
+      assertEquals(1, closedSessions(member));
       assertFalse(writes(member).contains("DELETE /locks"));
     }
   }

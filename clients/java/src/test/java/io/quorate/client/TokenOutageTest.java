@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -54,7 +53,7 @@ class TokenOutageTest {
       var nowMs = new AtomicLong();
       FakeMember.Handler handler =
           request -> {
-            if (request.path().equals("/sessions")) {
+            if (request.path().equals("/locks") && request.method().equals("POST")) {
               nowMs.set(QuorateTest.TIMEOUT_MS - 1_000); // makes a heartbeat due at once
               token.set(failure);
             }
@@ -62,9 +61,7 @@ class TokenOutageTest {
           };
       try (var member = new FakeMember(handler);
           var q = HoldingTest.withClock(nowMs, member).auth(this::currentToken).connect()) {
-        q.hold("/report", session -> Optional.of(new Quorate.Place("p", "0x1")))
-            .orElseThrow()
-            .release();
+        q.lockOnce("/report", Duration.ofHours(1)).orElseThrow().release();
 
         assertTrue(received(member, "PUT", "null") && received(member, "DELETE", "null"), failure);
       }
@@ -83,10 +80,8 @@ class TokenOutageTest {
           }
         };
     try (var member = new FakeMember(proxy);
-        var q = QuorateTest.to(member).auth(this::currentToken).connect()) {
-      q.hold("/report", session -> Optional.of(new Quorate.Place("p", "0x1")))
-          .orElseThrow()
-          .release();
+        var q = QuorateTest.to(member).auth(this::currentToken).shortLived().connect()) {
+      q.lock("/report").release();
 
       assertEquals(
           List.of("Bearer valid", "null", "Bearer valid"),
