@@ -59,8 +59,8 @@ public final class Cache implements AutoCloseable {
   private Cache(ClusterClient cluster, String path) {
     this.cluster = cluster;
     this.path = path;
-    this.listenerQueue = new ListenerQueue("quorate-cache-listeners", cluster.connectionTracker);
-    this.sinceProgress = cluster.stopwatches.get();
+    this.listenerQueue = new ListenerQueue("quorate-cache-listeners", cluster.connectionTracker());
+    this.sinceProgress = cluster.startStopwatch();
     this.watchThread = Thread.ofPlatform().daemon().name("quorate-cache").unstarted(this::run);
   }
 
@@ -73,10 +73,10 @@ public final class Cache implements AutoCloseable {
       return cache;
     } catch (InterruptedException e) {
       cache.close();
-      throw ClusterClient.interruptedError();
+      throw Errors.interrupted();
     } catch (TimeoutException e) {
       cache.close();
-      throw QuorateException.notApplied(
+      throw Errors.notApplied(
           ErrorCode.CONNECTIONLOSS,
           "%s was not loaded within %d ms; for a large subtree, use withTimeout"
               .formatted(path, cluster.timeout.toMillis()));
@@ -147,7 +147,7 @@ public final class Cache implements AutoCloseable {
       watchLoop();
     } finally {
       setCurrent(false);
-      loaded.completeExceptionally(ClusterClient.closedError());
+      loaded.completeExceptionally(Errors.closed());
     }
   }
 
@@ -166,12 +166,14 @@ public final class Cache implements AutoCloseable {
           break;
         }
         delayMs = isGone ? RELOAD_DELAY_MS : RETRY_DELAY_MS;
-        cluster.connectionTracker.log(
-            isGone ? Level.INFO : Level.WARNING,
-            "Reloading cache: path=" + path + ", reason=" + e.getMessage());
+        cluster
+            .connectionTracker()
+            .log(
+                isGone ? Level.INFO : Level.WARNING,
+                "Reloading cache: path=" + path + ", reason=" + e.getMessage());
       }
       try {
-        cluster.connectionTracker.sleep(Backoff.withJitter(delayMs));
+        cluster.connectionTracker().sleep(Backoff.withJitter(delayMs));
       } catch (InterruptedException e) {
         // The loop checks whether the cache is closed.
       }
@@ -211,7 +213,7 @@ public final class Cache implements AutoCloseable {
     var transaction = new ArrayList<Event>();
     while (!closed) {
       EventStream.Message message = watch.nextMessage();
-      sinceProgress = cluster.stopwatches.get();
+      sinceProgress = cluster.startStopwatch();
       if (message.isChange()) {
         transaction.add(Event.of(message.data()));
         if (!message.hasFlag("more")) {
@@ -242,9 +244,9 @@ public final class Cache implements AutoCloseable {
         && reader
             .read(() -> Request.of("GET", "/znodes").with("path", path).accept(ErrorCode.NONODE))
             .isSuccess()) {
-      throw QuorateException.notApplied(ErrorCode.GONE, "the snapshot is outdated");
+      throw Errors.notApplied(ErrorCode.GONE, "the snapshot is outdated");
     }
-    sinceProgress = cluster.stopwatches.get();
+    sinceProgress = cluster.startStopwatch();
     replace(snapshot, watch.position().orElseThrow());
     return message;
   }
@@ -291,7 +293,7 @@ public final class Cache implements AutoCloseable {
         cluster.sleep(0); // throws if the client is closed
       }
     } catch (InterruptedException e) {
-      throw ClusterClient.interruptedError();
+      throw Errors.interrupted();
     }
   }
 

@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import io.quorate.client.QuorateException.Outcome;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -30,7 +31,9 @@ final class Call {
   /** Shared, because a stack trace per call is expensive. */
   private static final IOException NO_ATTEMPT = new IOException("no attempt was made");
 
-  private final ClusterClient cluster;
+  private final CallContext context;
+  private final Duration defaultTimeout;
+  private final boolean isInterruptible;
   private final ConnectionTracker connectionTracker;
   private final Request request;
   private final Stopwatch sinceStart;
@@ -66,16 +69,18 @@ final class Call {
   private Address lastAddress;
   private WireResponse lastResponse;
 
-  Call(ClusterClient cluster, Request request) {
-    this.cluster = cluster;
-    this.connectionTracker = cluster.connectionTracker;
+  Call(CallContext context, Request request, Duration defaultTimeout, boolean isInterruptible) {
+    this.context = context;
+    this.defaultTimeout = defaultTimeout;
+    this.isInterruptible = isInterruptible;
+    this.connectionTracker = context.connectionTracker();
     this.request = request;
     this.backoff = new Backoff(connectionTracker.addresses().size());
-    this.isTokenOptional = request.isTokenOptional && cluster.credentials.isBearer();
-    this.sinceStart = cluster.stopwatches.get();
+    this.isTokenOptional = request.isTokenOptional && context.credentials().isBearer();
+    this.sinceStart = context.stopwatches().get();
     this.timeoutMs =
         (request.totalTimeout.isZero()
-                ? cluster.timeout.plusSeconds(request.waitSeconds)
+                ? defaultTimeout.plusSeconds(request.waitSeconds)
                 : request.totalTimeout)
             .toMillis();
   }
@@ -89,14 +94,14 @@ final class Call {
           return retryUntilResponse();
         } catch (InterruptedException e) {
           interrupted = true;
-          if (cluster.isInterruptible) {
-            throw withOutcome(ClusterClient.interruptedError());
+          if (isInterruptible) {
+            throw withOutcome(Errors.interrupted());
           }
           requireRetryAllowed(0);
         }
       }
     } finally {
-      sequencedKey.ifPresent(key -> cluster.sequencedKeys.orElseThrow().finish(key));
+      sequencedKey.ifPresent(key -> context.sequencedKeys().orElseThrow().finish(key));
       if (interrupted) {
         Thread.currentThread().interrupt();
       }
@@ -120,8 +125,8 @@ final class Call {
     if (!request.needsKey) {
       return;
     }
-    if (cluster.sequencedKeys.isPresent()) {
-      useKey(cluster.sequencedKeys.get().begin());
+    if (context.sequencedKeys().isPresent()) {
+      useKey(context.sequencedKeys().get().begin());
     } else {
       request.headers.put(Request.IDEMPOTENCY_KEY, UUID.randomUUID().toString());
     }
@@ -156,7 +161,7 @@ final class Call {
 
   private void requireOpen() {
     if (connectionTracker.isClosed() && !request.outlivesClose) {
-      throw withOutcome(ClusterClient.closedError());
+      throw withOutcome(Errors.closed());
     }
   }
 
@@ -214,16 +219,16 @@ final class Call {
     }
     boolean wasPossiblyApplied = mayBeApplied;
     mayBeApplied = !request.isRead(); // until the attempt shows otherwise
-    Stopwatch sinceSent = cluster.stopwatches.get();
+    Stopwatch sinceSent = context.stopwatches().get();
     request.updateWait(sinceStart.elapsedMs());
     request.attemptCount++;
     lastAddress = connectionTracker.addresses().get(member);
-    Exchange exchange = cluster.transport.send(lastAddress, request.toWire(), attemptTimeoutMs());
+    Exchange exchange = context.transport().send(lastAddress, request.toWire(), attemptTimeoutMs());
     try {
       lastResponse = exchange.await();
     } catch (InterruptedException e) {
       mayBeApplied = wasPossiblyApplied || (mayBeApplied && exchange.isSent());
-      if (cluster.isInterruptible) {
+      if (isInterruptible) {
         request.lateResponseListener.ifPresent(
             listener ->
                 exchange.lateResponse.thenAcceptAsync(
@@ -234,7 +239,7 @@ final class Call {
     } catch (NotSentException e) {
       mayBeApplied = wasPossiblyApplied;
       backoff.onFailure();
-      boolean awaitsRenewal = cluster.options.reloadsTls() && connectionTracker.hasConnected();
+      boolean awaitsRenewal = context.reloadsTls() && connectionTracker.hasConnected();
       onAttemptFailed(member, e, e.isTlsRejection() && !awaitsRenewal);
       return Optional.empty();
     } catch (IOException e) {
@@ -252,7 +257,7 @@ final class Call {
   }
 
   private void authenticate() throws InterruptedException {
-    Credentials credentials = cluster.credentials;
+    Credentials credentials = context.credentials();
     if (isTokenOptional) {
       request.headers.remove(Credentials.HEADER);
       request.headers(
@@ -260,7 +265,7 @@ final class Call {
               ? credentials.headersIfAvailable(attemptTimeoutMs() / 4)
               : credentials.headersWithoutToken());
     } else {
-      long limitMs = request.retriesForever() ? cluster.timeout.toMillis() : remainingMs();
+      long limitMs = request.retriesForever() ? defaultTimeout.toMillis() : remainingMs();
       request.headers(credentials.headers(Math.max(1, limitMs)));
     }
   }
@@ -269,7 +274,7 @@ final class Call {
     long retryAtMs = sinceStart.elapsedMs() + TOKEN_RETRY_MS;
     boolean waits =
         (request.retriesForever() || retryAtMs < request.tokenWaitMs)
-            && cluster.credentials.awaitsNewToken(failure);
+            && context.credentials().awaitsNewToken(failure);
     if (waits) {
       delayMs = TOKEN_RETRY_MS;
       tokenWaitedMs = retryAtMs;
@@ -288,28 +293,28 @@ final class Call {
       return isRequiredByProxy;
     }
     if (response.rejectsCredentials()) {
-      return isTokenOptional || awaitsNewToken(QuorateException.of(response));
+      return isTokenOptional || awaitsNewToken(Errors.of(response));
     }
     if (response.isSuccess()) {
-      cluster.credentials.onAccepted();
+      context.credentials().onAccepted();
     }
     return false;
   }
 
   private Optional<Response> handle(int member, Response response) {
-    response.headers().firstValue("Quorate-Zxid").ifPresent(cluster.readPolicy::observe);
+    response.headers().firstValue("Quorate-Zxid").ifPresent(context.zxidListener());
     boolean isFromMember = response.isSuccess() || response.code().isPresent();
     if (isFromMember && (!response.isRetryable() || response.status() == TOO_MANY_REQUESTS)) {
       connectionTracker.onResponse(member);
     }
     if (retriesWithOtherToken(response)) {
-      lastFailure = QuorateException.of(response);
+      lastFailure = Errors.of(response);
       return Optional.empty();
     }
     if (response.isSuccess() || request.acceptedErrors.stream().anyMatch(response::hasError)) {
       return Optional.of(response);
     }
-    QuorateException error = QuorateException.of(response);
+    QuorateException error = Errors.of(response);
     if (isTooLargeForKey(response)) {
       mayBeApplied = false; // every attempt with the key is rejected the same way
       request.atMostOnce();
@@ -350,7 +355,7 @@ final class Call {
     if (sequencedKey.isEmpty()) {
       return false;
     }
-    IdempotencyKeys keys = cluster.sequencedKeys.orElseThrow();
+    IdempotencyKeys keys = context.sequencedKeys().orElseThrow();
     if (mayBeApplied || isKeyReplaced) {
       keys.retire(sequencedKey.get());
       return false;
@@ -361,7 +366,7 @@ final class Call {
   }
 
   private QuorateException rejection(Response response) {
-    QuorateException error = QuorateException.of(response);
+    QuorateException error = Errors.of(response);
     return response.wasCheckedAgainstKey() ? error : withOutcome(error);
   }
 
@@ -403,7 +408,7 @@ final class Call {
   }
 
   private QuorateException withOutcome(QuorateException error) {
-    return mayBeApplied ? error.withUnknownOutcome() : error;
+    return mayBeApplied ? Errors.withUnknownOutcome(error) : error;
   }
 
   private QuorateException finalError() {

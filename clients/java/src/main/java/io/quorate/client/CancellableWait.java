@@ -31,7 +31,7 @@ final class CancellableWait {
    */
   <T> Optional<T> run(WaitDeadline deadline, Function<ClusterClient, Optional<T>> requests) {
     if (caller.isInterruptible && Thread.currentThread().isInterrupted()) {
-      throw ClusterClient.interruptedError();
+      throw Errors.interrupted();
     }
     var result = new CompletableFuture<Optional<T>>();
     Thread thread = Thread.ofVirtual().name("quorate-wait").start(() -> complete(result, requests));

@@ -15,25 +15,11 @@ import java.util.function.Supplier;
  * retries and failover. Thread-safe. Copies with different call options share all other state.
  */
 final class ClusterClient implements AutoCloseable {
-  final Options options;
-  final ClusterTransport transport;
-  final ConnectionTracker connectionTracker;
-  final Credentials credentials;
   final SharedSockets sockets;
   final ReadPolicy readPolicy;
-
   final IdleSessions idleSessions;
   final LeasedItems leasedItems;
   final HeartbeatScheduler heartbeats;
-
-  /**
-   * Empty for a short-lived client, whose keys are plain: a member would keep a record of its
-   * client ID that no later write acknowledges.
-   */
-  final Optional<IdempotencyKeys> sequencedKeys;
-
-  /** Starts a stopwatch when a request is sent. */
-  final Supplier<Stopwatch> stopwatches;
 
   /** Total timeout across all attempts of a request. */
   final Duration timeout;
@@ -43,32 +29,18 @@ final class ClusterClient implements AutoCloseable {
   /** Whether this copy ignores the option {@link Reads}. */
   final boolean forcesLinearizableReads;
 
+  private final CallContext context;
+  private final boolean isShortLived;
   private final Set<Session> sessions;
 
-  /**
-   * @param reloadsTls whether a rejected certificate may be renewed
-   */
-  record Options(boolean isShortLived, boolean reloadsTls) {}
-
   ClusterClient(
-      Options options,
-      ClusterTransport transport,
-      ConnectionTracker connectionTracker,
-      Credentials credentials,
-      Optional<IdempotencyKeys> sequencedKeys,
-      Reads reads,
-      Duration timeout,
-      Supplier<Stopwatch> stopwatches) {
-    this.options = options;
-    this.transport = transport;
-    this.connectionTracker = connectionTracker;
-    this.credentials = credentials;
-    this.sequencedKeys = sequencedKeys;
-    this.stopwatches = stopwatches;
+      CallContext context, ReadPolicy readPolicy, Duration timeout, boolean isShortLived) {
+    this.context = context;
+    this.isShortLived = isShortLived;
     this.timeout = timeout;
     this.isInterruptible = true;
     this.forcesLinearizableReads = false;
-    this.readPolicy = new ReadPolicy(reads);
+    this.readPolicy = readPolicy;
     this.sockets = new SharedSockets();
     this.sessions = ConcurrentHashMap.newKeySet();
     this.idleSessions = new IdleSessions(this);
@@ -81,12 +53,8 @@ final class ClusterClient implements AutoCloseable {
       Duration timeout,
       boolean isInterruptible,
       boolean forcesLinearizableReads) {
-    this.options = shared.options;
-    this.transport = shared.transport;
-    this.connectionTracker = shared.connectionTracker;
-    this.credentials = shared.credentials;
-    this.sequencedKeys = shared.sequencedKeys;
-    this.stopwatches = shared.stopwatches;
+    this.context = shared.context;
+    this.isShortLived = shared.isShortLived;
     this.timeout = timeout;
     this.isInterruptible = isInterruptible;
     this.forcesLinearizableReads = forcesLinearizableReads;
@@ -110,13 +78,26 @@ final class ClusterClient implements AutoCloseable {
     return new ClusterClient(this, timeout, isInterruptible, true);
   }
 
+  ConnectionTracker connectionTracker() {
+    return context.connectionTracker();
+  }
+
+  Credentials credentials() {
+    return context.credentials();
+  }
+
+  /** Starts a stopwatch of the clock that sessions and leases use. */
+  Stopwatch startStopwatch() {
+    return context.stopwatches().get();
+  }
+
   /** Returns the open sessions, which {@link #close} closes. */
   Set<Session> sessions() {
     return sessions;
   }
 
   boolean isClosed() {
-    return connectionTracker.isClosed();
+    return connectionTracker().isClosed();
   }
 
   /**
@@ -127,13 +108,18 @@ final class ClusterClient implements AutoCloseable {
    */
   Response execute(Request request) {
     try {
-      return new Call(this, request).execute();
+      return new Call(context, request, timeout, isInterruptible).execute();
     } catch (QuorateException e) {
-      if (e.isStaleFencingToken() && !credentials.replacesFencingToken()) {
-        request.holder.ifPresent(Holding::onTokenRejected);
+      if (Errors.isStaleFencingToken(e) && !credentials().replacesFencingToken()) {
+        request.onFencingTokenRejected();
       }
       throw e;
     }
+  }
+
+  /** Sends a raw request, whose final error response is returned instead of thrown. */
+  RawResponse executeRaw(Request request) {
+    return new Call(context, request, timeout, isInterruptible).executeRaw();
   }
 
   /** As {@link #execute}, for a read of the application, which follows the option {@link Reads}. */
@@ -148,35 +134,25 @@ final class ClusterClient implements AutoCloseable {
    */
   WatchStream watch(
       Map<String, Object> query, Map<String, String> headers, OptionalInt fallbackMember) {
-    int member = connectionTracker.currentMember();
+    int member = connectionTracker().currentMember();
     var request = Request.of("GET", "/watch").headers(headers);
     query.forEach(request::with);
     Optional<WatchStream> shared =
-        !fallbackMember.equals(OptionalInt.of(member))
-            ? sockets.subscribe(this, member, headers, query)
+        !isShortLived && !fallbackMember.equals(OptionalInt.of(member))
+            ? sockets.subscribe(context, member, headers, query)
             : Optional.empty();
-    return shared.orElseGet(() -> new EventStream(this, member, request));
-  }
-
-  static QuorateException closedError() {
-    return QuorateException.notApplied(ErrorCode.CLOSED, "the client is closed");
-  }
-
-  static QuorateException interruptedError() {
-    Thread.currentThread().interrupt();
-    return QuorateException.notApplied(
-        ErrorCode.INTERRUPTED, "the thread was interrupted while waiting");
+    return shared.orElseGet(() -> new EventStream(context, member, request));
   }
 
   /** Sleeps, and throws if the thread is interrupted or the client is closed. */
   void sleep(long ms) {
     try {
-      connectionTracker.sleep(ms);
+      connectionTracker().sleep(ms);
     } catch (InterruptedException e) {
-      throw interruptedError();
+      throw Errors.interrupted();
     }
     if (isClosed()) {
-      throw closedError();
+      throw Errors.closed();
     }
   }
 
@@ -202,14 +178,14 @@ final class ClusterClient implements AutoCloseable {
    */
   @Override
   public void close() {
-    if (!connectionTracker.close()) {
+    if (!connectionTracker().close()) {
       return;
     }
-    transport.abort();
+    context.transport().abort();
     sockets.close();
     var cleanups = new ArrayList<Runnable>();
     sessions.forEach(session -> cleanups.add(session::close));
-    leasedItems.current().forEach(item -> cleanups.add(item::returnOnClose));
+    leasedItems.current().forEach(item -> cleanups.add(item.returnOnClose()));
     try {
       if (cleanups.size() == 1) { // for a short-lived process, a thread costs more than the request
         cleanups.getFirst().run();
@@ -220,7 +196,7 @@ final class ClusterClient implements AutoCloseable {
             .forEach(CompletableFuture::join);
       }
     } finally {
-      transport.close();
+      context.transport().close();
     }
   }
 }

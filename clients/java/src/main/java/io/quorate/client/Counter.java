@@ -27,12 +27,16 @@ public final class Counter {
    * @return the new value
    */
   public long add(long amount) {
-    return value(cluster.execute(request("POST").fencedBy(holder).json(Map.of("add", amount))));
+    return value(
+        cluster.execute(
+            request("POST").fencedBy(holder.map(Holding::asFence)).json(Map.of("add", amount))));
   }
 
   /** Sets the value. */
   public void set(long value) {
-    value(cluster.execute(request("PUT").fencedBy(holder).json(Map.of("value", value))));
+    value(
+        cluster.execute(
+            request("PUT").fencedBy(holder.map(Holding::asFence)).json(Map.of("value", value))));
   }
 
   private Request request(String method) {

@@ -135,7 +135,7 @@ final class EphemeralRegistry {
         new Session.Listener() {
           @Override
           public void gone() {
-            cluster.connectionTracker.onSessionExpired();
+            cluster.connectionTracker().onSessionExpired();
             startRestore();
           }
 
@@ -467,10 +467,12 @@ final class EphemeralRegistry {
     } catch (QuorateException e) {
       synchronized (this) {
         if (isMissing(ephemeral) && !cluster.isClosed()) {
-          cluster.connectionTracker.log(
-              ephemeral.hasWarned ? Level.DEBUG : Level.WARNING,
-              "Cannot re-create ephemeral znode: path=%s, reason=%s; retrying"
-                  .formatted(ephemeral.path, e.getMessage()));
+          cluster
+              .connectionTracker()
+              .log(
+                  ephemeral.hasWarned ? Level.DEBUG : Level.WARNING,
+                  "Cannot re-create ephemeral znode: path=%s, reason=%s; retrying"
+                      .formatted(ephemeral.path, e.getMessage()));
           ephemeral.hasWarned = true;
         }
       }
@@ -509,7 +511,7 @@ final class EphemeralRegistry {
                 : Recreation.AFTER_EXPIRY;
         ephemeral.vacancyZxid = 0;
         ephemeral.updateCount++;
-        cluster.connectionTracker.log(Level.INFO, "Re-created ephemeral znode: path=" + path);
+        cluster.connectionTracker().log(Level.INFO, "Re-created ephemeral znode: path=" + path);
         return true;
       }
     }

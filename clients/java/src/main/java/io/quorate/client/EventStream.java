@@ -62,13 +62,15 @@ final class EventStream implements Flow.Subscriber<String>, WatchStream {
     }
   }
 
-  EventStream(ClusterClient cluster, int member, Request request) {
-    connectionTracker = cluster.connectionTracker;
-    credentials = cluster.credentials;
+  EventStream(CallContext context, int member, Request request) {
+    connectionTracker = context.connectionTracker();
+    credentials = context.credentials();
     this.member = member;
     response =
-        cluster.transport.openStream(
-            connectionTracker.addresses().get(member), request.toWire(), this::bodySubscriber);
+        context
+            .transport()
+            .openStream(
+                connectionTracker.addresses().get(member), request.toWire(), this::bodySubscriber);
     // A successful response completes before its last lines are delivered, so only onComplete may
     // signal the end of that stream.
     response.whenComplete(
@@ -146,7 +148,7 @@ final class EventStream implements Flow.Subscriber<String>, WatchStream {
     try {
       message = messages.poll(waitMs, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
-      throw ClusterClient.interruptedError();
+      throw Errors.interrupted();
     }
     if (message == END_OF_STREAM) {
       ended = true;

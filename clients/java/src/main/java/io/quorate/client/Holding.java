@@ -178,12 +178,14 @@ public final class Holding extends Znodes implements AutoCloseable {
     callbackThread.execute(
         () ->
             callbacks.forEach(
-                task -> cluster.connectionTracker.deliver(Holding::runCallback, task)));
+                task -> cluster.connectionTracker().deliver(Holding::runCallback, task)));
     if (newLoss.cause() != Cause.CLOSED) {
-      cluster.connectionTracker.log(
-          Level.WARNING,
-          "Lock lost: path=%s, fencingToken=%s, cause=%s"
-              .formatted(path, fencingToken, describe(newLoss)));
+      cluster
+          .connectionTracker()
+          .log(
+              Level.WARNING,
+              "Lock lost: path=%s, fencingToken=%s, cause=%s"
+                  .formatted(path, fencingToken, describe(newLoss)));
     }
   }
 
@@ -309,7 +311,7 @@ public final class Holding extends Znodes implements AutoCloseable {
       Optional<T> result = wait.run(WaitDeadline.after(Optional.empty()), requests);
       if (result.isEmpty()) {
         if (cluster.isClosed()) {
-          throw ClusterClient.closedError();
+          throw Errors.closed();
         }
         requireHeld();
       }
@@ -319,8 +321,12 @@ public final class Holding extends Znodes implements AutoCloseable {
     }
   }
 
+  Request.Fence asFence() {
+    return new Request.Fence(header(), this::requireHeld, this::onTokenRejected);
+  }
+
   /** Records the loss that a member has reported by rejecting a write. */
-  void onTokenRejected() {
+  private void onTokenRejected() {
     if (isHeld()) {
       // The caller is an application thread, which may hold locks that a callback needs.
       markLost(lossOfDeletedLockNode(), Thread::startVirtualThread);
@@ -330,7 +336,7 @@ public final class Holding extends Znodes implements AutoCloseable {
   void requireHeld() {
     if (!isHeld()) {
       String reason = loss().map(lost -> "is lost: " + describe(lost)).orElse("was released");
-      throw QuorateException.notApplied(ErrorCode.FENCED, path + " " + reason);
+      throw Errors.notApplied(ErrorCode.FENCED, path + " " + reason);
     }
   }
 

@@ -28,7 +28,7 @@ final class HostAddress {
                 .with("consistency", "local")
                 .accept(ErrorCode.NOAUTH, ErrorCode.AUTHFAILED));
     Optional<String> seen = seenByMember(identity);
-    ConnectionTracker tracker = cluster.connectionTracker;
+    ConnectionTracker tracker = cluster.connectionTracker();
     String member = tracker.addresses().get(tracker.currentMember()).base();
     try {
       Optional<InetAddress> own = seen.flatMap(HostAddress::ifOwn);
@@ -63,7 +63,7 @@ final class HostAddress {
                       .formatted(address, other)));
       return address;
     } catch (IOException e) {
-      throw QuorateException.notApplied(
+      throw Errors.notApplied(
           ErrorCode.CONNECTIONLOSS,
           "cannot find this host's address on the route to %s: %s; specify the address"
               .formatted(member, Failures.reason(e)));

@@ -68,7 +68,7 @@ final class IdleSessions {
       return false;
     }
     session.markIdle();
-    entries.addLast(new Entry(session, cluster.stopwatches.get()));
+    entries.addLast(new Entry(session, cluster.startStopwatch()));
     if (!isExpiryRunning) {
       isExpiryRunning = true;
       Thread.ofVirtual().name("quorate-idle-sessions").start(this::expireUntilEmpty);

@@ -18,6 +18,9 @@ public final class Item {
     }
   }
 
+  final LeasedItems.Entry leaseEntry =
+      new LeasedItems.Entry(this::remainingLeaseMs, this::returnOnClose);
+
   private final ClusterClient cluster;
   private final Optional<Holding> holder;
   private final String queue;
@@ -106,14 +109,14 @@ public final class Item {
   }
 
   void done(ClusterClient caller) {
-    execute(caller, request("DELETE").fencedBy(holder)).requireNoContent();
+    execute(caller, request("DELETE").fencedBy(holder.map(Holding::asFence))).requireNoContent();
     markSettled();
   }
 
   /** Records that the item was acknowledged or returned to the queue. */
   void markSettled() {
     isSettled = true;
-    cluster.leasedItems.remove(this);
+    cluster.leasedItems.remove(leaseEntry);
   }
 
   boolean isSettled() {
@@ -161,7 +164,7 @@ public final class Item {
     markSettled();
   }
 
-  void returnOnClose() {
+  private void returnOnClose() {
     Request request =
         leaseRequest(Duration.ZERO)
             .outlivingClose()
@@ -178,7 +181,7 @@ public final class Item {
     try {
       return caller.execute(request);
     } catch (QuorateException e) {
-      if (e.isLeaseEnded()) {
+      if (Errors.isLeaseEnded(e)) {
         markLost();
       }
       throw e;

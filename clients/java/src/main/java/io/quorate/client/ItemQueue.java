@@ -62,7 +62,7 @@ public final class ItemQueue {
                 .with("path", path)
                 .with("priority", priority)
                 .with("delay", delay.toMillis() + "ms")
-                .fencedBy(holder)
+                .fencedBy(holder.map(Holding::asFence))
                 .body(data))
         .header("Quorate-Item");
   }
@@ -93,7 +93,7 @@ public final class ItemQueue {
         .with("path", path)
         .with("take", 1)
         .with("lease", lease.toMillis() + "ms")
-        .fencedBy(holder);
+        .fencedBy(holder.map(Holding::asFence));
   }
 
   /** Returns an item that the member had leased before it received the cancellation. */
@@ -104,9 +104,8 @@ public final class ItemQueue {
   }
 
   private Optional<Item> sendTake(ClusterClient caller, Request request) {
-    request.lateResponseListener = Optional.of(this::returnUnclaimed);
     try {
-      Response response = caller.execute(request);
+      Response response = caller.execute(request.onLateResponse(this::returnUnclaimed));
       if (response.status() != 200) {
         return Optional.empty();
       }
@@ -115,7 +114,7 @@ public final class ItemQueue {
       return Optional.of(item);
     } catch (QuorateException e) {
       // The lease expired before the response arrived, so another client may have the item.
-      if (e.isLeaseEnded()) {
+      if (Errors.isLeaseEnded(e)) {
         return Optional.empty();
       }
       throw e;
@@ -129,7 +128,7 @@ public final class ItemQueue {
         item.restartLease(caller, lease);
       }
     } catch (QuorateException e) {
-      if (e.isLeaseEnded()) {
+      if (Errors.isLeaseEnded(e)) {
         throw e;
       }
     }
@@ -177,7 +176,7 @@ public final class ItemQueue {
   }
 
   private void work(Item item, Task task) {
-    cluster.leasedItems.add(item);
+    cluster.leasedItems.add(item.leaseEntry);
     var taskEnded = new CountDownLatch(1);
     var renewals =
         CompletableFuture.runAsync(
@@ -216,7 +215,7 @@ public final class ItemQueue {
         try {
           item.extend(cluster, lease);
         } catch (QuorateException e) {
-          if (cluster.isClosed() || e.isLeaseEnded()) {
+          if (cluster.isClosed() || Errors.isLeaseEnded(e)) {
             return;
           }
         }

@@ -3,6 +3,7 @@ package io.quorate.client;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /**
  * The items of a client's workers, which it returns to their queues when it closes. An application
@@ -12,23 +13,25 @@ final class LeasedItems {
   private static final int MIN_PRUNE_SIZE = 16;
 
   // Guarded by this.
-  private final Set<Item> items = new HashSet<>();
+  private final Set<Entry> items = new HashSet<>();
   private int pruneSize = MIN_PRUNE_SIZE;
 
+  record Entry(LongSupplier remainingLeaseMs, Runnable returnOnClose) {}
+
   /** Also forgets expired leases, which a worker may have failed to settle. */
-  synchronized void add(Item item) {
+  synchronized void add(Entry item) {
     if (items.size() >= pruneSize) {
-      items.removeIf(each -> each.remainingLeaseMs() <= 0);
+      items.removeIf(each -> each.remainingLeaseMs().getAsLong() <= 0);
       pruneSize = Math.max(MIN_PRUNE_SIZE, 2 * items.size());
     }
     items.add(item);
   }
 
-  synchronized void remove(Item item) {
+  synchronized void remove(Entry item) {
     items.remove(item);
   }
 
-  synchronized List<Item> current() {
-    return items.stream().filter(item -> item.remainingLeaseMs() > 0).toList();
+  synchronized List<Entry> current() {
+    return items.stream().filter(item -> item.remainingLeaseMs().getAsLong() > 0).toList();
   }
 }

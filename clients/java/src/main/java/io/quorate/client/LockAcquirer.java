@@ -87,7 +87,7 @@ final class LockAcquirer {
               new Holding(cluster, ephemeralRegistry, session, target, lockNode.get()).start());
         }
       } catch (QuorateException e) {
-        if (e.isTimeout() && session.isReused() && !cluster.isClosed()) {
+        if (Errors.isTimeout(e) && session.isReused() && !cluster.isClosed()) {
           // As if opening a session had timed out: neither a second timeout nor the close follows.
           session.closeWithin(0);
           throw e;
@@ -96,7 +96,7 @@ final class LockAcquirer {
         boolean mayRejoin = isSessionLost || e.errorCode() == ErrorCode.NOTHELD;
         if (!mayRejoin || cluster.isClosed() || e.errorCode() == ErrorCode.INTERRUPTED) {
           session.close();
-          throw cluster.isClosed() ? ClusterClient.closedError() : e;
+          throw cluster.isClosed() ? Errors.closed() : e;
         }
       } catch (RuntimeException e) {
         session.close();
@@ -118,7 +118,7 @@ final class LockAcquirer {
     try {
       holding = acquire(target, deadline.isUnlimited(), attempt);
     } catch (QuorateException e) {
-      throw attempt.mayHaveUsedPeriod() ? e.withUnknownOutcome() : e;
+      throw attempt.mayHaveUsedPeriod() ? Errors.withUnknownOutcome(e) : e;
     }
     if (holding.isEmpty() && attempt.mayHaveUsedPeriod()) {
       String message =
@@ -232,7 +232,7 @@ final class LockAcquirer {
     if (response.status() != 201) {
       response.json(); // throws for a proxy's error or login page
       String body = new String(response.body(), StandardCharsets.UTF_8);
-      lock.listener.ifPresent(listener -> caller.connectionTracker.deliver(listener, body));
+      lock.listener.ifPresent(listener -> caller.connectionTracker().deliver(listener, body));
     }
     return response;
   }

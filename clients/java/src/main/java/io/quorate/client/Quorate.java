@@ -280,10 +280,9 @@ public final class Quorate extends Znodes implements AutoCloseable {
             tracker.deliver(listener, failure);
           };
       Consumer<String> warnings = warning -> tracker.log(System.Logger.Level.WARNING, warning);
-      var cluster =
-          new ClusterClient(
-              new ClusterClient.Options(
-                  isShortLived, tls.filter(ClientTlsFiles::isReloadable).isPresent()),
+      var readPolicy = new ReadPolicy(reads);
+      var context =
+          new CallContext(
               new ClusterTransport(
                   transport == Transport.WEBSOCKET && !isShortLived,
                   Map.copyOf(headers),
@@ -291,11 +290,12 @@ public final class Quorate extends Znodes implements AutoCloseable {
               tracker,
               new Credentials(Map.copyOf(headers), tokenSupplier, onTokenWait),
               isShortLived ? Optional.empty() : Optional.of(new IdempotencyKeys()),
-              reads,
-              timeout,
-              stopwatches);
+              stopwatches,
+              readPolicy::observe,
+              tls.filter(ClientTlsFiles::isReloadable).isPresent());
+      var cluster = new ClusterClient(context, readPolicy, timeout, isShortLived);
       // A reused session needs a release that is conditional on the lock's own token.
-      boolean allowsReuse = !isShortLived && !cluster.credentials.replacesFencingToken();
+      boolean allowsReuse = !isShortLived && !cluster.credentials().replacesFencingToken();
       var sessionConfig = new Session.Config(session, timeToStop, allowsReuse);
       return new Quorate(
           cluster, new EphemeralRegistry(cluster, sessionConfig), sessionConfig, owner.get());
@@ -344,7 +344,7 @@ public final class Quorate extends Znodes implements AutoCloseable {
       throw new IllegalArgumentException("the target must start with /, and a GET has no body");
     }
     Request request = Request.raw(method, target, headers, Set.copyOf(List.of(options)));
-    return new Call(cluster, request.body(body)).executeRaw();
+    return cluster.executeRaw(request.body(body));
   }
 
   /**
@@ -379,7 +379,7 @@ public final class Quorate extends Znodes implements AutoCloseable {
 
   /** Returns the connection state, as observed by the most recent requests and heartbeats. */
   public ConnectionState state() {
-    return cluster.connectionTracker.state();
+    return cluster.connectionTracker().state();
   }
 
   /**
@@ -388,7 +388,7 @@ public final class Quorate extends Znodes implements AutoCloseable {
    * @return an action that removes the listener
    */
   public Runnable onState(Consumer<ConnectionState> listener) {
-    return cluster.connectionTracker.addListener(listener);
+    return cluster.connectionTracker().addListener(listener);
   }
 
   @Override

@@ -56,7 +56,7 @@ final class ReadPolicy {
   }
 
   private Response readInSession(ClusterClient cluster, Supplier<Request> request) {
-    Stopwatch sinceStart = cluster.stopwatches.get();
+    Stopwatch sinceStart = cluster.startStopwatch();
     long timeoutMs = cluster.timeout.toMillis();
     try {
       return within(cluster, Math.min(timeoutMs / 2, MAX_SESSION_READ_MS))

@@ -142,7 +142,7 @@ public final class Registration implements AutoCloseable {
 
   private void requireOpen() {
     if (isClosed) {
-      throw QuorateException.notApplied(ErrorCode.CLOSED, "the registration is closed");
+      throw Errors.notApplied(ErrorCode.CLOSED, "the registration is closed");
     }
   }
 
@@ -161,8 +161,9 @@ public final class Registration implements AutoCloseable {
     path = registeredPath;
     ephemerals.onRegistered(path, this, owner);
     for (String warning : response.headers().allValues("Quorate-Warning")) {
-      cluster.connectionTracker.log(
-          Level.WARNING, "Registered with a warning: path=" + path + ", warning=" + warning);
+      cluster
+          .connectionTracker()
+          .log(Level.WARNING, "Registered with a warning: path=" + path + ", warning=" + warning);
     }
     return response;
   }
@@ -193,12 +194,14 @@ public final class Registration implements AutoCloseable {
                       .bestEffort()
                       .timeouts(REPORT_TIMEOUT, REPORT_TIMEOUT)));
       if (reported.filter(last -> last.text().equals(output)).isEmpty()) {
-        reported = Optional.of(new ReportedOutput(output, cluster.stopwatches.get()));
+        reported = Optional.of(new ReportedOutput(output, cluster.startStopwatch()));
       }
     } catch (QuorateException e) {
-      cluster.connectionTracker.log(
-          Level.DEBUG,
-          "Cannot report a failed check: resource=" + resource + ", reason=" + e.getMessage());
+      cluster
+          .connectionTracker()
+          .log(
+              Level.DEBUG,
+              "Cannot report a failed check: resource=" + resource + ", reason=" + e.getMessage());
     }
   }
 
@@ -224,10 +227,12 @@ public final class Registration implements AutoCloseable {
     try {
       cache = Cache.load(cluster.linearizable(), path);
     } catch (QuorateException e) {
-      cluster.connectionTracker.log(
-          cluster.isClosed() ? Level.DEBUG : failureLevel,
-          "Cannot watch the instance, so it would not return after a takeover: path=%s, reason=%s"
-              .formatted(path, e.getMessage()));
+      cluster
+          .connectionTracker()
+          .log(
+              cluster.isClosed() ? Level.DEBUG : failureLevel,
+              "Cannot watch the instance, so it would not return after a takeover: path=%s, reason=%s"
+                  .formatted(path, e.getMessage()));
       return e.errorCode() == ErrorCode.NOAUTH;
     }
     ownZnode = Optional.of(cache);
@@ -281,9 +286,12 @@ public final class Registration implements AutoCloseable {
         case CHILDREN -> {}
       }
       if (ownership.isReplaced() && !wasReplaced) {
-        cluster.connectionTracker.log(
-            Level.WARNING,
-            "Another registration has replaced the instance; waiting until it ends: path=" + path);
+        cluster
+            .connectionTracker()
+            .log(
+                Level.WARNING,
+                "Another registration has replaced the instance; waiting until it ends: path="
+                    + path);
       }
     }
   }
@@ -333,8 +341,7 @@ public final class Registration implements AutoCloseable {
    */
   public void setEnabled(boolean enabled) {
     if (ephemerals.isSuperseded(path, this)) {
-      throw QuorateException.notApplied(
-          ErrorCode.CONFLICT, "a later registration has replaced " + path);
+      throw Errors.notApplied(ErrorCode.CONFLICT, "a later registration has replaced " + path);
     }
     isEnabled = enabled;
     var sinceStart = Stopwatch.begin();

@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A mutable HTTP request for {@link ClusterClient}. A write gets a new idempotency key from each
- * {@link Call} that executes it. Not thread-safe.
+ * A mutable request of the HTTP API. A write gets a new idempotency key from each {@link Call} that
+ * executes it. Not thread-safe.
  */
 final class Request {
   static final String IDEMPOTENCY_KEY = "Idempotency-Key";
@@ -45,16 +45,15 @@ final class Request {
   /** Whether {@code /calls} lacks the route. */
   private boolean needsHttp;
 
-  /** Receives a response that arrives after an interrupt has ended the call. */
   Optional<Consumer<Response>> lateResponseListener = Optional.empty();
 
-  /** Whether the request comes from {@link Quorate#send}, which has its own retry limits. */
+  /** Whether the request comes from {@code Quorate.send}, which has its own retry limits. */
   boolean isRaw;
 
   Set<SendOption> options = Set.of();
 
   /** The lock that fences this write. */
-  Optional<Holding> holder = Optional.empty();
+  private Optional<Fence> fence = Optional.empty();
 
   // Zero selects the default.
   Duration attemptTimeout = Duration.ZERO;
@@ -64,6 +63,14 @@ final class Request {
   private char separator = '?';
   private long pollMs;
   private boolean isWaitShared;
+
+  /**
+   * The lock that fences a write.
+   *
+   * @param requireHeld throws {@code FENCED} once the lock is lost or released
+   * @param onRejected runs when a member rejects the token
+   */
+  record Fence(String header, Runnable requireHeld, Runnable onRejected) {}
 
   private Request(String method, String resource) {
     this.method = method;
@@ -126,19 +133,33 @@ final class Request {
   }
 
   /**
-   * Adds the fencing token of {@code holder}, if present.
+   * Adds the fencing token of {@code lock}, if present.
    *
    * @throws QuorateException {@code FENCED} if the lock is no longer held, as does a later retry
    */
-  Request fencedBy(Optional<Holding> holder) {
-    this.holder = holder;
-    holder.ifPresent(lock -> headers.put("Quorate-Holding", lock.header()));
+  Request fencedBy(Optional<Fence> lock) {
+    fence = lock;
+    lock.ifPresent(held -> headers.put("Quorate-Holding", held.header()));
     requireHeld();
     return this;
   }
 
   void requireHeld() {
-    holder.ifPresent(Holding::requireHeld);
+    fence.ifPresent(lock -> lock.requireHeld().run());
+  }
+
+  void onFencingTokenRejected() {
+    fence.ifPresent(lock -> lock.onRejected().run());
+  }
+
+  /** Sets the receiver of a response that arrives after an interrupt has ended the call. */
+  Request onLateResponse(Consumer<Response> listener) {
+    lateResponseListener = Optional.of(listener);
+    return this;
+  }
+
+  int attemptCount() {
+    return attemptCount;
   }
 
   Request body(byte[] bytes) {

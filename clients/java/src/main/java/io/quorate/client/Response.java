@@ -79,7 +79,7 @@ final class Response {
 
   /** Returns the member's error code; empty for a success or a proxy error. */
   Optional<String> code() {
-    return isSuccess() ? Optional.empty() : QuorateException.codeOf(body);
+    return isSuccess() ? Optional.empty() : Errors.codeOf(body);
   }
 
   boolean hasError(ErrorCode error) {

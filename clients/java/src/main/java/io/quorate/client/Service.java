@@ -28,8 +28,9 @@ public final class Service implements AutoCloseable {
   Service(ClusterClient cluster, String name) {
     this.cluster = cluster;
     this.resource = resource(name);
-    this.refreshQueue = new ListenerQueue("quorate-service", cluster.connectionTracker);
-    this.listenerQueue = new ListenerQueue("quorate-service-listeners", cluster.connectionTracker);
+    this.refreshQueue = new ListenerQueue("quorate-service", cluster.connectionTracker());
+    this.listenerQueue =
+        new ListenerQueue("quorate-service-listeners", cluster.connectionTracker());
     Response response = cluster.execute(Request.of("GET", resource));
     this.instances = instancesOf(response);
     this.znodes = Cache.load(cluster.linearizable(), response.field("path").toString());
@@ -42,7 +43,7 @@ public final class Service implements AutoCloseable {
     var resource = new StringBuilder("/services");
     for (String name : names) {
       if (name.contains("/") || List.of("", ".", "..").contains(name)) {
-        throw QuorateException.notApplied(
+        throw Errors.notApplied(
             ErrorCode.BADARGUMENTS,
             "a service name or instance ID must be one znode name, not \"" + name + '"');
       }
@@ -98,9 +99,14 @@ public final class Service implements AutoCloseable {
       }
     } catch (QuorateException e) {
       if (!isFailing && !cluster.isClosed()) {
-        cluster.connectionTracker.log(
-            Level.WARNING,
-            "Cannot list instances; retrying: resource=" + resource + ", reason=" + e.getMessage());
+        cluster
+            .connectionTracker()
+            .log(
+                Level.WARNING,
+                "Cannot list instances; retrying: resource="
+                    + resource
+                    + ", reason="
+                    + e.getMessage());
       }
       isFailing = true;
     }

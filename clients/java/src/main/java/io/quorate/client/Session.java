@@ -105,14 +105,14 @@ final class Session implements AutoCloseable {
               .json(Map.of("timeout", config.timeout().toMillis() + "ms"))
               .retryForever(retryForever);
       var session = new Session(cluster, config, cluster.execute(request));
-      session.isReuseForbidden = !config.allowsReuse() || request.attemptCount > 1;
+      session.isReuseForbidden = !config.allowsReuse() || request.attemptCount() > 1;
       if (session.confirmAlive()) {
         return session.start();
       }
       session.sendClose();
       cluster.sleep(Backoff.exponentialMs(i));
     }
-    throw QuorateException.notApplied(
+    throw Errors.notApplied(
         ErrorCode.CONNECTIONLOSS,
         "cannot open a session: the members' response time exceeds the session timeout");
   }
@@ -141,7 +141,7 @@ final class Session implements AutoCloseable {
     cluster.sessions().add(this);
     if (cluster.isClosed()) { // closed concurrently by a thread that may have missed this session
       close();
-      throw ClusterClient.closedError();
+      throw Errors.closed();
     }
     scheduleHeartbeat();
     return this;
@@ -207,7 +207,7 @@ final class Session implements AutoCloseable {
   private Response send(Request request) {
     Response response = cluster.execute(request);
     if (response.rejectsCredentials()) {
-      throw QuorateException.of(response);
+      throw Errors.of(response);
     }
     return response;
   }
@@ -240,7 +240,7 @@ final class Session implements AutoCloseable {
     boolean isAnsweredAtOnce = false;
     try {
       Response response = caller.execute(request.headers(headers));
-      isAnsweredAtOnce = request.attemptCount == 1;
+      isAnsweredAtOnce = request.attemptCount() == 1;
       return response;
     } finally {
       if (!isAnsweredAtOnce) {
@@ -370,7 +370,7 @@ final class Session implements AutoCloseable {
         listeners().stream().flatMap(listener -> listener.ownershipCheck().stream()).toList();
     var overHttp = new FutureTask<>(this::heartbeatOverHttp);
     try {
-      Stopwatch sinceSent = cluster.stopwatches.get();
+      Stopwatch sinceSent = cluster.startStopwatch();
       Optional<SharedSocket.Frame> alive = heartbeatOnSocket(overHttp);
       if (alive.isEmpty()) {
         Response response = runOrAwait(overHttp).orElse(null);
@@ -403,9 +403,11 @@ final class Session implements AutoCloseable {
       }
       // The local deadline determines whether the session is lost.
       if (!stopped) {
-        cluster.connectionTracker.log(
-            isAuthFailure ? Level.WARNING : Level.DEBUG,
-            "Heartbeat failed: session=" + id + ", reason=" + e.getMessage());
+        cluster
+            .connectionTracker()
+            .log(
+                isAuthFailure ? Level.WARNING : Level.DEBUG,
+                "Heartbeat failed: session=" + id + ", reason=" + e.getMessage());
       }
     } finally {
       overHttp.cancel(true);
@@ -437,7 +439,8 @@ final class Session implements AutoCloseable {
         ? Optional.empty()
         : socket
             .get()
-            .heartbeat(headers.get("Quorate-Session"), waitMs, cluster.connectionTracker, fallback);
+            .heartbeat(
+                headers.get("Quorate-Session"), waitMs, cluster.connectionTracker(), fallback);
   }
 
   private long heartbeatTimeoutMs() {

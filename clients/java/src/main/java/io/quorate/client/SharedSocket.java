@@ -69,12 +69,12 @@ final class SharedSocket implements WebSocket.Listener, AutoCloseable {
     this.headers = headers;
   }
 
-  void connect(ClusterClient cluster) {
+  void connect(CallContext context) {
     // If a proxy strips the Upgrade header, the unknown parameter prevents an event stream.
-    cluster
-        .transport
+    context
+        .transport()
         .openSocket(
-            cluster.connectionTracker.addresses().get(member), "/watch?socket=1", headers, this)
+            context.connectionTracker().addresses().get(member), "/watch?socket=1", headers, this)
         .whenComplete(
             (socket, failure) -> {
               if (failure == null) {

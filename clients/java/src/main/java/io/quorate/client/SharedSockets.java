@@ -26,9 +26,8 @@ final class SharedSockets implements AutoCloseable {
 
   /** Returns empty if the watch should use server-sent events. */
   synchronized Optional<WatchStream> subscribe(
-      ClusterClient cluster, int member, Map<String, String> headers, Map<String, Object> query) {
-    if (cluster.options.isShortLived()
-        || cluster.isClosed()
+      CallContext context, int member, Map<String, String> headers, Map<String, Object> query) {
+    if (context.connectionTracker().isClosed()
         || (timeoutsLeft <= 0 && sinceTimeout.elapsedMs() < SUSPENSION_MS)) {
       return Optional.empty();
     }
@@ -36,14 +35,14 @@ final class SharedSockets implements AutoCloseable {
     for (SharedSocket socket : sockets) {
       synchronized (socket) { // its last subscription may be closing it
         if (socket.accepts(member, headers)) {
-          return Optional.of(new Subscription(cluster, socket, query));
+          return Optional.of(new Subscription(context, this, socket, query));
         }
       }
     }
     var socket = new SharedSocket(member, headers);
-    var subscription = new Subscription(cluster, socket, query);
+    var subscription = new Subscription(context, this, socket, query);
     sockets.addFirst(socket);
-    socket.connect(cluster);
+    socket.connect(context);
     return Optional.of(subscription);
   }
 

@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import io.quorate.client.EventStream.Message;
 import io.quorate.client.SharedSocket.Frame;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,10 +16,11 @@ import java.util.regex.Pattern;
 final class Subscription implements WatchStream {
   private static final int WINDOW_BYTES = 256 << 10;
 
-  /** The fields of a frame that are not part of {@link Event#json}. */
+  /** The fields of a frame that are not part of {@code Event.json}. */
   private static final Pattern ENVELOPE = Pattern.compile("^\\{\"id\":\"\\d+\",\"op\":\"\\w+\",");
 
-  private final ClusterClient cluster;
+  private final CallContext context;
+  private final SharedSockets sockets;
   private final SharedSocket socket;
   private final BlockingQueue<Frame> frames = new LinkedBlockingQueue<>();
   private final String id;
@@ -26,8 +28,10 @@ final class Subscription implements WatchStream {
   private Optional<Frame> lastFrame = Optional.empty();
   private Stopwatch sinceLastActivity = Stopwatch.begin();
 
-  Subscription(ClusterClient cluster, SharedSocket socket, Map<String, Object> query) {
-    this.cluster = cluster;
+  Subscription(
+      CallContext context, SharedSockets sockets, SharedSocket socket, Map<String, Object> query) {
+    this.context = context;
+    this.sockets = sockets;
     this.socket = socket;
     var fields = new HashMap<>(query);
     fields.computeIfPresent("include", (name, value) -> List.of(value));
@@ -43,7 +47,7 @@ final class Subscription implements WatchStream {
       try {
         frame = frames.poll(waitMs - sinceStart.elapsedMs(), TimeUnit.MILLISECONDS);
       } catch (InterruptedException e) {
-        throw ClusterClient.interruptedError();
+        throw Errors.interrupted();
       }
       if (frame == null) {
         break;
@@ -62,9 +66,9 @@ final class Subscription implements WatchStream {
         headers =
             Map.of(
                 "Quorate-Cluster", frame.get("clusterId"), "Quorate-Access", frame.get("access"));
-        cluster.sockets.onSubscribed();
-        cluster.credentials.onAccepted();
-        cluster.connectionTracker.onResponse(member());
+        sockets.onSubscribed();
+        context.credentials().onAccepted();
+        context.connectionTracker().onResponse(member());
       } else {
         lastFrame = Optional.of(frame);
       }
@@ -78,7 +82,7 @@ final class Subscription implements WatchStream {
    */
   boolean onBroken() {
     if (!hasEnded() && socket.retire()) {
-      cluster.sockets.onTimeout();
+      sockets.onTimeout();
     }
     return hasEnded() && !isAccepted() && rejection().isEmpty();
   }
@@ -93,7 +97,7 @@ final class Subscription implements WatchStream {
                 new Response(
                     frame.status(),
                     frame.headers(),
-                    Znodes.bytes(frame.text()),
+                    frame.text().getBytes(StandardCharsets.UTF_8),
                     true,
                     sinceLastActivity,
                     sinceLastActivity))

@@ -165,7 +165,7 @@ public final class Transaction {
                   .json(
                       Map.of(
                           "if", withCurrentPaths(conditions), "then", withCurrentPaths(operations)))
-                  .fencedBy(znodes.holder())
+                  .fencedBy(znodes.holder().map(Holding::asFence))
                   .headers(owner.map(Session::headers).orElse(Map.of())));
       mayBeApplied = Boolean.TRUE.equals(response.field("succeeded"));
     } catch (QuorateException e) {

@@ -81,7 +81,7 @@ final class WaitDeadline {
       try {
         result = send.apply(later(caller, isUnlimited() ? request : request.sharedWait()));
       } catch (QuorateException e) {
-        if (!e.isTimeout() || !hasPassed()) {
+        if (!Errors.isTimeout(e) || !hasPassed()) {
           throw e;
         }
       }

@@ -100,7 +100,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   /** Every change made after this constructor returns is delivered. */
   Watch(ClusterClient cluster, String path, Scope scope, Begin begin) {
     this.cluster = cluster;
-    this.backoff = new Backoff(cluster.connectionTracker.addresses().size());
+    this.backoff = new Backoff(cluster.connectionTracker().addresses().size());
     this.path = path;
     this.scope = scope;
     this.snapshot = begin.snapshot;
@@ -116,7 +116,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     var stat = Request.of("GET", "/znodes").with("path", path).with("view", "stat");
     Response response = cluster.execute(stat.accept(ErrorCode.NOAUTH, ErrorCode.NONODE));
     if (!response.isSuccess() && response.headers().firstValue("Quorate-Zxid").isEmpty()) {
-      throw QuorateException.of(response);
+      throw Errors.of(response);
     }
     return response.header("Quorate-Zxid");
   }
@@ -133,7 +133,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   }
 
   private static QuorateException closedError() {
-    return QuorateException.notApplied(ErrorCode.CLOSED, "the watch or its client is closed");
+    return Errors.notApplied(ErrorCode.CLOSED, "the watch or its client is closed");
   }
 
   /**
@@ -196,7 +196,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
         hasOldToken =
             sinceOpened.elapsedMs() >= Credentials.TOKEN_CHECK_INTERVAL_MS
                 && isResumable(message.get())
-                && cluster.credentials.isSuperseded(sentClaims);
+                && cluster.credentials().isSuperseded(sentClaims);
         if (!message.get().isChange() && message.get().hasFlag("stale")) {
           onMemberStale(current);
         }
@@ -228,7 +228,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
         || (tracksAccess && (hasChanged(current, "Quorate-Access") || message.hasFlag("reload")))) {
       current.close();
       stream = Optional.empty();
-      throw QuorateException.notApplied(
+      throw Errors.notApplied(
           ErrorCode.GONE,
           isOtherCluster
               ? "the position belongs to another cluster; start a new watch"
@@ -250,11 +250,11 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     onInterrupted.run();
     sinceFailure = Stopwatch.begin();
     backoffMs = Backoff.withJitter(STALE_BACKOFF_MS);
-    cluster.connectionTracker.failOverFrom(current.member());
+    cluster.connectionTracker().failOverFrom(current.member());
   }
 
   private void backOffForNewToken(QuorateException failure) {
-    if (!cluster.credentials.awaitsNewToken(failure)) {
+    if (!cluster.credentials().awaitsNewToken(failure)) {
       throw failure;
     }
     sinceFailure = Stopwatch.begin();
@@ -267,9 +267,9 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
 
   private void sleep(long ms) {
     try {
-      cluster.connectionTracker.sleep(ms);
+      cluster.connectionTracker().sleep(ms);
     } catch (InterruptedException e) {
-      throw ClusterClient.interruptedError();
+      throw Errors.interrupted();
     }
   }
 
@@ -286,13 +286,13 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     position.ifPresent(last -> query.put("since", last));
     Map<String, String> headers;
     try {
-      headers = cluster.credentials.headers(cluster.timeout.toMillis());
+      headers = cluster.credentials().headers(cluster.timeout.toMillis());
     } catch (InterruptedException e) {
-      throw ClusterClient.interruptedError();
+      throw Errors.interrupted();
     }
     WatchStream opened = cluster.watch(query, headers, fallbackMember);
     sentClaims = TokenClaims.lasting(headers.getOrDefault(Credentials.HEADER, ""));
-    sinceOpened = cluster.stopwatches.get();
+    sinceOpened = cluster.startStopwatch();
     hasOldToken = false;
     fallbackMember = OptionalInt.empty();
     stream = Optional.of(opened);
@@ -326,19 +326,20 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     sinceFailure = Stopwatch.begin();
     backoffMs = Math.max(Backoff.exponentialMs(0), backoff.delayMs());
     if (rejection.isPresent() && rejection.get().rejectsCredentials()) {
-      backOffForNewToken(QuorateException.of(rejection.get()));
+      backOffForNewToken(Errors.of(rejection.get()));
       return;
     }
     if (rejection.isPresent() && !rejection.get().isRetryable()) {
-      throw QuorateException.of(rejection.get());
+      throw Errors.of(rejection.get());
     }
     if (rejection.isPresent() && rejection.get().status() == 429) {
-      cluster.connectionTracker.failOverFrom(broken.member());
+      cluster.connectionTracker().failOverFrom(broken.member());
     } else if (broken.isAccepted() && broken.hasEnded()) { // e.g. when a token expires
-      cluster.connectionTracker.failOverFrom(broken.member());
+      cluster.connectionTracker().failOverFrom(broken.member());
     } else {
-      cluster.connectionTracker.onFailure(
-          broken.member(), "no events received for the watch on " + path);
+      cluster
+          .connectionTracker()
+          .onFailure(broken.member(), "no events received for the watch on " + path);
     }
   }
 

@@ -45,8 +45,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
    */
   public Znode get(String path) {
     return find(path)
-        .orElseThrow(
-            () -> QuorateException.notApplied(ErrorCode.NONODE, "znode does not exist: " + path));
+        .orElseThrow(() -> Errors.notApplied(ErrorCode.NONODE, "znode does not exist: " + path));
   }
 
   /** As {@link #get}, but returns empty if the znode does not exist. */
@@ -106,7 +105,10 @@ public abstract sealed class Znodes permits Quorate, Holding {
   }
 
   private void setAcl(String path, List<Acl> acl, Request request) {
-    request.with("path", ephemeralRegistry.resolve(path)).with("view", "acl").fencedBy(holder());
+    request
+        .with("path", ephemeralRegistry.resolve(path))
+        .with("view", "acl")
+        .fencedBy(holder().map(Holding::asFence));
     cluster.execute(request.json(Map.of("acl", Acl.toJson(acl)))).field("stat");
     ephemeralRegistry.onAclChanged(path, List.copyOf(acl));
   }
@@ -131,7 +133,8 @@ public abstract sealed class Znodes permits Quorate, Holding {
             cluster,
             path,
             data,
-            request -> cluster.execute(request.fencedBy(holder()).body(data))));
+            request ->
+                cluster.execute(request.fencedBy(holder().map(Holding::asFence)).body(data))));
   }
 
   /** As {@link #set(String, byte[])}, with the text encoded as UTF-8. */
@@ -150,7 +153,8 @@ public abstract sealed class Znodes permits Quorate, Holding {
         Request.of("PUT", "/znodes")
             .with("path", ephemeralRegistry.resolve(path))
             .with("version", version);
-    int newVersion = version(cluster.execute(request.fencedBy(holder()).body(data)));
+    int newVersion =
+        version(cluster.execute(request.fencedBy(holder().map(Holding::asFence)).body(data)));
     ephemeralRegistry.onDataChanged(path, data);
     return newVersion;
   }
@@ -173,7 +177,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
                       .with("parents", true)
                       .with("mode", CreateMode.EPHEMERAL.lifetime)
                       .headers(owner.headers())
-                      .fencedBy(holder())
+                      .fencedBy(holder().map(Holding::asFence))
                       .body(data));
           int version = version(response);
           onTakenOver(currentPath, data, owner);
@@ -232,7 +236,10 @@ public abstract sealed class Znodes permits Quorate, Holding {
   }
 
   private String create(Request request) {
-    return cluster.execute(request.fencedBy(holder())).field("path").toString();
+    return cluster
+        .execute(request.fencedBy(holder().map(Holding::asFence)))
+        .field("path")
+        .toString();
   }
 
   /** Deletes a znode that has no children. */
@@ -255,7 +262,10 @@ public abstract sealed class Znodes permits Quorate, Holding {
     boolean isDeleted = true;
     try {
       cluster
-          .execute(request.with("path", ephemeralRegistry.resolve(path)).fencedBy(holder()))
+          .execute(
+              request
+                  .with("path", ephemeralRegistry.resolve(path))
+                  .fencedBy(holder().map(Holding::asFence)))
           .requireNoContent();
     } catch (QuorateException e) {
       isDeleted =

@@ -20,7 +20,7 @@ class TokenOutageTest {
   private String currentToken() {
     return switch (token.get()) {
       case "down" -> throw new IllegalStateException("the provider is down");
-      case "revoked" -> throw QuorateException.notApplied(ErrorCode.AUTHFAILED, "revoked");
+      case "revoked" -> throw Errors.notApplied(ErrorCode.AUTHFAILED, "revoked");
       case "hanging" -> new CompletableFuture<String>().join();
       default -> token.get();
     };
