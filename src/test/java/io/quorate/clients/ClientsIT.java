@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -39,14 +41,18 @@ class ClientsIT {
   private static final List<String> TRANSPORT_SCENARIOS =
       List.of("leader-killed.scenario", "proxy.scenario", "unanswered.scenario", "waits.scenario");
 
+  /** The scenarios whose znodes the current cluster has. */
+  private static final Set<String> PLAYED = new HashSet<>();
+
   @TempDir static Path directory;
   private static LocalCluster cluster;
   private static ScenarioRunner runner;
 
   @BeforeAll
-  static void startCluster() throws InterruptedException {
-    cluster = new LocalCluster(3, directory, List.of());
+  static void startCluster() throws IOException, InterruptedException {
+    cluster = new LocalCluster(3, Files.createTempDirectory(directory, "cluster"), List.of());
     runner = new ScenarioRunner(cluster, directory);
+    PLAYED.clear();
   }
 
   @AfterAll
@@ -56,21 +62,22 @@ class ClientsIT {
 
   @TestFactory
   Stream<DynamicTest> allClientsPassBasicScenarios() throws IOException {
-    return scenarios(runner, Envelope.WEBSOCKET, BASIC_SCENARIOS::contains);
+    return scenarios(ClientsIT::runnerFor, Envelope.WEBSOCKET, BASIC_SCENARIOS::contains);
   }
 
   @TestFactory
   @Tag("campaign")
   @Tag("scheduled") // SecureClientsIT runs them on each push
   Stream<DynamicTest> allClientsPassRemainingScenarios() throws IOException {
-    return scenarios(runner, Envelope.WEBSOCKET, name -> !BASIC_SCENARIOS.contains(name));
+    return scenarios(
+        ClientsIT::runnerFor, Envelope.WEBSOCKET, name -> !BASIC_SCENARIOS.contains(name));
   }
 
   @TestFactory
   @Tag("campaign")
   Stream<DynamicTest> scenariosPassOverHttp() throws IOException {
     return scenarios(
-        runner,
+        ClientsIT::runnerFor,
         Envelope.HTTP,
         name -> BASIC_SCENARIOS.contains(name) || TRANSPORT_SCENARIOS.contains(name));
   }
@@ -78,7 +85,7 @@ class ClientsIT {
   @TestFactory
   @Tag("campaign")
   Stream<DynamicTest> basicScenariosPassWithRefusedUpgrade() throws IOException {
-    return scenarios(runner, Envelope.REFUSED, BASIC_SCENARIOS::contains);
+    return scenarios(ClientsIT::runnerFor, Envelope.REFUSED, BASIC_SCENARIOS::contains);
   }
 
   @TestFactory
@@ -86,7 +93,7 @@ class ClientsIT {
   @Tag("scheduled")
   Stream<DynamicTest> remainingScenariosPassOverHttp() throws IOException {
     return scenarios(
-        runner,
+        ClientsIT::runnerFor,
         Envelope.HTTP,
         name -> !BASIC_SCENARIOS.contains(name) && !TRANSPORT_SCENARIOS.contains(name));
   }
@@ -95,7 +102,24 @@ class ClientsIT {
   @Tag("campaign")
   @Tag("scheduled")
   Stream<DynamicTest> remainingScenariosPassWithRefusedUpgrade() throws IOException {
-    return scenarios(runner, Envelope.REFUSED, name -> !BASIC_SCENARIOS.contains(name));
+    return scenarios(
+        ClientsIT::runnerFor, Envelope.REFUSED, name -> !BASIC_SCENARIOS.contains(name));
+  }
+
+  /** A scenario expects its paths to be absent, so its second envelope needs a new cluster. */
+  private static ScenarioRunner runnerFor(String scenario)
+      throws IOException, InterruptedException {
+    if (PLAYED.contains(scenario)) {
+      stopCluster();
+      startCluster();
+    }
+    PLAYED.add(scenario);
+    return runner;
+  }
+
+  /** Provides the runner of a scenario, by its name. */
+  interface Runners {
+    ScenarioRunner get(String scenario) throws IOException, InterruptedException;
   }
 
   /**
@@ -103,7 +127,7 @@ class ClientsIT {
    * client, and {@code -Dquorate.envelope=http} one envelope.
    */
   static Stream<DynamicTest> scenarios(
-      ScenarioRunner runner, Envelope envelope, Predicate<String> includesFile) throws IOException {
+      Runners runners, Envelope envelope, Predicate<String> includesFile) throws IOException {
     if (!System.getProperty("quorate.envelope", envelope.name())
         .equalsIgnoreCase(envelope.name())) {
       return Stream.empty();
@@ -129,8 +153,10 @@ class ClientsIT {
                   file.getFileName() + " " + envelope,
                   () -> {
                     Scenario scenario = Scenario.read(file);
-                    runner.use(envelope);
-                    runner.play(scenario, players, i, scenario.includesCli() && language.isEmpty());
+                    ScenarioRunner selected = runners.get(scenario.name());
+                    selected.use(envelope);
+                    selected.play(
+                        scenario, players, i, scenario.includesCli() && language.isEmpty());
                   });
             });
   }

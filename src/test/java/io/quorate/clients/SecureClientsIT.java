@@ -53,7 +53,7 @@ class SecureClientsIT {
 
   @TestFactory
   Stream<DynamicTest> allClientsPassScenariosWithLeastPrivilege() throws IOException {
-    return ClientsIT.scenarios(runner, Envelope.WEBSOCKET, name -> true);
+    return ClientsIT.scenarios(scenario -> runner, Envelope.WEBSOCKET, name -> true);
   }
 
   @ParameterizedTest
