@@ -1012,6 +1012,8 @@
                       <include>io.quorate.member.EmbeddedMember</include>
                       <include>io.quorate.member.EmbeddedMember$Builder</include>
                     </includes>
+                    <!-- Without subpackages, which are internal. -->
+                    <includeExclusively>true</includeExclusively>
                     <excludes>
                       <exclude>io.quorate.client.Quorate#hold(java.lang.String,io.quorate.client.Quorate$Line)</exclude>
                       <exclude>io.quorate.client.Quorate$Line</exclude>

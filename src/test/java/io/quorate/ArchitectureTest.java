@@ -219,6 +219,36 @@ class ArchitectureTest {
         List.of("consensus", "storage.checkpoint", "state.codec", "state.bytes", "server.expiry"));
   }
 
+  /** The Java client's internal packages use only the values and errors of its API. */
+  @Test
+  void clientPackagesAreLayered() {
+    String api = "io.quorate.client";
+    List<String> packageNames = List.of("support", "transport", "retry", "watch", "session");
+    for (int i = 0; i < packageNames.size() - 1; i++) {
+      assertNoImport(
+          "client.internal." + packageNames.get(i),
+          packageNames.stream()
+              .skip(i + 1L)
+              .map(packageName -> api + ".internal." + packageName)
+              .toArray(String[]::new));
+    }
+    assertNoImport("client.internal.support", api);
+    assertNoImport("client.internal.transport", api);
+    DescribedPredicate<JavaClass> values =
+        DescribedPredicate.describe(
+            "enums, RawResponse and QuorateException",
+            type ->
+                type.getBaseComponentType().isEnum()
+                    || List.of("RawResponse", "QuorateException").contains(type.getSimpleName()));
+    check(
+        noClasses()
+            .that()
+            .resideInAPackage(api + ".internal..")
+            .should(
+                dependOnClassesThat(resideInAnyPackage(api).and(DescribedPredicate.not(values)))));
+    assertConfined(api + ".internal..", api + "..");
+  }
+
   /** The order is {@code state.history}, {@code state}, {@code state.apply}. */
   @Test
   void statePackagesAreLayered() {

@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.support.Json;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.support.PemFiles;
+import io.quorate.client.internal.transport.Failures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,5 +1,8 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.retry.Request;
+import io.quorate.client.internal.retry.Response;
+import io.quorate.client.internal.session.ClusterClient;
 import java.util.Map;
 import java.util.Optional;
 

@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.support.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;

@@ -1,5 +1,12 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.retry.Errors;
+import io.quorate.client.internal.retry.Request;
+import io.quorate.client.internal.retry.Response;
+import io.quorate.client.internal.session.CancellableWait;
+import io.quorate.client.internal.session.ClusterClient;
+import io.quorate.client.internal.session.Session;
+import io.quorate.client.internal.session.WaitDeadline;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;

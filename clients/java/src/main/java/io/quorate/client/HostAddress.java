@@ -1,5 +1,12 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.retry.ConnectionTracker;
+import io.quorate.client.internal.retry.Errors;
+import io.quorate.client.internal.retry.Request;
+import io.quorate.client.internal.retry.Response;
+import io.quorate.client.internal.session.ClusterClient;
+import io.quorate.client.internal.support.Json;
+import io.quorate.client.internal.transport.Failures;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.DatagramSocket;

@@ -1,5 +1,11 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.retry.Errors;
+import io.quorate.client.internal.retry.Request;
+import io.quorate.client.internal.retry.Response;
+import io.quorate.client.internal.session.ClusterClient;
+import io.quorate.client.internal.session.LeasedItems;
+import io.quorate.client.internal.support.Stopwatch;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,6 +1,13 @@
 package io.quorate.client;
 
 import io.quorate.client.QuorateException.Outcome;
+import io.quorate.client.internal.retry.Errors;
+import io.quorate.client.internal.retry.Request;
+import io.quorate.client.internal.retry.Response;
+import io.quorate.client.internal.session.CancellableWait;
+import io.quorate.client.internal.session.ClusterClient;
+import io.quorate.client.internal.session.Session;
+import io.quorate.client.internal.session.WaitDeadline;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;

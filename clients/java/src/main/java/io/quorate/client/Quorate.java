@@ -1,5 +1,18 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.retry.CallContext;
+import io.quorate.client.internal.retry.ConnectionTracker;
+import io.quorate.client.internal.retry.Credentials;
+import io.quorate.client.internal.retry.IdempotencyKeys;
+import io.quorate.client.internal.retry.Request;
+import io.quorate.client.internal.retry.Response;
+import io.quorate.client.internal.session.ClusterClient;
+import io.quorate.client.internal.session.ReadPolicy;
+import io.quorate.client.internal.session.Session;
+import io.quorate.client.internal.support.Json;
+import io.quorate.client.internal.support.Stopwatch;
+import io.quorate.client.internal.transport.Address;
+import io.quorate.client.internal.transport.ClusterTransport;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;

@@ -1,5 +1,7 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.retry.Errors;
+
 /**
  * Thrown when a request fails. {@link #errorCode} gives the reason, and {@link #outcome} indicates
  * whether a write may have been applied.

@@ -1,5 +1,13 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.retry.Backoff;
+import io.quorate.client.internal.retry.Errors;
+import io.quorate.client.internal.retry.Request;
+import io.quorate.client.internal.retry.Response;
+import io.quorate.client.internal.session.ClusterClient;
+import io.quorate.client.internal.session.Session;
+import io.quorate.client.internal.support.Json;
+import io.quorate.client.internal.support.Stopwatch;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;

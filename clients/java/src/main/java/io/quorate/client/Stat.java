@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.retry.Response;
 import java.time.Instant;
 
 /**

@@ -1,5 +1,9 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.retry.Request;
+import io.quorate.client.internal.retry.Response;
+import io.quorate.client.internal.session.Session;
+import io.quorate.client.internal.support.Json;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;

@@ -1,5 +1,17 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.retry.Backoff;
+import io.quorate.client.internal.retry.Call;
+import io.quorate.client.internal.retry.Credentials;
+import io.quorate.client.internal.retry.Errors;
+import io.quorate.client.internal.retry.Request;
+import io.quorate.client.internal.retry.Response;
+import io.quorate.client.internal.retry.TokenClaims;
+import io.quorate.client.internal.session.ClusterClient;
+import io.quorate.client.internal.support.Stopwatch;
+import io.quorate.client.internal.watch.EventStream;
+import io.quorate.client.internal.watch.Subscription;
+import io.quorate.client.internal.watch.WatchStream;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Iterator;

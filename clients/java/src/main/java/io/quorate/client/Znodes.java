@@ -1,5 +1,11 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.retry.Errors;
+import io.quorate.client.internal.retry.Request;
+import io.quorate.client.internal.retry.Response;
+import io.quorate.client.internal.session.ClusterClient;
+import io.quorate.client.internal.session.Session;
+import io.quorate.client.internal.support.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,8 +2,9 @@
  * The Java client for Quorate's HTTP API: znodes, watches, locks, leader election, queues and
  * counters.
  *
- * <p>Start with {@link io.quorate.client.Quorate}. Internally, {@code ClusterClient} selects the
- * member and retries requests, and {@code Session} tracks the deadline until which a lock is held.
+ * <p>Start with {@link io.quorate.client.Quorate}. The packages below {@code internal} are not part
+ * of the API. From the top, their layers are {@code session}, {@code watch}, {@code retry}, {@code
+ * transport} and {@code support}.
  *
  * <p>No method accepts or returns null. All types are thread-safe except {@link
  * io.quorate.client.Transaction}, {@link io.quorate.client.Watch} and {@link

@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.quorate.client.internal.support.Json;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -13,13 +14,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /** An HTTP server that impersonates a member, with responses scripted by the test. */
-final class FakeMember implements AutoCloseable {
+public final class FakeMember implements AutoCloseable {
   private final HttpServer server;
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final List<ReceivedRequest> requests = new CopyOnWriteArrayList<>();
 
   /** A received request, with methods to respond to it. */
-  record ReceivedRequest(HttpExchange exchange) {
+  public record ReceivedRequest(HttpExchange exchange) {
     String path() {
       return exchange.getRequestURI().getPath();
     }
@@ -33,7 +34,7 @@ final class FakeMember implements AutoCloseable {
     }
 
     /** Responds with an error in the server's JSON format. */
-    void reject(int status, String code, Map<String, String> headers) throws IOException {
+    public void reject(int status, String code, Map<String, String> headers) throws IOException {
       respond(status, headers, Json.write(Map.of("code", code, "outcome", "not-applied")));
     }
 
@@ -41,11 +42,11 @@ final class FakeMember implements AutoCloseable {
       return exchange.getRequestURI().getQuery();
     }
 
-    String header(String name) {
+    public String header(String name) {
       return String.valueOf(exchange.getRequestHeaders().getFirst(name));
     }
 
-    void respond(int status, Map<String, String> headers, String body) throws IOException {
+    public void respond(int status, Map<String, String> headers, String body) throws IOException {
       headers.forEach(exchange.getResponseHeaders()::set);
       byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
       exchange.sendResponseHeaders(status, bytes.length == 0 ? -1 : bytes.length);
@@ -68,7 +69,7 @@ final class FakeMember implements AutoCloseable {
     }
   }
 
-  interface Handler {
+  public interface Handler {
     void handle(ReceivedRequest request) throws IOException;
   }
 
@@ -76,7 +77,7 @@ final class FakeMember implements AutoCloseable {
    * Records each request and passes it to {@code handler}, except for connectivity probes, which
    * always succeed, and WebSocket handshakes, which always fail.
    */
-  FakeMember(Handler handler) throws IOException {
+  public FakeMember(Handler handler) throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.setExecutor(threads);
     server.createContext(
@@ -101,7 +102,7 @@ final class FakeMember implements AutoCloseable {
     return "http://127.0.0.1:" + server.getAddress().getPort();
   }
 
-  List<ReceivedRequest> requests() {
+  public List<ReceivedRequest> requests() {
     return requests;
   }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.FakeMember.ReceivedRequest;
+import io.quorate.client.internal.support.Json;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

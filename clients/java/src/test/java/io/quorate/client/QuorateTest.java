@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.QuorateException.Outcome;
+import io.quorate.client.internal.support.Json;
+import io.quorate.client.internal.transport.Address;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -16,11 +18,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-class QuorateTest {
+public class QuorateTest {
   static final int TIMEOUT_MS = 15_000;
   private static final Map<String, String> VERSION_HEADER = Map.of("Quorate-Version", "1");
 
-  static Quorate.Connection to(FakeMember... members) {
+  public static Quorate.Connection to(FakeMember... members) {
     return Quorate.to(Stream.of(members).map(FakeMember::address).toArray(String[]::new));
   }
 

@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.quorate.client.internal.transport.Address;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -15,11 +16,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A TCP server on loopback that runs a test's script for each connection, and then closes it. */
-final class ScriptedServer implements AutoCloseable {
-  static final String OK = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
+public final class ScriptedServer implements AutoCloseable {
+  public static final String OK = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
 
   /** Responds to every request with {@link #OK}. */
-  static final Script RESPONSIVE =
+  public static final Script RESPONSIVE =
       peer -> {
         while (true) {
           peer.readRequest();
@@ -28,32 +29,32 @@ final class ScriptedServer implements AutoCloseable {
       };
 
   /** Neither reads nor writes. */
-  static final Script FROZEN = peer -> Thread.sleep(Long.MAX_VALUE);
+  public static final Script FROZEN = peer -> Thread.sleep(Long.MAX_VALUE);
 
   private static final Pattern CONTENT_LENGTH = Pattern.compile("Content-Length: (\\d+)");
 
-  final List<Peer> peers = new CopyOnWriteArrayList<>();
-  final List<String> heads = new CopyOnWriteArrayList<>();
+  public final List<Peer> peers = new CopyOnWriteArrayList<>();
+  public final List<String> heads = new CopyOnWriteArrayList<>();
 
   private final ServerSocket listener;
   private final List<Thread> threads = new CopyOnWriteArrayList<>();
 
-  interface Script {
+  public interface Script {
     void run(Peer peer) throws IOException, InterruptedException;
   }
 
   /** The server's end of a connection. */
-  final class Peer {
-    final Socket socket;
+  public final class Peer {
+    public final Socket socket;
 
     /** Whether the script has ended and the socket is closed. */
-    volatile boolean isClosed;
+    public volatile boolean isClosed;
 
     private Peer(Socket socket) {
       this.socket = socket;
     }
 
-    String readHead() throws IOException {
+    public String readHead() throws IOException {
       var head = new StringBuilder();
       while (head.indexOf("\r\n\r\n", head.length() - 4) < 0) {
         int next = socket.getInputStream().read();
@@ -67,25 +68,25 @@ final class ScriptedServer implements AutoCloseable {
     }
 
     /** Returns the body. */
-    byte[] readRequest() throws IOException {
+    public byte[] readRequest() throws IOException {
       return readBody(readHead());
     }
 
-    byte[] readBody(String head) throws IOException {
+    public byte[] readBody(String head) throws IOException {
       Matcher length = CONTENT_LENGTH.matcher(head);
       return read(length.find() ? Integer.parseInt(length.group(1)) : 0);
     }
 
-    byte[] read(int size) throws IOException {
+    public byte[] read(int size) throws IOException {
       return socket.getInputStream().readNBytes(size);
     }
 
-    void write(String text) throws IOException {
+    public void write(String text) throws IOException {
       socket.getOutputStream().write(text.getBytes(ISO_8859_1));
     }
 
     /** Acts as a tunnel to another server, until the client closes the connection. */
-    void relayTo(ScriptedServer target) throws IOException {
+    public void relayTo(ScriptedServer target) throws IOException {
       try (var upstream = new Socket(Proxy.NO_PROXY)) {
         upstream.connect(target.listener.getLocalSocketAddress());
         start(() -> upstream.getInputStream().transferTo(socket.getOutputStream()));
@@ -98,11 +99,11 @@ final class ScriptedServer implements AutoCloseable {
     void run() throws IOException, InterruptedException;
   }
 
-  ScriptedServer(Script script) throws IOException {
+  public ScriptedServer(Script script) throws IOException {
     this(new ServerSocket(0, 0, InetAddress.getLoopbackAddress()), script);
   }
 
-  ScriptedServer(ServerSocket listener, Script script) {
+  public ScriptedServer(ServerSocket listener, Script script) {
     this.listener = listener;
     start(
         () -> {
@@ -115,26 +116,26 @@ final class ScriptedServer implements AutoCloseable {
   }
 
   /** Returns a script that sends one response, and closes the connection. */
-  static Script respondingOnce(String response) {
+  public static Script respondingOnce(String response) {
     return peer -> {
       peer.readRequest();
       peer.write(response);
     };
   }
 
-  int port() {
+  public int port() {
     return listener.getLocalPort();
   }
 
-  InetSocketAddress socketAddress() {
+  public InetSocketAddress socketAddress() {
     return InetSocketAddress.createUnresolved("localhost", port());
   }
 
-  Address address() {
+  public Address address() {
     return address("http://127.0.0.1");
   }
 
-  Address address(String schemeAndHost) {
+  public Address address(String schemeAndHost) {
     return Address.parse(schemeAndHost + ":" + port()).findFirst().orElseThrow();
   }
 

@@ -13,10 +13,10 @@ import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.TrustManagerFactory;
 
 /** A self-signed certificate for {@code localhost}, and TLS contexts that trust only it. */
-record TestCertificate(KeyStore store) {
+public record TestCertificate(KeyStore store) {
   private static final String PASSWORD = "secret";
 
-  static TestCertificate create(Path directory) throws Exception {
+  public static TestCertificate create(Path directory) throws Exception {
     Path file = directory.resolve("key.p12");
     Process keytool =
         new ProcessBuilder(
@@ -35,15 +35,15 @@ record TestCertificate(KeyStore store) {
     return new TestCertificate(KeyStore.getInstance(file.toFile(), PASSWORD.toCharArray()));
   }
 
-  SSLContext withKey() {
+  public SSLContext withKey() {
     return context(true);
   }
 
-  SSLContext withoutKey() {
+  public SSLContext withoutKey() {
     return context(false);
   }
 
-  SSLServerSocket listen() throws IOException {
+  public SSLServerSocket listen() throws IOException {
     return (SSLServerSocket)
         withKey()
             .getServerSocketFactory()

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.FakeMember.ReceivedRequest;
+import io.quorate.client.internal.retry.Request;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -12,12 +12,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /** Waits for conditions and for calls on other threads. */
-final class Waits {
-  static final long LIMIT_SECONDS = 60;
+public final class Waits {
+  public static final long LIMIT_SECONDS = 60;
 
   private Waits() {}
 
-  static void until(BooleanSupplier condition) throws InterruptedException {
+  public static void until(BooleanSupplier condition) throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
     while (!condition.getAsBoolean()) {
       assertTrue(System.nanoTime() < deadline, "the condition did not come true");
@@ -26,13 +26,13 @@ final class Waits {
   }
 
   /** Cancelling the result interrupts the call. */
-  static <T> Future<T> start(Callable<T> call) {
+  public static <T> Future<T> start(Callable<T> call) {
     var task = new FutureTask<>(call);
     Thread.startVirtualThread(task);
     return task;
   }
 
-  static <T> T result(Future<T> call) throws Exception {
+  public static <T> T result(Future<T> call) throws Exception {
     return call.get(LIMIT_SECONDS, TimeUnit.SECONDS);
   }
 

@@ -1,0 +1,137 @@
+package io.quorate.client.internal.transport;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.Proxy;
+import java.net.ProxySelector;
+import java.net.UnknownHostException;
+import java.net.http.HttpClient;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+
+/**
+ * Owns the {@link HttpClient} of one address, and chooses among the IP addresses of its host.
+ * Confined to the thread of its {@link Endpoint}, except for {@link #skip}.
+ *
+ * <p>{@code HttpClient} connects only to a name's first IP address. The others replace the name in
+ * the URL, and the name remains the TLS server name, against which the certificate is verified.
+ */
+final class Dialer {
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+
+  private final Address address;
+  private final Supplier<Optional<SSLContext>> tls;
+
+  /** Selects an IP address, modulo their number. */
+  private final AtomicLong position = new AtomicLong();
+
+  private Optional<HttpClient> client = Optional.empty();
+
+  /** Stands in for the JVM's default context, which loads slowly, where no TLS is used. */
+  private static final class UnusedTlsContext extends SSLContext {
+    UnusedTlsContext() {
+      super(null, null, "none");
+    }
+  }
+
+  /**
+   * @param tls returns empty for the JVM's default context
+   */
+  Dialer(Address address, Supplier<Optional<SSLContext>> tls) {
+    this.address = address;
+    this.tls = tls;
+  }
+
+  /** Includes the TLS handshake. */
+  Duration connectTimeout() {
+    return address.isHttps() ? CONNECT_TIMEOUT.multipliedBy(2) : CONNECT_TIMEOUT;
+  }
+
+  /** Resolves the host for each request, because a container may restart with a new IP address. */
+  Route route() throws IOException {
+    boolean isValidName = address.uri("").getHost() != null;
+    if (!isValidName && address.isHttps()) {
+      throw new ConnectException(
+          "Java's HTTP client does not accept this host name for HTTPS: " + address.host());
+    }
+    if (client.isEmpty()) {
+      client = Optional.of(newClient());
+    }
+    long current = position.get();
+    if (isValidName && isProxied(client.get())) {
+      return new Route(client.get(), address.base(), current, 1, false);
+    }
+    InetAddress[] all = resolve();
+    int index = (int) (current % all.length);
+    boolean isSubstitute = index > 0 || !isValidName;
+    String base = isSubstitute ? address.baseAt(all[index]) : address.base();
+    return new Route(client.get(), base, current, all.length, isSubstitute);
+  }
+
+  /** Moves on to the next IP address, unless another request already has. Thread-safe. */
+  void skip(Route route) {
+    position.compareAndSet(route.position(), route.position() + 1);
+  }
+
+  boolean isCurrent(Route route) {
+    return client.isPresent() && client.get().equals(route.client());
+  }
+
+  /** Gives later requests new connections. The present ones close when their requests end. */
+  void release() {
+    client.ifPresent(HttpClient::shutdown);
+    client = Optional.empty();
+  }
+
+  private InetAddress[] resolve() throws ConnectException {
+    try {
+      return InetAddress.getAllByName(address.host());
+    } catch (UnknownHostException e) {
+      throw new ConnectException("cannot resolve host " + address.host());
+    }
+  }
+
+  /** Like {@code HttpClient}, considers only the first proxy, and only an HTTP proxy. */
+  private boolean isProxied(HttpClient http) {
+    List<Proxy> proxies = http.proxy().orElseThrow().select(address.uri("/"));
+    return !proxies.isEmpty() && proxies.getFirst().type() == Proxy.Type.HTTP;
+  }
+
+  private HttpClient newClient() throws IOException {
+    HttpClient.Builder builder =
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .connectTimeout(connectTimeout())
+            .executor(Runnable::run) // the I/O thread wakes a caller directly
+            .proxy(
+                Objects.requireNonNullElse(
+                    ProxySelector.getDefault(), HttpClient.Builder.NO_PROXY));
+    if (!address.isHttps()) {
+      return builder.sslContext(new UnusedTlsContext()).sslParameters(new SSLParameters()).build();
+    }
+    SSLContext context = tlsContext();
+    SSLParameters parameters = context.getDefaultSSLParameters();
+    if (!address.hasIpAddress()) {
+      parameters.setServerNames(List.of(new SNIHostName(address.host().replaceFirst("\\.$", ""))));
+    }
+    return builder.sslContext(context).sslParameters(parameters).build();
+  }
+
+  private SSLContext tlsContext() throws IOException {
+    Optional<SSLContext> configured = tls.get();
+    try {
+      return configured.isPresent() ? configured.get() : SSLContext.getDefault();
+    } catch (NoSuchAlgorithmException e) {
+      throw new IOException("the JVM's default TLS context cannot be loaded", e);
+    }
+  }
+}
