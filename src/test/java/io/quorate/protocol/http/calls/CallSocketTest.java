@@ -306,9 +306,9 @@ class CallSocketTest {
         var other = new CallClient(server.port)) {
       server.member.replicator.blockProposalThread(() -> CallClient.get(resumed));
       busy.start(count, add, "{\"add\":1}");
-      await().until(coordinator::queuedWriteCount, queued -> queued >= count);
+      int ahead = await().until(coordinator::queuedWriteCount, queued -> queued >= count);
       int late = other.start(1, add, "{\"add\":1}");
-      await().until(coordinator::queuedWriteCount, queued -> queued > count);
+      await().until(coordinator::queuedWriteCount, queued -> queued > ahead);
 
       resumed.complete(true);
 
