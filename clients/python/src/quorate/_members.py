@@ -226,8 +226,7 @@ class Call:
         self._attempt_seconds = max(MIN_ATTEMPT_SECONDS, min(attempt_seconds, share))
         self._signals = tuple(stop) if is_cleanup else (*stop, members.closed)
         self._is_write = request.method not in ("GET", "HEAD")
-        has_key = any(name.lower() == "idempotency-key" for name, _ in request.headers)
-        self._needs_key = self._is_write and not is_idempotent and not has_key
+        self._needs_key = self._is_write and not is_idempotent and not _has_key(request)
         self._key: Optional[Key] = None
         self._has_replaced_key = False
         self._is_single_attempt = is_single_attempt
@@ -338,7 +337,8 @@ class Call:
     async def _attempt(self, index: int) -> Response:
         request = await self._with_headers()
         earlier = self._may_be_applied
-        response = await self._subscribe(index, request) or await self._exchange(index, request)
+        response = None if self._watch is None else await self._subscribe(index, request, self._watch)
+        response = response or await self._exchange(index, request)
         self._members.reads.observe(response.headers.get("quorate-zxid", ""))
         if response.status >= 300 and response.status != 304:
             return await self._rejected(index, response, earlier)
@@ -349,12 +349,10 @@ class Call:
         self._members.state.responded(self._members.addresses[index])
         return response
 
-    async def _subscribe(self, index: int, request: Request) -> Optional[Response]:
-        if self._watch is None:
-            return None
+    async def _subscribe(self, index: int, request: Request, watch: Frame) -> Optional[Response]:
         sockets, seconds = self._members.sockets, min(self._attempt_seconds, self._deadline.left)
         try:
-            response, stream = await sockets.subscribe(index, request.headers, self._watch, seconds, *self._signals)
+            response, stream = await sockets.subscribe(index, request.headers, watch, seconds, *self._signals)
         except TimeoutError as e:
             raise _Retry(f"failed: {e}") from None
         if stream is not None:
@@ -426,7 +424,9 @@ class Call:
         headers = list(self._request.headers)
         if self._key:
             headers.append(("Idempotency-Key", self._key.text))
-        self.sent_authorization = await self._authorization()
+        source = self._members.authorization
+        is_fixed = source.function is None and not self._is_token_optional
+        self.sent_authorization = source.fixed if is_fixed else await self._authorization()
         if self._wait_deadline is not None:
             self._set_wait(self._wait_deadline.left)
         if self._wait:
@@ -519,6 +519,10 @@ class Call:
         failure._fields = problem.fields
         failure._zxid = response.headers.get("quorate-zxid", "")
         raise failure
+
+
+def _has_key(request: Request) -> bool:
+    return any(name.lower() == "idempotency-key" for name, _ in request.headers)
 
 
 def _may_reject_resent_write(response: Response) -> bool:

@@ -29,8 +29,9 @@ class _HighestZxid:
         return max(self._zxids.copy())
 
     def add(self, zxid: int) -> None:
-        self._zxids.add(zxid)
-        self._zxids.difference_update(sorted(self._zxids.copy())[:-1])
+        if zxid not in self._zxids:
+            self._zxids.add(zxid)
+            self._zxids.difference_update(sorted(self._zxids.copy())[:-1])
 
 
 class ReadPolicy:

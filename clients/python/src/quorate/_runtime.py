@@ -166,8 +166,10 @@ def _block(seconds: Optional[float], signals: tuple[Signal, ...]) -> None:
     alarm.acquire()
 
     def wake() -> None:
-        with contextlib.suppress(RuntimeError):  # Another signal was first.
+        try:
             alarm.release()
+        except RuntimeError:  # Another signal was first. `contextlib.suppress` would slow down each call.
+            pass
 
     subscriptions = [signal.subscribe(wake) for signal in signals]
     try:
