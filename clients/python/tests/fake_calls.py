@@ -8,10 +8,9 @@ import struct
 import threading
 from typing import NamedTuple
 
+from members import WAIT_SECONDS
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.server import ServerConnection, serve
-
-from members import WAIT_SECONDS
 
 CALL, CANCEL, PING, RESPONSE, PART, RESET, PONG = range(1, 8)
 
