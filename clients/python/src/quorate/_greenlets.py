@@ -12,7 +12,7 @@ import selectors
 import sys
 import threading
 from collections.abc import Mapping
-from typing import Any, Callable, Optional
+from typing import Any, Callable, NamedTuple, Optional
 
 _Tracer = Callable[[str, tuple[object, object]], object]
 
@@ -64,10 +64,10 @@ class _HiddenLoop:
         self._greenlet = greenlet
         self._own = greenlet.getcurrent()
         self._loop = loop
-        self._application_loop = asyncio._get_running_loop()
+        self._application = _suspend()
+        self._background = _Running(loop, None)
         self._application_tracer: Optional[_Tracer] = None
         self._is_tracing = False
-        asyncio._set_running_loop(None)
         self._start_tracing()
 
     def enter(self) -> None:
@@ -98,11 +98,36 @@ class _HiddenLoop:
             self._is_tracing = False
 
     def _show(self) -> None:
-        running = asyncio._get_running_loop()
-        if running is not self._loop:
-            self._application_loop = running
-            asyncio._set_running_loop(self._loop)
+        if asyncio._get_running_loop() is not self._loop:
+            self._application = _suspend()
+            _resume(self._background)
 
     def _hide(self) -> None:
         if asyncio._get_running_loop() is self._loop:
-            asyncio._set_running_loop(self._application_loop)
+            self._background = _suspend()
+            _resume(self._application)
+
+
+class _Running(NamedTuple):
+    """What asyncio records for each thread: the running loop, and since Python 3.14 also its current task."""
+
+    loop: Optional[asyncio.AbstractEventLoop]
+    task: Optional[asyncio.Task[Any]]
+
+
+# Despite their underscores, asyncio exports these functions, for other implementations of loops and tasks.
+
+
+def _suspend() -> _Running:
+    loop = asyncio._get_running_loop()
+    task = None if loop is None else asyncio.current_task(loop)
+    if loop is not None and task is not None:
+        asyncio._leave_task(loop, task)
+    asyncio._set_running_loop(None)
+    return _Running(loop, task)
+
+
+def _resume(running: _Running) -> None:
+    asyncio._set_running_loop(running.loop)
+    if running.loop is not None and running.task is not None:
+        asyncio._enter_task(running.loop, running.task)
