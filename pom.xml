@@ -1014,6 +1014,9 @@
                     </includes>
                     <!-- Without subpackages, which are internal. -->
                     <includeExclusively>true</includeExclusively>
+                    <ignoreMissingClassesByRegularExpressions>
+                      <ignoreMissingClassesByRegularExpression>io\.quorate\.client\.internal\..*</ignoreMissingClassesByRegularExpression>
+                    </ignoreMissingClassesByRegularExpressions>
                     <excludes>
                       <exclude>io.quorate.client.Quorate#hold(java.lang.String,io.quorate.client.Quorate$Line)</exclude>
                       <exclude>io.quorate.client.Quorate$Line</exclude>
