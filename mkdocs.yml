@@ -66,6 +66,7 @@ nav:
       - Embedded server: docs/using/embedded.md
   - Developer reference:
       - HTTP API: docs/using/http-api.md
+      - Calls over one WebSocket: docs/using/calls.md
       - Watches: docs/using/watches.md
       - Sessions: docs/using/sessions.md
       - Locks, elections, queues, counters, barriers: docs/using/locks.md
