@@ -21,6 +21,7 @@ from fake import FakeMember
 from fake_calls import CALL, CANCEL, PART, RESET, RESPONSE, FakeCallsMember, Record
 from members import WAIT_SECONDS
 from quorate import _calls, _endpoint, _members, _runtime
+from quorate._exchange import Exchange
 from quorate._messages import Request
 from test_blocking import OK, failure
 from test_failures import WRITTEN, in_sequence
@@ -217,6 +218,17 @@ class CallsTest(TransportTest):
 
     def test_idle_socket_closes_and_the_next_call_opens_another(self) -> None:
         self.patch(_endpoint, CHECK_SECONDS=0.05, IDLE_SECONDS=0.05)
+        first = self.open_socket()
+
+        self.assertIs(self.member.closed.get(timeout=WAIT_SECONDS), first.socket)
+        self.assertIsNot(self.open_socket().socket, first.socket)
+
+    def test_idle_socket_closes_while_plain_http_is_in_use(self) -> None:
+        self.patch(_endpoint, CHECK_SECONDS=0.05, IDLE_SECONDS=0.05)
+        pool = self.cleanups.enter_context(mock.patch.object(_endpoint, "HttpPool", autospec=True)).return_value
+        pool.is_busy = True
+        self.addCleanup(setattr, pool, "is_busy", False)
+        self.client._members.endpoints[0].start(Exchange(Request("PUT", "/sessions/0x1"), "heartbeat", WAIT_SECONDS))
         first = self.open_socket()
 
         self.assertIs(self.member.closed.get(timeout=WAIT_SECONDS), first.socket)

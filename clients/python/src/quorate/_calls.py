@@ -14,6 +14,7 @@ from websockets.exceptions import ConnectionClosed
 from ._dialer import send_now
 from ._exchange import Exchange
 from ._messages import Request, Response
+from ._runtime import Signal
 
 # A member's limits. It rejects a wait at 750 calls in flight, and another call at 1,000.
 MAX_BODY_BYTES = 64 << 10
@@ -46,6 +47,7 @@ class CallSocket:
 
     def __init__(self) -> None:
         self.queued: collections.deque[tuple[Exchange, bytes]] = collections.deque()  # each with its head
+        self.closed = Signal()  # ends its connection
         self._connection: Optional[ClientConnection] = None
         self._in_flight: dict[int, Exchange] = {}
         self._parts: dict[int, list[bytes]] = {}
@@ -61,6 +63,10 @@ class CallSocket:
     @property
     def has_capacity_for_wait(self) -> bool:
         return len(self._in_flight) + len(self.queued) < MAX_CALLS_FOR_WAIT
+
+    def is_idle(self, seconds: float) -> bool:
+        """Whether it has no calls, and has received nothing for this long."""
+        return not self.is_busy and time.monotonic() - self._received_at >= seconds
 
     def is_mute(self, seconds: float) -> bool:
         """Whether it is at least this old and has never received a frame, not even the pong after its handshake."""

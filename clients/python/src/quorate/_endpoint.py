@@ -98,7 +98,6 @@ class _Connections:
         self._dialer = dialer
         self._socket: Optional[CallSocket] = None
         self._pool: Optional[HttpPool] = None
-        self._closed = Signal()  # ends the socket
         self._opened_at = self._used_at = time.monotonic()
         spawn(self._supervise())
 
@@ -135,25 +134,26 @@ class _Connections:
         headers = [header for header in first.request.headers if header[0] == "Authorization"]
         failure: Exception = ConnectionError("no response to a ping")
         try:
-            connection = await race(self._dialer.open_websocket("/calls", headers, self.tls), None, self._closed)
+            connection = await race(self._dialer.open_websocket("/calls", headers, self.tls), None, socket.closed)
             try:
-                await race(socket.serve(connection), None, self._closed)
+                await race(socket.serve(connection), None, socket.closed)
             finally:
                 spawn(connection.close())
-        except UpgradeRefused as e:
-            self._use_plain_http(socket, e.response.status)
-            return
         except Interrupted:
             pass
         except Exception as e:
             failure = e
+        if socket is not self._socket:  # It was idle.
+            return
         self._socket = None
-        self._retire_after_failure()
-        socket.fail(failure)
+        if isinstance(failure, UpgradeRefused):
+            self._use_plain_http(socket, failure.response.status)
+        else:
+            self._retire_after_failure()
+            socket.fail(failure)
 
     def _use_plain_http(self, refused: CallSocket, status: int) -> None:
         self.refused_until = time.monotonic() + (TRANSIENT_REFUSAL_SECONDS if status in _TRANSIENT else REFUSAL_SECONDS)
-        self._socket = None
         for exchange, _ in refused.queued:
             if not exchange.is_withdrawn:
                 self.start(exchange, None)
@@ -161,17 +161,28 @@ class _Connections:
     async def _supervise(self) -> None:
         while self._is_busy() or not self.retired.is_set:
             await sleep(CHECK_SECONDS, *(() if self.retired.is_set else (self.retired,)))
-            if self._socket is not None and not self._socket.check_liveness():
-                self._retire_after_failure()
-                self.retired.set()
-                self._closed.set()
+            if self._socket is not None:
+                self._check_socket(self._socket)
             if self._is_busy():
                 self._used_at = time.monotonic()
             elif time.monotonic() - self._used_at >= IDLE_SECONDS:
                 self.retired.set()
-        self._closed.set()
+        self._close_idle_socket()
         if self._pool is not None:
             await self._pool.close()
+
+    def _check_socket(self, socket: CallSocket) -> None:
+        if not socket.check_liveness():
+            self._retire_after_failure()
+            self.retired.set()
+            socket.closed.set()
+        elif socket.is_idle(IDLE_SECONDS):  # A NAT would drop it silently, even while heartbeats use the pool.
+            self._close_idle_socket()
+
+    def _close_idle_socket(self) -> None:
+        socket, self._socket = self._socket, None
+        if socket is not None:
+            socket.closed.set()
 
     def _is_busy(self) -> bool:
         return any(each is not None and each.is_busy for each in (self._socket, self._pool))
