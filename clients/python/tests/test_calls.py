@@ -13,8 +13,11 @@ import sys
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any
+from typing import Any, Optional
 from unittest import mock
+
+from websockets import http11
+from websockets.sync.server import ServerConnection, serve
 
 import quorate
 from fake import FakeMember
@@ -335,6 +338,19 @@ class FallbackTest(TransportTest):
                 self.assertIn(b"GET /znodes", plain.recv(1 << 16))
                 plain.sendall(OK)
                 self.assertEqual(read.result().version, 3)
+
+    def test_proxy_that_closes_each_upgraded_connection_gets_plain_http(self) -> None:
+        def respond(connection: ServerConnection, request: http11.Request) -> Optional[http11.Response]:
+            if "Upgrade" in request.headers:
+                return None
+            response = connection.respond(200, "plain")
+            response.headers["Quorate-Version"] = "3"
+            return response
+
+        proxy = self.cleanups.enter_context(serve(lambda _: None, "127.0.0.1", 0, process_request=respond))
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+
+        self.assertEqual(self.connect(f"127.0.0.1:{proxy.socket.getsockname()[1]}").get("/a").text, "plain")
 
 
 if __name__ == "__main__":
