@@ -193,6 +193,20 @@ class CallsTest(TransportTest):
 
         self.assert_late_item_is_returned(self.member.next())
 
+    def test_item_in_the_response_to_a_timed_out_attempt_is_returned_if_the_retry_got_none(self) -> None:
+        other = self.cleanups.enter_context(FakeCallsMember())
+        self.client = self.connect(self.member.address, other.address, timeout=4)
+        take = self.threads.submit(self.client.queue("/q").take, 0)
+        first = self.member.next()
+        other.next().respond("204")
+        self.assertIsNone(take.result())
+
+        first.respond(ITEM)
+
+        returned = other.next()
+        returned.respond()
+        self.assertRegex(returned.lines[0], "^PUT /queues.*item-1.*lease=0")
+
     def assert_late_item_is_returned(self, take: Record) -> None:
         self.assertEqual(self.member.next().kind, CANCEL)
         take.respond(ITEM)

@@ -243,7 +243,7 @@ class Call:
         self._round_retry_after: list[float] = []  # of the members that were unavailable in this round
         self._stream: Optional[tuple[int, Stream]] = None
         self._last_exchange: Optional[Exchange] = None
-        self._cancelled: list[Exchange] = []  # If a retry succeeds, its idempotency key gets it the same result.
+        self._cancelled: list[Exchange] = []
 
     def _set_wait(self, seconds: float) -> None:
         self._wait_ms = max(1, round(seconds * 1000)) if seconds > 0 else 0
@@ -265,22 +265,26 @@ class Call:
         return (head, *self._stream)
 
     async def send(self) -> Response:
+        delivered: Optional[Response] = None
         try:
             if self._needs_key:
                 self._key = self._members.keys.take()
-            return await self._send()
-        except BaseException as e:
-            for exchange in self._cancelled:
-                exchange.done.subscribe(functools.partial(self._undo_response, exchange))
-            if isinstance(e, Interrupted) and self._members.closed.is_set:
+            delivered = await self._send()
+            return delivered
+        except Interrupted:
+            if self._members.closed.is_set:
                 raise closed_error(may_be_applied=self._may_be_applied) from None
             raise
         finally:
             self._finish_key()
+            for exchange in self._cancelled:
+                exchange.done.subscribe(functools.partial(self._undo_response, exchange, delivered))
 
-    def _undo_response(self, exchange: Exchange) -> None:
-        if self._undo is not None and exchange.response is not None:
-            self._undo(exchange.response)
+    def _undo_response(self, exchange: Exchange, delivered: Optional[Response]) -> None:
+        """A retry gets the result of an applied attempt through its key, but may find nothing before it is applied."""
+        late = exchange.response
+        if self._undo is not None and late is not None and (delivered is None or delivered.status != late.status):
+            self._undo(late)
 
     def _finish_key(self) -> None:
         key, self._key = self._key, None
