@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import importlib.util
 import os
+import queue
 import signal
 import socket
 import subprocess
@@ -225,6 +226,20 @@ class CallsTest(TransportTest):
         cancel = self.member.next()
         self.assertEqual(cancel.kind, CANCEL)
         self.assertIs(self.open_socket().socket, cancel.socket)
+
+    def test_blocking_call_of_a_finalizer_in_the_io_thread_fails_instead_of_stalling_it(self) -> None:
+        raised: queue.Queue[Exception] = queue.Queue()
+
+        def finalize() -> None:
+            try:
+                self.client.delete("/a", timeout=1)
+            except Exception as e:
+                raised.put(e)
+
+        _runtime.call_in_background(finalize)
+
+        self.assertIsInstance(raised.get(timeout=WAIT_SECONDS), RuntimeError)
+        self.assertEqual(self.open_socket().lines[0], "GET /znodes?path=%2Fa")
 
     def test_close_closes_the_socket(self) -> None:
         call = self.open_socket()

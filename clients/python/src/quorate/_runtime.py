@@ -162,6 +162,9 @@ async def sleep(seconds: Optional[float], *signals: Signal) -> None:
 
 
 def _block(seconds: Optional[float], signals: tuple[Signal, ...]) -> None:
+    background = _backgrounds.get(os.getpid())
+    if background is not None and background.thread_id == threading.get_ident():  # It would wait for itself.
+        raise RuntimeError("a finalizer or a log handler cannot make a blocking call in the client's I/O thread")
     alarm = threading.Lock()  # Unlike an Event, it can be set by a signal handler that interrupts the wait.
     alarm.acquire()
 
@@ -249,10 +252,12 @@ class _Background:
         self.loop = asyncio.SelectorEventLoop(self.selector)
         self.tasks: set[asyncio.Task[Any]] = set()  # asyncio keeps only weak references
         self.has_thread = False
+        self.thread_id: Optional[int] = None  # of the thread that runs the loop
         self._serving = threading.Lock()  # never waited for
 
     def serve(self) -> None:
         if self._serving.acquire(blocking=False):
+            self.thread_id = threading.get_ident()
             _greenlets.run_forever(self.loop, self.selector)
 
 
