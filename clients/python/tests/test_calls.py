@@ -17,9 +17,6 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Optional
 from unittest import mock
 
-from websockets import http11
-from websockets.sync.server import ServerConnection, serve
-
 import quorate
 from fake import FakeMember
 from fake_calls import CALL, CANCEL, PART, RESET, RESPONSE, FakeCallsMember, Record
@@ -29,6 +26,8 @@ from quorate._exchange import Exchange
 from quorate._messages import Request
 from test_blocking import OK, failure
 from test_failures import WRITTEN, in_sequence
+from websockets import http11
+from websockets.sync.server import ServerConnection, serve
 
 ITEM = "200\nQuorate-Item: item-1\nQuorate-Fence: 0x7\nQuorate-Attempt: 1"
 
