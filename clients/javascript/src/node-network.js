@@ -18,7 +18,7 @@ const origins = new WeakMap();
  * HTTP and WebSockets in Node.js, with the methods of `BrowserNetwork`. The built-in `fetch` and `WebSocket` have no public
  * API to set certificates, to discard a dead connection, or to let the process exit.
  *
- * Connections come from the global agents of `node:http`, which have a separate pool for each set of certificates.
+ * Connections come from the global agents of `node:http`, which have a separate pool for each load of the `tls` option.
  * Without `tls`, HTTP requests use the global `fetch` until an upgrade has shown that those agents reach the member: the
  * only route may be the proxy agent of `fetch`.
  */

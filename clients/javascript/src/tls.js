@@ -1,4 +1,5 @@
 import { createSecureContext } from 'node:tls';
+import { randomKey } from './http.js';
 import { Stopwatch } from './time.js';
 import { TlsFiles } from './tls-files.js';
 
@@ -56,7 +57,7 @@ export class ReloadingTls {
 
 /**
  * @param {import('../index.js').Tls} tls
- * @returns {import('node:tls').ConnectionOptions} with the certificates too, by which an agent separates its pools
+ * @returns {import('node:tls').ConnectionOptions}
  */
 function connectionOptions(tls) {
   for (const name of ['ca', 'cert', 'key']) {
@@ -68,5 +69,8 @@ function connectionOptions(tls) {
     throw new TypeError('tls.cert and tls.key must be set together');
   }
   // Rejects a key that does not match its certificate, which would otherwise look like an outage.
-  return { ...tls, secureContext: createSecureContext(tls) };
+  const secureContext = createSecureContext(tls);
+  // An agent names its pools and cached TLS sessions after these options, but its own certificates replace ours in that
+  // name. The unique ID keeps a connection from serving another identity.
+  return { ...tls, secureContext, sessionIdContext: randomKey() };
 }

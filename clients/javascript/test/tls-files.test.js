@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:https';
+import https, { createServer } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -94,6 +94,23 @@ test('a renewal replaces the call socket, whose calls finish first', { skip }, a
   await Promise.all(reads);
   assert.deepEqual(subjects, ['first', 'second']);
   await eventually(() => member.upgrades[0].socket.destroyed);
+});
+
+test('clients keep their identities if the global agent has a certificate', { skip }, async (t) => {
+  const { path, read, open } = await start(t);
+  const original = https.globalAgent;
+  https.globalAgent = new https.Agent({ keepAlive: true, cert: read('first/cert'), key: read('first/key') });
+  t.after(() => {
+    https.globalAgent = original;
+  });
+  const subjects = [];
+
+  for (const name of ['first', 'second']) {
+    const q = await open({ certFile: path(`${name}/cert`), keyFile: path(`${name}/key`) });
+    subjects.push((await q.request('GET', '/subject')).headers.get('Subject'));
+  }
+
+  assert.deepEqual(subjects, ['first', 'second']);
 });
 
 test('a rejected handshake fails a write at once, as not applied', { skip }, async (t) => {
