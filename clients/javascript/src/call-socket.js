@@ -23,7 +23,7 @@ const IDLE_TICKS = 30;
 /**
  * @typedef {object} Listener
  * @property {() => void} onPart called when a part of a large response arrives
- * @property {(response: CallResponse) => void} onResponse also called after a cancellation, while the socket is open
+ * @property {(response: CallResponse) => void} onResponse
  * @property {(failure: Error) => void} onFailure
  */
 
@@ -43,7 +43,7 @@ export class CallSocket {
   /** @type {'opening' | 'open' | 'draining' | 'closed'} only moves to a later state */
   #state = 'opening';
   #handshake = new AbortController();
-  /** @type {Set<Exchange>} the calls that have neither ended nor been cancelled */
+  /** @type {Set<Exchange>} the calls that have neither ended nor been abandoned */
   #awaited = new Set();
   /** @type {Set<Exchange>} the awaited calls that are not sent yet, in order */
   #queued = new Set();
@@ -113,11 +113,28 @@ export class CallSocket {
     return exchange;
   }
 
-  /** @param {Exchange} exchange */
+  /**
+   * Cancels a call at the member. The call stays awaited until its response arrives, or until `abandon`.
+   *
+   * @param {Exchange} exchange
+   * @returns {Promise<CallResponse | undefined> | undefined} undefined unless the call is in flight. Resolves to undefined if the socket fails
+   */
   cancel(exchange) {
-    if (exchange.isSent && this.#awaited.has(exchange)) {
-      this.#write([emptyRecord(Kind.CANCEL, exchange.record.id)]);
+    if (!exchange.isSent || !this.#awaited.has(exchange)) {
+      return undefined;
     }
+    this.#write([emptyRecord(Kind.CANCEL, exchange.record.id)]);
+    return new Promise((resolve) => {
+      exchange.listener = { onPart() {}, onResponse: resolve, onFailure: () => resolve(undefined) };
+    });
+  }
+
+  /**
+   * Lets the socket close and the process exit without the call's response. A queued call is never sent.
+   *
+   * @param {Exchange} exchange
+   */
+  abandon(exchange) {
     this.#queued.delete(exchange);
     this.#stopAwaiting(exchange);
   }
@@ -202,9 +219,7 @@ export class CallSocket {
     switch (exchange && kind) {
       case Kind.PART:
         exchange.chunks.push(body);
-        if (this.#awaited.has(exchange)) {
-          exchange.listener.onPart();
-        }
+        exchange.listener.onPart();
         break;
       case Kind.RESET:
         exchange.chunks = [];

@@ -12,6 +12,9 @@ const TOKEN_RETRY_MS = 1_000;
 /** Calls use plain HTTP while an upgrade takes longer than this, since a proxy may never respond to it. */
 const MAX_HANDSHAKE_WAIT_MS = 2_000;
 
+/** How long the handling of a late response may delay `close`, the closing of its socket, and the exit of the process. */
+const MAX_LATE_RESPONSE_MS = 2_000;
+
 const KEY = 'Idempotency-Key';
 
 /**
@@ -28,7 +31,7 @@ const KEY = 'Idempotency-Key';
  * @property {number} [tokenWaitMs] the rest of a timed wait, which the request may spend on getting a valid token
  * @property {number} [tries] maximum number of attempts; if set, an attempt may use the entire timeout
  * @property {() => void} [onRetry] called before the request is sent again
- * @property {(response: BufferedResponse) => void} [onLateResponse] gets a response that crossed the cancellation by `signal`
+ * @property {(response: BufferedResponse) => Promise<void>} [onLateResponse] gets the response of a cancelled or timed-out attempt, if the call fails
  * @property {boolean} [cleanup] whether to send the request even after the client or the page is closed
  * @property {boolean} [repeatable] whether the request is idempotent without a key
  * @property {boolean} [tokenOptional] whether a session token authorizes the request, so that only a proxy may need the bearer token
@@ -72,6 +75,8 @@ export class Call {
   #wasSent = false;
   /** @type {import('./call-socket.js').Exchange | undefined} undefined if the last attempt used plain HTTP */
   #exchange;
+  /** @type {Promise<BufferedResponse | Stream> | undefined} that of all attempts together */
+  #result;
   #outcome = 'not-applied';
   /** The time until the end of the last wait for a token, which the timeout excludes. */
   #tokenWaitedMs = 0;
@@ -114,7 +119,8 @@ export class Call {
       this.#headers[KEY] ??= (this.#key = keys.begin()).text;
     }
     try {
-      return await this.#retry();
+      this.#result = this.#retry();
+      return await this.#result;
     } finally {
       if (this.#key) {
         keys.finish(this.#key);
@@ -358,33 +364,42 @@ export class Call {
    */
   #call(socket, content, isWait, attemptMs) {
     const call = { isWrite: this.#isWrite, sent: new Stopwatch(), begun: this.#begun };
+    const buffered = (received) => new BufferedResponse(received, received.chunks, call);
     let supervision;
-    let hasFailed = false;
     const end = () => {
       supervision.limit();
       supervision.unsubscribe();
     };
     return new Promise((resolve, reject) => {
-      const onFailure = (failure) => {
-        hasFailed = true;
-        reject(failure);
-      };
-      const onResponse = (received) => {
-        const response = new BufferedResponse(received, received.chunks, call);
-        if (!hasFailed) {
-          resolve(response);
-        } else if (this.#request.signal?.aborted) { // After a timeout, the retry gets the same response.
-          this.#request.onLateResponse?.(response);
-        }
-      };
-      const exchange = socket.send(content, isWait, { onResponse, onFailure, onPart: () => supervision.limit(attemptMs) });
+      const onResponse = (received) => resolve(buffered(received));
+      const exchange = socket.send(content, isWait, { onResponse, onFailure: reject, onPart: () => supervision.limit(attemptMs) });
       this.#exchange = exchange;
       supervision = this.#superviseAttempt((reason) => {
-        socket.cancel(exchange);
-        onFailure(reason);
+        const late = socket.cancel(exchange);
+        if (late && this.#request.onLateResponse) {
+          this.#awaitLateResponse(late.then((received) => received && buffered(received))).then(() => socket.abandon(exchange));
+        } else {
+          socket.abandon(exchange);
+        }
+        reject(reason);
       });
       supervision.limit(attemptMs);
     }).finally(end);
+  }
+
+  /**
+   * Passes a late response to the request once the call has failed. A retry that succeeds gets the same response.
+   *
+   * @param {Promise<BufferedResponse | undefined>} late
+   * @returns {Promise<void>} resolves when the response is handled, or after `MAX_LATE_RESPONSE_MS`
+   */
+  #awaitLateResponse(late) {
+    const handled = new AbortController();
+    const onHandled = () => handled.abort();
+    late.then((response) => response && this.#result.catch(() => this.#request.onLateResponse(response))).then(onHandled, onHandled);
+    const ended = sleep(MAX_LATE_RESPONSE_MS, handled.signal);
+    const unregister = this.#members.onClose(() => ended);
+    return ended.finally(unregister);
   }
 
   async #fetch(member, url, headers, attemptMs) {

@@ -7,6 +7,7 @@ import { Stopwatch, limitsOf, milliseconds } from './time.js';
 const LEASE_MS = 30_000;
 const MAX_LONG_POLL_MS = 10_000;
 const MAX_REDELIVERY_MS = 30_000;
+const MAX_GIVE_BACK_MS = 5_000;
 
 /** A queue item that is leased to this client. */
 export class Item {
@@ -126,7 +127,7 @@ export class Queue {
   async #poll(leaseMs, request) {
     try {
       const query = { path: this.path, take: 1, lease: `${leaseMs}ms` };
-      const onLateResponse = (late) => this.#giveBack(late).catch(() => {}); // Otherwise its lease expires.
+      const onLateResponse = (late) => this.#giveBack(late); // If that fails, the lease expires.
       const response = await this.#members.send('POST', '/queues', { query, fence: this.#fence, onLateResponse, ...request });
       return response.status === 204 ? undefined : new Item(this.#members, this.path, response, this.#fence, leaseMs);
     } catch (e) {
@@ -142,7 +143,7 @@ export class Queue {
   async #giveBack({ headers }) {
     if (headers.has('Quorate-Item')) {
       const query = { path: this.path, item: headers.get('Quorate-Item'), fence: headers.get('Quorate-Fence'), lease: '0ms' };
-      await this.#members.send('PUT', '/queues', { query, tries: 1 });
+      await this.#members.send('PUT', '/queues', { query, tries: 1, withinMs: MAX_GIVE_BACK_MS, cleanup: true });
     }
   }
 

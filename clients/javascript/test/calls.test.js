@@ -230,6 +230,12 @@ test('a wait keeps a socket that responds to pings, and an idle socket is closed
   await until(() => member.connections[0].destroyed);
 });
 
+/** Leaves a take without a response. */
+const holdTake = (request) => request.method === 'PUT' && request.respond(204);
+
+const requestLines = ({ received }) => received.map(({ method, target }) => `${method} ${target}`);
+const GIVE_BACK = 'PUT /queues?path=%2Fa&item=item-1&fence=0x7&lease=0ms';
+
 test('an item that crosses the cancellation of its take is returned', async (t) => {
   stopTime(t);
   const member = await FakeMember.start(t, silent);
@@ -243,7 +249,72 @@ test('an item that crosses the cancellation of its take is returned', async (t) 
   member.received[0].respond(200, ITEM, 'job');
 
   await until(() => member.received.length === 2);
-  assert.deepEqual([member.received[1].method, member.received[1].target], ['PUT', '/queues?path=%2Fa&item=item-1&fence=0x7&lease=0ms']);
+  assert.equal(requestLines(member)[1], GIVE_BACK);
+});
+
+for (const stopsFirst of [true, false]) {
+  test(`close returns an item that crosses the cancellation of a ${stopsFirst ? 'stopped' : 'running'} worker`, async (t) => {
+    stopTime(t);
+    const member = await FakeMember.start(t, holdTake);
+    const q = await member.client();
+    const stop = new AbortController();
+    const worker = q.queue('/a').work(assert.fail, { signal: stop.signal });
+    await until(() => member.received.length === 1);
+
+    if (stopsFirst) {
+      stop.abort();
+      await worker;
+    }
+    const closed = q.close();
+    await until(() => member.received[0].isCancelled);
+    member.received[0].respond(200, ITEM, 'job');
+    await closed;
+
+    assert.deepEqual(requestLines(member).slice(1), [GIVE_BACK]);
+  });
+}
+
+test('close ends although a cancelled take gets no response', async (t) => {
+  const advance = stopTime(t);
+  const member = await FakeMember.start(t, silent);
+  const q = await member.client();
+  q.queue('/a').take().catch(() => {});
+  await until(() => member.received.length === 1);
+
+  await Promise.all([q.close(), advance(2_000)]);
+
+  await until(() => member.connections[0].destroyed);
+});
+
+test('an item that arrives after the timeout of its take is returned', async (t) => {
+  const advance = stopTime(t);
+  const member = await FakeMember.start(t, holdTake);
+  const failed = assert.rejects((await member.client()).queue('/a').take({ wait: 0, timeout: '1s' }), { code: 'OPERATIONTIMEOUT' });
+  await until(() => member.received.length === 1);
+
+  await advance(1_000);
+  await failed;
+  member.received[0].respond(200, ITEM, 'job');
+
+  await until(() => requestLines(member).includes(GIVE_BACK));
+});
+
+test('a late item that the retry of its take gets too is not returned', async (t) => {
+  const advance = stopTime(t);
+  const member = await FakeMember.start(t, (request) => request.method === 'GET' && ok(request));
+  const q = await member.client();
+  const taken = q.queue('/a').take({ wait: 0 });
+  await until(() => member.received.length === 1);
+  await advance(5_100);
+  await until(() => member.received.length === 2);
+
+  member.received[0].respond(200, ITEM, 'job');
+  await q.get('/a');
+  member.received[1].respond(200, ITEM, 'job');
+  await taken;
+  await q.get('/a');
+
+  assert.deepEqual(member.received.map(({ method }) => method), ['POST', 'POST', 'GET', 'GET']);
 });
 
 test('calls beyond the limit are queued, and are not applied if the client closes', async (t) => {
