@@ -19,14 +19,14 @@ const origins = new WeakMap();
  * API to set certificates, to discard a dead connection, or to let the process exit.
  *
  * Connections come from the global agents of `node:http`, which have a separate pool for each load of the `tls` option.
- * Without `tls`, HTTP requests use the global `fetch` until an upgrade has shown that those agents reach the member: the
- * only route may be the proxy agent of `fetch`.
+ * With the default options, HTTP requests use the global `fetch` until a response to an upgrade, even a refusal, has
+ * shown that those agents reach the member: the only route may be the proxy agent of `fetch`.
  */
 export class NodeNetwork {
   #tls;
-  #prefersGlobalFetch;
-  /** @type {Set<string>} the origins that have accepted an upgrade */
-  #upgradedOrigins = new Set();
+  #alwaysUsesAgents;
+  /** @type {Set<string>} the origins that have responded to an upgrade */
+  #reachedOrigins = new Set();
 
   /**
    * @param {import('../index.js').Options} options
@@ -37,7 +37,7 @@ export class NodeNetwork {
       throw new TypeError('the tls option does not apply to the fetch option; set the certificates in that function');
     }
     this.#tls = tls ? new ReloadingTls(tls, logger) : undefined;
-    this.#prefersGlobalFetch = transport === 'http';
+    this.#alwaysUsesAgents = Boolean(tls) || transport === 'http';
   }
 
   /** @returns {import('node:tls').ConnectionOptions | undefined} */
@@ -51,7 +51,7 @@ export class NodeNetwork {
    * @returns {Promise<Response>}
    */
   fetch(url, init) {
-    const usesAgent = this.#tls || (!this.#prefersGlobalFetch && this.#upgradedOrigins.has(new URL(url).origin));
+    const usesAgent = this.#alwaysUsesAgents || this.#reachedOrigins.has(new URL(url).origin);
     return usesAgent ? request(url, init, this.#connectionOptions(url)) : fetch(url, init);
   }
 
@@ -61,13 +61,15 @@ export class NodeNetwork {
    * @returns {import('./network.js').SocketHandle}
    */
   openSocket(url, headers) {
-    const socket = new WebSocket(url, { ...this.#connectionOptions(url), headers, perMessageDeflate: false });
+    const onReached = () => this.#reachedOrigins.add(new URL(url.replace(/^ws/, 'http')).origin);
+    const finishRequest = (upgrade) => upgrade.on('response', onReached).end();
+    const socket = new WebSocket(url, { ...this.#connectionOptions(url), headers, perMessageDeflate: false, finishRequest });
     /** @type {import('node:net').Socket | undefined} */
     let connection;
     socket.on('upgrade', (response) => {
       connection = response.socket;
     });
-    socket.on('open', () => this.#upgradedOrigins.add(new URL(url.replace(/^ws/, 'http')).origin));
+    socket.on('open', onReached);
     socket.on('error', () => {}); // An aborted handshake is reported after the caller has removed its listeners.
     return {
       socket,

@@ -62,7 +62,7 @@ test('concurrent calls share one connection and one frame, and may end in any or
 test('a call has the same content as its HTTP request', async (t) => {
   stopTime(t);
   const member = await FakeMember.start(t, ok);
-  const clients = [await member.client({ token: 'abc' }), await member.client({ token: 'abc', transport: 'http' })];
+  const clients = [await member.client({ token: 'abc' }), await member.client({ token: 'abc', fetch })];
   const essence = ({ method, target, headers, body }) => [method, target, [...body], headers['content-type'], headers.authorization];
 
   for (const [data, contentType] of [['größe'], [''], [Uint8Array.of(0, 255)], [new Uint8Array()], ['{}', 'application/json']]) {
@@ -111,6 +111,24 @@ test('a member that only the global fetch reaches, as through its proxy agent, g
 
   assert.equal((await q.get('/a')).text, 'blue');
 });
+
+for (const [name, options] of [['a refused upgrade', {}], ['the transport http', { transport: 'http' }]]) {
+  test(`a failed attempt replaces the pooled connections with ${name}`, async (t) => {
+    const advance = stopTime(t);
+    const member = await FakeMember.start(t, ({ respond }) => member.received.length !== 3 && respond(200, { ...VERSION, 'Keep-Alive': 'timeout=600' }));
+    member.upgradePolicy = 'refuse';
+    const q = await member.client(options);
+    await Promise.all([q.get('/a'), q.get('/b')]);
+    const old = [...member.connections];
+    const read = q.get('/silent');
+    await until(() => member.received.length === 3);
+
+    await advance(5_100);
+    await read;
+
+    await until(() => old.every((connection) => connection.destroyed));
+  });
+}
 
 test('parts are joined, and a reset discards them', async (t) => {
   stopTime(t);

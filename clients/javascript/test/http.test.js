@@ -25,7 +25,7 @@ async function start(t, respond) {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
   const address = `http://127.0.0.1:${server.address().port}/prefix`;
-  const direct = await connect(address, { check: false, token: 'abc', transport: 'http', tls: {} }); // `tls` selects node:http.
+  const direct = await connect(address, { check: false, token: 'abc', transport: 'http' });
   const fetching = await connect(address, { check: false, token: 'abc', fetch });
   return { address, direct, fetching, received, server };
 }
@@ -46,7 +46,7 @@ test('node:http and fetch send the same request', async (t) => {
 
 test('the data of a write is copied before the call returns', async (t) => {
   const { address, received } = await start(t, (response) => response.writeHead(200, VERSION).end());
-  const q = await connect(address, { check: false, transport: 'http', tls: {} });
+  const q = await connect(address, { check: false, transport: 'http' });
   const data = Uint8Array.of(1);
 
   const written = q.set('/a', data);
@@ -124,7 +124,7 @@ test('a retry may reach another address of a host name', { skip: process.platfor
   t.mock.method(dns, 'lookup', (host, options, callback) => process.nextTick(callback, null, addresses));
   t.mock.method(Math, 'random', () => (received.length === 0 ? 0 : 0.9));
   syncBuiltinESMExports();
-  const q = await connect(`http://members.test:${port}`, { check: false, transport: 'http', tls: {} });
+  const q = await connect(`http://members.test:${port}`, { check: false, transport: 'http' });
 
   assert.equal((await q.get('/a')).version, 3);
   assert.equal(received.length, 2);
