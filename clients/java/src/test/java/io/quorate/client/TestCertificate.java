@@ -17,6 +17,13 @@ public record TestCertificate(KeyStore store) {
   private static final String PASSWORD = "secret";
 
   public static TestCertificate create(Path directory) throws Exception {
+    return create(directory, "dns:localhost");
+  }
+
+  /**
+   * @param subjectAltName replaces {@code localhost}, in the syntax of {@code keytool}
+   */
+  public static TestCertificate create(Path directory, String subjectAltName) throws Exception {
     Path file = directory.resolve("key.p12");
     Process keytool =
         new ProcessBuilder(
@@ -25,7 +32,9 @@ public record TestCertificate(KeyStore store) {
                 "-keyalg",
                 "EC",
                 "-dname",
-                "CN=localhost",
+                "CN=test",
+                "-ext",
+                "san=" + subjectAltName,
                 "-storepass",
                 PASSWORD,
                 "-keystore",

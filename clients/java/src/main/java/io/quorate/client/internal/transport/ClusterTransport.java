@@ -2,6 +2,7 @@ package io.quorate.client.internal.transport;
 
 import io.quorate.client.internal.support.Stopwatch;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.WebSocket;
@@ -23,6 +24,7 @@ public final class ClusterTransport implements AutoCloseable {
   private final boolean usesCallSocket;
   private final Map<String, String> clientHeaders;
   private final Optional<Supplier<SSLContext>> tlsLoader;
+  private final NameService nameService;
   private final Map<String, Endpoint> endpoints = new ConcurrentHashMap<>();
   private final AtomicReference<Optional<SSLContext>> tls = new AtomicReference<>(Optional.empty());
 
@@ -41,6 +43,15 @@ public final class ClusterTransport implements AutoCloseable {
       boolean usesCallSocket,
       Map<String, String> clientHeaders,
       Optional<Supplier<SSLContext>> tlsLoader) {
+    this(usesCallSocket, clientHeaders, tlsLoader, InetAddress::getAllByName);
+  }
+
+  ClusterTransport(
+      boolean usesCallSocket,
+      Map<String, String> clientHeaders,
+      Optional<Supplier<SSLContext>> tlsLoader,
+      NameService nameService) {
+    this.nameService = nameService;
     this.usesCallSocket = usesCallSocket;
     this.clientHeaders = clientHeaders;
     this.tlsLoader = tlsLoader;
@@ -102,7 +113,10 @@ public final class ClusterTransport implements AutoCloseable {
     return endpoint != null
         ? endpoint
         : endpoints.computeIfAbsent(
-            member.base(), base -> new Endpoint(member, tls::get, usesCallSocket, clientHeaders));
+            member.base(),
+            base ->
+                new Endpoint(
+                    new Dialer(member, tls::get, nameService), usesCallSocket, clientHeaders));
   }
 
   /** Replaces the connections after a renewal, because a busy client never reconnects. */

@@ -30,6 +30,7 @@ final class Dialer {
 
   private final Address address;
   private final Supplier<Optional<SSLContext>> tls;
+  private final NameService nameService;
 
   /** Selects an IP address, modulo their number. */
   private final AtomicLong position = new AtomicLong();
@@ -46,9 +47,10 @@ final class Dialer {
   /**
    * @param tls returns empty for the JVM's default context
    */
-  Dialer(Address address, Supplier<Optional<SSLContext>> tls) {
+  Dialer(Address address, Supplier<Optional<SSLContext>> tls, NameService nameService) {
     this.address = address;
     this.tls = tls;
+    this.nameService = nameService;
   }
 
   /** Includes the TLS handshake. */
@@ -94,7 +96,7 @@ final class Dialer {
 
   private InetAddress[] resolve() throws ConnectException {
     try {
-      return InetAddress.getAllByName(address.host());
+      return nameService.lookUp(address.host());
     } catch (UnknownHostException e) {
       throw new ConnectException("cannot resolve host " + address.host());
     }
@@ -121,7 +123,9 @@ final class Dialer {
     SSLContext context = tlsContext();
     SSLParameters parameters = context.getDefaultSSLParameters();
     if (!address.hasIpAddress()) {
-      parameters.setServerNames(List.of(new SNIHostName(address.host().replaceFirst("\\.$", ""))));
+      String name = address.host().replaceFirst("\\.$", "");
+      parameters.setServerNames(List.of(new SNIHostName(name)));
+      context = new HostTlsContext(context, name);
     }
     return builder.sslContext(context).sslParameters(parameters).build();
   }

@@ -9,8 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import javax.net.ssl.SSLContext;
 
 /**
  * The connections to one address: a {@link CallSocket}, and a pool for HTTP. Chooses the envelope
@@ -32,12 +30,8 @@ final class Endpoint {
   /** Written under the lock of this. */
   private volatile Optional<CallSocket> socket = Optional.empty();
 
-  Endpoint(
-      Address address,
-      Supplier<Optional<SSLContext>> tls,
-      boolean usesCallSocket,
-      Map<String, String> clientHeaders) {
-    this.dialer = new Dialer(address, tls);
+  Endpoint(Dialer dialer, boolean usesCallSocket, Map<String, String> clientHeaders) {
+    this.dialer = dialer;
     this.usesCallSocket = usesCallSocket;
     this.clientHeaders = clientHeaders;
   }
