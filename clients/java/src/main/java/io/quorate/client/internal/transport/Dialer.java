@@ -74,8 +74,8 @@ final class Dialer {
     }
     InetAddress[] all = resolve();
     int index = (int) (current % all.length);
-    boolean isSubstitute = index > 0 || !isValidName;
-    String base = isSubstitute ? address.baseAt(all[index]) : address.base();
+    boolean isSubstitute = isValidName && index > 0;
+    String base = isSubstitute || !isValidName ? address.baseAt(all[index]) : address.base();
     return new Route(client.get(), base, current, all.length, isSubstitute);
   }
 

@@ -2,6 +2,7 @@ package io.quorate.client.internal.transport;
 
 import io.quorate.client.internal.support.DaemonThreads;
 import java.io.IOException;
+import java.net.http.HttpResponse;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -82,7 +83,7 @@ final class Endpoint {
           started.whenComplete(
               (value, failure) -> {
                 if (failure == null) {
-                  result.complete(value);
+                  onOpened(route, value, result);
                   return;
                 }
                 if (Failures.isUnreachable(Failures.unwrap(failure))) {
@@ -99,6 +100,19 @@ final class Endpoint {
         },
         result::completeExceptionally);
     return result;
+  }
+
+  private <T> void onOpened(Route route, T opened, CompletableFuture<T> result) {
+    Optional<IOException> misrouting =
+        opened instanceof HttpResponse<?> response
+            ? route.misroutingOf(response.statusCode(), HeaderLines.of(response.headers()))
+            : Optional.empty();
+    if (misrouting.isPresent()) {
+      dialer.skip(route);
+      result.completeExceptionally(misrouting.get());
+    } else {
+      result.complete(opened);
+    }
   }
 
   /** Runs {@code action} on the endpoint's thread. */
@@ -136,7 +150,7 @@ final class Endpoint {
         route.isSubstitute()
             && response.status() != NO_CONTENT
             && response.headers().isProxied()
-            && response.headers().firstValue("Quorate-Zxid").isEmpty();
+            && !response.headers().isFromMember();
     if (isUnavailable || isMisrouted) {
       dialer.skip(route);
     }

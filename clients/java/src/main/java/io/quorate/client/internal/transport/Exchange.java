@@ -124,6 +124,11 @@ public final class Exchange {
     return isInTime;
   }
 
+  /** Fails a request that a proxy has not forwarded. */
+  void failAtProxy(IOException failure) {
+    response.completeExceptionally(new NotSentException(failure));
+  }
+
   /** Returns false if the exchange had already ended. */
   boolean fail(Throwable failure) {
     state.compareAndSet(State.UNSENT, State.WITHDRAWN);

@@ -49,6 +49,13 @@ public final class HeaderLines {
     return findValue("Server", 0) >= 0 || findValue("Via", 0) >= 0;
   }
 
+  /** Whether the headers show that a member has created the response. */
+  boolean isFromMember() {
+    return findValue("Quorate-Zxid", 0) >= 0
+        || findValue("Quorate-Problem", 0) >= 0
+        || firstValue("Content-Type").orElse("").startsWith("application/problem+json");
+  }
+
   public HttpHeaders toHttpHeaders() {
     Map<String, List<String>> fields = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     for (int at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) {

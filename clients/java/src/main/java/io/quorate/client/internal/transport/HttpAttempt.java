@@ -93,7 +93,9 @@ final class HttpAttempt {
   private void complete(WireResponse response) {
     if (!exchange.response.isDone()) {
       endpoint.onResponse(route, response);
-      exchange.complete(response);
+      route
+          .misroutingOf(response.status(), response.headers())
+          .ifPresentOrElse(exchange::failAtProxy, () -> exchange.complete(response));
     }
   }
 

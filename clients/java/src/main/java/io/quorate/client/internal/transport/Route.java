@@ -1,5 +1,6 @@
 package io.quorate.client.internal.transport;
 
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -10,6 +11,7 @@ import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.WebSocket;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
@@ -19,11 +21,24 @@ import java.util.function.BiConsumer;
  * @param base the member's URL, in which an IP address may replace the host name
  * @param position the number of IP addresses that the dialer had left before
  * @param ipAddressCount the number of the host's IP addresses
- * @param isSubstitute whether an IP address replaces the name, also in the {@code Host} header
+ * @param isSubstitute whether an IP address replaces a valid name, also in the {@code Host} header
  */
 record Route(
     HttpClient client, String base, long position, int ipAddressCount, boolean isSubstitute) {
   static final Duration UPGRADE_TIMEOUT = Duration.ofSeconds(15);
+
+  private static final int NOT_MODIFIED = 304;
+
+  /**
+   * Returns an error if a proxy has rejected or redirected the request, probably because it does
+   * not recognize the substitute in the {@code Host} header.
+   */
+  Optional<IOException> misroutingOf(int status, HeaderLines headers) {
+    boolean isRejection = status >= 300 && status < 500 && status != NOT_MODIFIED;
+    return isSubstitute && isRejection && headers.isProxied() && !headers.isFromMember()
+        ? Optional.of(new IOException("a proxy returned " + status + " for " + base))
+        : Optional.empty();
+  }
 
   <T> CompletableFuture<HttpResponse<T>> sendAsync(WireRequest request, BodyHandler<T> handler) {
     return sendAsync(request, BodyPublishers.noBody(), handler);

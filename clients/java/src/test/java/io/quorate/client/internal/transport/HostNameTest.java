@@ -4,17 +4,23 @@ import static io.quorate.client.ScriptedServer.RESPONSIVE;
 import static io.quorate.client.internal.transport.TransportTest.NEVER_MS;
 import static io.quorate.client.internal.transport.TransportTest.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.ScriptedServer;
 import io.quorate.client.TestCertificate;
 import io.quorate.client.Waits;
+import java.io.IOException;
 import java.net.InetAddress;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
@@ -24,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Requests in which an IP address replaces the host name. */
 @Timeout(Waits.LIMIT_SECONDS)
 class HostNameTest {
+  private static final String UNAVAILABLE = "HTTP/1.1 503 \r\nContent-Length: 0\r\n\r\n";
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
   private static final NameService TWO_ADDRESSES = host -> new InetAddress[] {LOOPBACK, LOOPBACK};
 
@@ -68,6 +75,68 @@ class HostNameTest {
 
       assertTrue(error.isTlsRejection(), error::toString);
       assertEquals(List.of(), server.heads);
+    }
+  }
+
+  /** A proxy that serves only the name, and whose first response makes a client move on. */
+  private static ScriptedServer virtualHost() throws IOException {
+    var isFirst = new AtomicBoolean(true);
+    return new ScriptedServer(
+        peer -> {
+          while (true) {
+            if (!peer.readHead().contains("Host: localhost")) {
+              peer.write("HTTP/1.1 421 \r\nServer: proxy\r\nContent-Length: 0\r\n\r\n");
+            } else {
+              peer.write(isFirst.getAndSet(false) ? UNAVAILABLE : ScriptedServer.OK);
+            }
+          }
+        });
+  }
+
+  @Test
+  void proxysRejectionOfAnIpAddressIsRetryable() throws Exception {
+    try (var server = virtualHost();
+        var transport = transport(Optional.empty(), TWO_ADDRESSES)) {
+      Address member = server.address("http://localhost");
+      assertEquals(503, transport.exchange(member, get(), NEVER_MS).status());
+
+      assertThrows(NotSentException.class, () -> transport.exchange(member, get(), NEVER_MS));
+      assertEquals(200, transport.exchange(member, get(), NEVER_MS).status());
+    }
+  }
+
+  @Test
+  void eventStreamReturnsToTheNameAfterAProxysRejection() throws Exception {
+    try (var server = virtualHost();
+        var transport = transport(Optional.empty(), TWO_ADDRESSES)) {
+      Address member = server.address("http://localhost");
+      assertEquals(503, transport.exchange(member, get(), NEVER_MS).status());
+      Supplier<Future<HttpResponse<String>>> stream =
+          () -> transport.transport().openStream(member, get().toWire(), BodyHandlers.ofString());
+
+      assertInstanceOf(IOException.class, TransportTest.failure(stream.get()));
+      assertEquals("ok", Waits.result(stream.get()).body());
+    }
+  }
+
+  @Test
+  void membersErrorThroughAProxyIsReturnedAtTheSecondAddress() throws Exception {
+    ScriptedServer.Script script =
+        peer -> {
+          peer.readHead();
+          peer.write(UNAVAILABLE);
+          peer.readHead();
+          peer.write(
+              "HTTP/1.1 401 \r\nVia: proxy\r\nContent-Type: application/problem+json\r\n"
+                  + "Content-Length: 0\r\n\r\n");
+          peer.readHead();
+        };
+    try (var server = new ScriptedServer(script);
+        var transport = transport(Optional.empty(), TWO_ADDRESSES)) {
+      Address member = server.address("http://localhost");
+      assertEquals(503, transport.exchange(member, get(), NEVER_MS).status());
+
+      assertEquals(401, transport.exchange(member, get(), NEVER_MS).status());
     }
   }
 }
