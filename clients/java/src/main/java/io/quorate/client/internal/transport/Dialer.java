@@ -5,7 +5,6 @@ import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Proxy;
 import java.net.ProxySelector;
-import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
@@ -28,9 +27,10 @@ import javax.net.ssl.SSLParameters;
 final class Dialer {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
+  final HostResolver resolver;
+
   private final Address address;
   private final Supplier<Optional<SSLContext>> tls;
-  private final NameService nameService;
 
   /** Selects an IP address, modulo their number. */
   private final AtomicLong position = new AtomicLong();
@@ -50,7 +50,7 @@ final class Dialer {
   Dialer(Address address, Supplier<Optional<SSLContext>> tls, NameService nameService) {
     this.address = address;
     this.tls = tls;
-    this.nameService = nameService;
+    this.resolver = new HostResolver(address, nameService);
   }
 
   /** Includes the TLS handshake. */
@@ -72,11 +72,12 @@ final class Dialer {
     if (isValidName && isProxied(client.get())) {
       return new Route(client.get(), address.base(), current, 1, false);
     }
-    InetAddress[] all = resolve();
-    int index = (int) (current % all.length);
-    boolean isSubstitute = isValidName && index > 0;
-    String base = isSubstitute || !isValidName ? address.baseAt(all[index]) : address.base();
-    return new Route(client.get(), base, current, all.length, isSubstitute);
+    HostResolver.Resolution resolution = resolver.resolve();
+    List<InetAddress> all = resolution.addresses();
+    int index = (int) (current % all.size());
+    boolean isSubstitute = isValidName && (index > 0 || resolution.isStale());
+    String base = isSubstitute || !isValidName ? address.baseAt(all.get(index)) : address.base();
+    return new Route(client.get(), base, current, all.size(), isSubstitute);
   }
 
   /** Moves on to the next IP address, unless another request already has. Thread-safe. */
@@ -92,14 +93,6 @@ final class Dialer {
   void release() {
     client.ifPresent(HttpClient::shutdown);
     client = Optional.empty();
-  }
-
-  private InetAddress[] resolve() throws ConnectException {
-    try {
-      return nameService.lookUp(address.host());
-    } catch (UnknownHostException e) {
-      throw new ConnectException("cannot resolve host " + address.host());
-    }
   }
 
   /** Like {@code HttpClient}, considers only the first proxy, and only an HTTP proxy. */

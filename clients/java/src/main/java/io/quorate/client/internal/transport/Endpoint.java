@@ -145,6 +145,7 @@ final class Endpoint {
    * {@code Host} header. Returns whether a new connection may reach a better member.
    */
   boolean onResponse(Route route, WireResponse response) {
+    dialer.resolver.onResponse();
     boolean isUnavailable = response.status() == UNAVAILABLE && !response.headers().isProxied();
     boolean isMisrouted =
         route.isSubstitute()

@@ -13,12 +13,14 @@ import io.quorate.client.TestCertificate;
 import io.quorate.client.Waits;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -26,6 +28,8 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Requests in which an IP address replaces the host name. */
 @Timeout(Waits.LIMIT_SECONDS)
@@ -137,6 +141,55 @@ class HostNameTest {
       assertEquals(503, transport.exchange(member, get(), NEVER_MS).status());
 
       assertEquals(401, transport.exchange(member, get(), NEVER_MS).status());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void respondingHostOutlastsAFailedOrBlockedLookup(boolean isBlocked) throws Exception {
+    var isFirst = new AtomicBoolean(true);
+    var unblocked = new CompletableFuture<Boolean>();
+    NameService failing =
+        host -> {
+          if (isFirst.getAndSet(false)) {
+            return new InetAddress[] {LOOPBACK};
+          }
+          if (isBlocked) {
+            unblocked.join();
+          }
+          throw new UnknownHostException(host);
+        };
+    try (var server = new ScriptedServer(RESPONSIVE);
+        var transport = transport(Optional.empty(), failing)) {
+      Address member = server.address("http://localhost");
+
+      for (int i = 0; i < 3; i++) {
+        assertEquals(200, transport.exchange(member, get(), 20_000).status());
+      }
+    } finally {
+      unblocked.complete(true);
+    }
+  }
+
+  @Test
+  void addressThatNeverRespondedIsNotUsedAfterAFailedLookup() throws Exception {
+    var isFirst = new AtomicBoolean(true);
+    NameService failing =
+        host -> {
+          if (isFirst.getAndSet(false)) {
+            return new InetAddress[] {LOOPBACK};
+          }
+          throw new UnknownHostException(host);
+        };
+    try (var server = new ScriptedServer(ScriptedServer.Peer::readRequest);
+        var transport = transport(Optional.empty(), failing)) {
+      Address member = server.address("http://localhost");
+      assertThrows(IOException.class, () -> transport.exchange(member, get(), NEVER_MS));
+
+      var error =
+          assertThrows(NotSentException.class, () -> transport.exchange(member, get(), NEVER_MS));
+
+      assertEquals("cannot resolve host localhost", error.getMessage());
     }
   }
 }
