@@ -65,7 +65,8 @@ final class Dialer {
       throw new ConnectException(
           "Java's HTTP client does not accept this host name for HTTPS: " + address.host());
     }
-    if (client.isEmpty()) {
+    // An OutOfMemoryError on its I/O thread terminates an HttpClient.
+    if (client.isEmpty() || client.get().isTerminated()) {
       client = Optional.of(newClient());
     }
     long current = position.get();

@@ -26,6 +26,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -392,6 +393,19 @@ class TransportTest {
       server.peers.getFirst().write(OK);
       assertEquals("ok", text(Waits.result(spared)));
     }
+  }
+
+  @Test
+  void httpClientIsReplacedAfterItsThreadHasExited() throws Exception {
+    var dialer =
+        new Dialer(
+            Address.parse("127.0.0.1:1").findFirst().orElseThrow(),
+            Optional::empty,
+            InetAddress::getAllByName);
+    dialer.route().client().close(); // as after an OutOfMemoryError on that thread
+
+    assertFalse(dialer.route().client().isTerminated());
+    dialer.release();
   }
 
   @Test
