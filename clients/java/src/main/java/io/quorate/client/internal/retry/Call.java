@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 
@@ -49,6 +50,9 @@ public final class Call {
   private final Stopwatch sinceStart;
   private final long timeoutMs;
   private final Backoff backoff;
+
+  /** Completes only if the call fails. */
+  private final CompletableFuture<Boolean> failed = new CompletableFuture<>();
 
   /** The last failure of each member, in the order of the first attempts. */
   private final Map<Integer, String> reasons = new LinkedHashMap<>();
@@ -111,6 +115,9 @@ public final class Call {
           requireRetryAllowed(0);
         }
       }
+    } catch (QuorateException e) {
+      failed.complete(true);
+      throw e;
     } finally {
       sequencedKey.ifPresent(key -> context.sequencedKeys().orElseThrow().finish(key));
       if (interrupted) {
@@ -239,13 +246,7 @@ public final class Call {
       lastResponse = exchange.await();
     } catch (InterruptedException e) {
       mayBeApplied = wasPossiblyApplied || (mayBeApplied && exchange.isSent());
-      if (isInterruptible) {
-        request.lateResponseListener.ifPresent(
-            listener ->
-                exchange.lateResponse.thenAcceptAsync(
-                    late -> listener.accept(toResponse(late, sinceSent)),
-                    Thread::startVirtualThread));
-      }
+      forwardLateResponse(exchange, sinceSent);
       throw e;
     } catch (NotSentException e) {
       mayBeApplied = wasPossiblyApplied;
@@ -254,12 +255,24 @@ public final class Call {
       onAttemptFailed(member, e, e.isTlsRejection() && !awaitsRenewal);
       return Optional.empty();
     } catch (IOException e) {
+      forwardLateResponse(exchange, sinceSent);
       backoff.onFailure();
       onAttemptFailed(member, e, false);
       return Optional.empty();
     }
     mayBeApplied = wasPossiblyApplied;
     return handle(member, toResponse(lastResponse, sinceSent));
+  }
+
+  /** Waits for the call to fail, because a successful retry returns the same item to the caller. */
+  private void forwardLateResponse(Exchange exchange, Stopwatch sinceSent) {
+    request.lateResponseListener.ifPresent(
+        listener ->
+            exchange.lateResponse.thenAccept(
+                late ->
+                    failed.thenRunAsync(
+                        () -> listener.accept(toResponse(late, sinceSent)),
+                        Thread::startVirtualThread)));
   }
 
   private Response toResponse(WireResponse wire, Stopwatch sinceSent) {

@@ -156,7 +156,7 @@ public final class Request {
     fence.ifPresent(lock -> lock.onRejected().run());
   }
 
-  /** Sets the receiver of a response that arrives after an interrupt has ended the call. */
+  /** Sets the receiver of a response that arrives too late, for a call that has failed. */
   public Request onLateResponse(Consumer<Response> listener) {
     lateResponseListener = Optional.of(listener);
     return this;

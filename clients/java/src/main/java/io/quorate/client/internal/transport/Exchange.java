@@ -23,7 +23,7 @@ public final class Exchange {
   /** Completes on an I/O thread, which a dependent action must not block. */
   final CompletableFuture<WireResponse> response = new CompletableFuture<>();
 
-  /** Receives, on an I/O thread, a call's response that has crossed its {@link #cancel}. */
+  /** Receives, on an I/O thread, a call's response that has crossed its cancellation. */
   public final CompletableFuture<WireResponse> lateResponse = new CompletableFuture<>();
 
   /** The number of the host's IP addresses that were unreachable. */
@@ -32,7 +32,6 @@ public final class Exchange {
   private final AtomicReference<State> state = new AtomicReference<>(State.UNSENT);
   private volatile Consumer<Abandonment> abandonListener = cause -> {};
   private volatile long lastProgressNanos = System.nanoTime();
-  private volatile boolean isCancelled;
 
   /** {@link #UNSENT} moves to one of the others, which are final. */
   private enum State {
@@ -89,7 +88,6 @@ public final class Exchange {
   }
 
   void cancel() {
-    isCancelled = true;
     if (fail(new IOException("the request was aborted"))) {
       abandonListener.accept(Abandonment.CANCELLATION);
     }
@@ -118,7 +116,7 @@ public final class Exchange {
   /** Returns false if the exchange had already ended. */
   boolean complete(WireResponse received) {
     boolean isInTime = response.complete(received);
-    if (!isInTime && isCancelled) {
+    if (!isInTime) {
       lateResponse.complete(received);
     }
     return isInTime;

@@ -22,6 +22,7 @@ import io.quorate.client.internal.retry.Request;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -277,6 +278,29 @@ class CallSocketTest {
       assertEquals(
           "PUT /queues?path=%2Fq&item=i&fence=0x1&lease=0ms",
           seen.get(2).head().lines().findFirst().orElseThrow());
+    }
+  }
+
+  @Test
+  void itemThatArrivesAfterTheTimeoutOfItsTakeIsReturned() throws Exception {
+    var giveBack = new CompletableFuture<CallRecord>();
+    FakeCallSocket.Script script =
+        socket -> {
+          CallRecord take = socket.read();
+          socket.write(CallRecord.signal(CallRecord.PONG, 0)); // the socket is not silent
+          socket.read(); // the cancellation
+          socket.respond(take, "200\nQuorate-Item: i\nQuorate-Fence: 0x1\nQuorate-Attempt: 1", "");
+          giveBack.complete(socket.read());
+        };
+    try (var server = new ScriptedServer(serving(script));
+        var q = Quorate.to(server.address().base()).connectLater()) {
+      var queue = q.withTimeout(Duration.ofSeconds(4)).queue("/q");
+
+      assertThrows(QuorateException.class, () -> queue.take(Duration.ZERO));
+
+      assertEquals(
+          "PUT /queues?path=%2Fq&item=i&fence=0x1&lease=0ms",
+          Waits.result(giveBack).head().lines().findFirst().orElseThrow());
     }
   }
 
