@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -42,6 +43,7 @@ public final class CliClient {
   private final boolean isInProcess;
   private final Map<String, String> writeHeaders;
   private final Consumer<String> warnings;
+  private final Map<URI, CliClient> serverClients = new ConcurrentHashMap<>();
   private volatile boolean wasTokenAccepted;
   private volatile boolean isWaitingForToken;
 
@@ -375,9 +377,10 @@ public final class CliClient {
 
   /** Returns a client with the same credentials that uses only {@code server}. */
   public CliClient forServer(URI server) {
-    if (isInProcess) {
-      return this;
-    }
+    return isInProcess ? this : serverClients.computeIfAbsent(server, this::newServerClient);
+  }
+
+  private CliClient newServerClient(URI server) {
     return new CliClient(
         new ConnectionSettings(
             List.of(server), settings.credentials(), settings.tokens(), settings.tls()),

@@ -7,7 +7,10 @@ import io.quorate.cli.CliTestBase.Result;
 import io.quorate.cli.MockMember;
 import io.quorate.cli.MockMember.MockResponse;
 import java.io.IOException;
+import java.net.URI;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests how the CLI handles responses from proxies and unavailable members. */
@@ -56,6 +59,17 @@ class CliClientTest {
       assertThat(failed.status()).isEqualTo(CliException.EXIT_FAILED);
       assertThat(failed.err()).contains("requires TLS: use https:// in --server or QUORATE_SERVER");
     }
+  }
+
+  /** Each client has threads and connections, and {@code top} needs one per member and refresh. */
+  @Test
+  void clientOfAMemberIsReused() {
+    var member = URI.create("http://127.0.0.1:1");
+    var client =
+        new CliClient(
+            new ConnectionSettings(List.of(member), Map.of(), Optional.empty(), Optional.empty()));
+
+    assertThat(client.forServer(member)).isSameAs(client.forServer(member));
   }
 
   @Test
