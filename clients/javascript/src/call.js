@@ -31,7 +31,7 @@ const KEY = 'Idempotency-Key';
  * @property {number} [tokenWaitMs] the rest of a timed wait, which the request may spend on getting a valid token
  * @property {number} [tries] maximum number of attempts; if set, an attempt may use the entire timeout
  * @property {() => void} [onRetry] called before the request is sent again
- * @property {(response: BufferedResponse) => Promise<void>} [onLateResponse] gets the response of a cancelled or timed-out attempt, if the call fails
+ * @property {(response: BufferedResponse) => Promise<void>} [onLateResponse] gets the response of a cancelled or timed-out attempt, unless the caller gets it too
  * @property {boolean} [cleanup] whether to send the request even after the client or the page is closed
  * @property {boolean} [repeatable] whether the request is idempotent without a key
  * @property {boolean} [tokenOptional] whether a session token authorizes the request, so that only a proxy may need the bearer token
@@ -388,7 +388,8 @@ export class Call {
   }
 
   /**
-   * Passes a late response to the request once the call has failed. A retry that succeeds gets the same response.
+   * Passes a late response to the request once the call has ended without it. A retry gets the result of an applied
+   * attempt through its key, but may find nothing before that attempt is applied.
    *
    * @param {Promise<BufferedResponse | undefined>} late
    * @returns {Promise<void>} resolves when the response is handled, or after `MAX_LATE_RESPONSE_MS`
@@ -396,7 +397,13 @@ export class Call {
   #awaitLateResponse(late) {
     const handled = new AbortController();
     const onHandled = () => handled.abort();
-    late.then((response) => response && this.#result.catch(() => this.#request.onLateResponse(response))).then(onHandled, onHandled);
+    const handle = async (response) => {
+      const delivered = await this.#result.catch(() => undefined);
+      if (delivered?.status !== response.status) {
+        await this.#request.onLateResponse(response);
+      }
+    };
+    late.then((response) => response && handle(response)).then(onHandled, onHandled);
     const ended = sleep(MAX_LATE_RESPONSE_MS, handled.signal);
     const unregister = this.#members.onClose(() => ended);
     return ended.finally(unregister);

@@ -335,6 +335,21 @@ test('a late item that the retry of its take gets too is not returned', async (t
   assert.deepEqual(member.received.map(({ method }) => method), ['POST', 'POST', 'GET', 'GET']);
 });
 
+test('a late item is returned if the retry of its take got none', async (t) => {
+  const advance = stopTime(t);
+  const member = await FakeMember.start(t, holdTake);
+  const taken = (await member.client()).queue('/a').take({ wait: 0 });
+  await until(() => member.received.length === 1);
+  await advance(5_100);
+  await until(() => member.received.length === 2);
+  member.received[1].respond(204);
+  assert.equal(await taken, undefined);
+
+  member.received[0].respond(200, ITEM, 'job');
+
+  await until(() => requestLines(member).includes(GIVE_BACK));
+});
+
 test('calls beyond the limit are queued, and are not applied if the client closes', async (t) => {
   stopTime(t);
   const member = await FakeMember.start(t, silent);
