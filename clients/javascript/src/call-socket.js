@@ -36,7 +36,11 @@ const IDLE_TICKS = 30;
  * @property {Uint8Array[]} chunks
  */
 
-/** One `/calls` WebSocket. It sends each call once; retries and failover are in `Call`. */
+/**
+ * One `/calls` WebSocket. It sends each call once; retries and failover are in `Call`.
+ *
+ * Its handshake ends with the first pong, because a proxy may accept the upgrade, and then close the socket or drop its frames.
+ */
 export class CallSocket {
   #handle;
   #onUpgradeFailed;
@@ -65,7 +69,7 @@ export class CallSocket {
     this.#handle = handle;
     this.#onUpgradeFailed = onUpgradeFailed;
     const { socket } = handle;
-    socket.onopen = () => this.#onOpen();
+    socket.onopen = () => this.#onUpgraded();
     socket.onmessage = ({ data }) => this.#onFrame(data);
     socket.onclose = () => this.#fail('the WebSocket was closed');
     socket.onerror = ({ message }) => this.#fail(message ?? 'the WebSocket failed');
@@ -148,11 +152,9 @@ export class CallSocket {
     }
   }
 
-  #onOpen() {
-    this.#state = 'open';
-    this.#silentTicks = 0;
+  #onUpgraded() {
     this.#handle.keepProcessAlive(false);
-    this.#handshake.abort();
+    this.#write([emptyRecord(Kind.PING, 0)]);
   }
 
   #scheduleFlush() {
@@ -209,6 +211,10 @@ export class CallSocket {
       return;
     }
     this.#silentTicks = 0;
+    if (this.isOpening) {
+      this.#state = 'open';
+      this.#handshake.abort();
+    }
     records.forEach((record) => this.#onRecord(record));
     this.#scheduleFlush();
   }

@@ -1,9 +1,9 @@
 import { Buffer } from 'node:buffer';
-import { lookup } from 'node:dns';
 import http from 'node:http';
 import https from 'node:https';
 import { finished } from 'node:stream/promises';
 import WebSocket from 'ws';
+import { HostResolver } from './host-resolver.js';
 import { ReloadingTls } from './tls.js';
 
 /** The headers of `fetch` that a proxy may act on. */
@@ -27,6 +27,8 @@ export class NodeNetwork {
   #alwaysUsesAgents;
   /** @type {Set<string>} the origins that have responded to an upgrade */
   #reachedOrigins = new Set();
+  /** @type {Map<string, HostResolver>} by host name */
+  #resolvers = new Map();
 
   /**
    * @param {import('../index.js').Options} options
@@ -50,9 +52,11 @@ export class NodeNetwork {
    * @param {RequestInit} init
    * @returns {Promise<Response>}
    */
-  fetch(url, init) {
+  async fetch(url, init) {
     const usesAgent = this.#alwaysUsesAgents || this.#reachedOrigins.has(new URL(url).origin);
-    return usesAgent ? request(url, init, this.#connectionOptions(url)) : fetch(url, init);
+    const response = await (usesAgent ? request(url, init, this.#connectionOptions(url)) : fetch(url, init));
+    this.#resolverOf(url).onResponse();
+    return response;
   }
 
   /**
@@ -70,6 +74,8 @@ export class NodeNetwork {
       connection = response.socket;
     });
     socket.on('open', onReached);
+    const resolver = this.#resolverOf(url);
+    socket.on('message', () => resolver.onResponse());
     socket.on('error', () => {}); // An aborted handshake is reported after the caller has removed its listeners.
     return {
       socket,
@@ -90,7 +96,16 @@ export class NodeNetwork {
 
   /** @param {string} url */
   #connectionOptions(url) {
-    return { ...this.tlsOptions(), agent: moduleOf(url).globalAgent, lookup: lookupInRandomOrder };
+    return { ...this.tlsOptions(), agent: moduleOf(url).globalAgent, lookup: this.#resolverOf(url).lookup };
+  }
+
+  /** @param {string} url */
+  #resolverOf(url) {
+    const { hostname } = new URL(url);
+    if (!this.#resolvers.has(hostname)) {
+      this.#resolvers.set(hostname, new HostResolver());
+    }
+    return this.#resolvers.get(hostname);
   }
 }
 
@@ -141,26 +156,4 @@ function bodyOf(response) {
     cancel: () => void response.destroy(),
   });
   return response.headers['content-encoding'] === 'gzip' ? body.pipeThrough(new DecompressionStream('gzip')) : body;
-}
-
-/**
- * Node.js tries a name's next address only if it cannot connect, so a partitioned member at the first address would get
- * every retry. The resolver's preference for IPv4 or IPv6 is kept.
- *
- * @type {import('node:net').LookupFunction}
- */
-function lookupInRandomOrder(host, options, callback) {
-  lookup(host, { ...options, all: true }, (error, addresses) => {
-    if (error) {
-      callback(error);
-      return;
-    }
-    const preferred = addresses.filter(({ family }) => family === addresses[0].family);
-    const first = preferred[Math.floor(Math.random() * preferred.length)];
-    if (options.all) {
-      callback(null, [first, ...addresses.filter((each) => each !== first)]);
-    } else {
-      callback(null, first.address, first.family);
-    }
-  });
 }

@@ -1,6 +1,7 @@
 // Tests of the `/calls` socket, and of the choice between it and plain HTTP.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import dns from 'node:dns';
 import process from 'node:process';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -55,7 +56,7 @@ test('concurrent calls share one connection and one frame, and may end in any or
   member.received.toReversed().forEach(({ respond, target }) => respond(200, VERSION, target.at(-1)));
 
   assert.deepEqual((await reads).map(({ text }) => text), ['a', 'b', 'c']);
-  assert.deepEqual([member.connections.length, member.frames.length], [1, 1]);
+  assert.deepEqual([member.connections.length, member.frames.filter(([{ kind }]) => kind === Kind.CALL).length], [1, 1]);
   assert.equal(member.upgrades[0].headers.authorization, 'Bearer abc');
 });
 
@@ -167,6 +168,61 @@ test('a call uses plain HTTP if its upgrade gets no response', async (t) => {
   assert.equal((await read).text, 'blue');
 });
 
+for (const upgradePolicy of ['close', 'drop frames']) {
+  test(`calls use plain HTTP behind a proxy that accepts the upgrade: ${upgradePolicy}`, async (t) => {
+    const advance = stopTime(t);
+    const member = Object.assign(await FakeMember.start(t, ok), { upgradePolicy });
+    const q = await member.client();
+    const write = q.set('/a', 'x');
+    await until(() => member.upgrades.length === 1);
+
+    await advance(2_000);
+    await until(() => member.received.length === 1);
+    await write;
+    await advance(10_000);
+    await q.get('/a');
+
+    assert.deepEqual([member.upgrades.length, ...member.envelopes], [1, 'http', 'http']);
+  });
+}
+
+const DNS_FAILURE = Object.assign(new Error('no DNS'), { code: 'EAI_AGAIN' });
+
+/** Returns a client of a host name, and the mock of `dns.lookup`, which is replaced by `lookup` after one call. */
+async function clientInDnsOutage(t, member, lookup) {
+  const { mock } = t.mock.method(dns, 'lookup', (host, options, callback) => process.nextTick(callback, null, [{ address: '127.0.0.1', family: 4 }]));
+  member.address = member.address.replace('127.0.0.1', 'localhost');
+  const q = await member.client();
+  await q.get('/a');
+  mock.mockImplementation(lookup);
+  return { q, mock };
+}
+
+for (const [name, lookup] of [['failed', (host, options, callback) => process.nextTick(callback, DNS_FAILURE)], ['blocked', silent]]) {
+  test(`a ${name} DNS lookup does not stop the heartbeats to a responding host`, async (t) => {
+    const advance = stopTime(t);
+    const member = await FakeMember.start(t, (request) => (request.target === '/znodes?path=%2Fa' ? ok(request) : lockHandler(request)));
+    const { q, mock } = await clientInDnsOutage(t, member, lookup);
+    await q.lock('/free');
+
+    await advance(SESSION.timeoutMs / 4);
+    await until(() => mock.callCount() > 1);
+    await advance(500);
+
+    await until(() => member.received.some(({ method }) => method === 'PUT'));
+  });
+}
+
+test('the last IP addresses of a silent host are not used', async (t) => {
+  const advance = stopTime(t);
+  const member = await FakeMember.start(t, ok);
+  const { q } = await clientInDnsOutage(t, member, (host, options, callback) => process.nextTick(callback, DNS_FAILURE));
+
+  await advance(31_000);
+
+  await assert.rejects(q.set('/a', 'x', { timeout: 10 }), { code: 'CONNECTIONLOSS', outcome: 'not-applied' });
+});
+
 test('an unreachable member leaves a write not applied, and does not count as a refusal', async (t) => {
   stopTime(t);
   const member = await FakeMember.start(t, ok);
@@ -226,11 +282,13 @@ test('an unanswered ping replaces the socket and the pooled connections', async 
   q.queue('/a').take().catch(() => {});
   await until(() => member.received.length === 4);
 
-  await advance(7_100); // The attempt of a take lasts 15 s.
+  await advance(3_000);
+  await until(() => member.frames.flat().filter(({ kind }) => kind === Kind.PING).length === 2); // The first ended the handshake.
+  member.respondsToPings = true;
+  await advance(4_100); // The attempt of a take lasts 15 s.
 
   await until(() => member.received.length === 5 && old.every((connection) => connection.destroyed));
   assert.equal(old.length, 3);
-  assert.ok(member.frames.flat().some(({ kind }) => kind === Kind.PING));
 });
 
 test('a wait keeps a socket that responds to pings, and an idle socket is closed', async (t) => {

@@ -30,7 +30,7 @@ export class FakeMember {
   upgrades = [];
   /** @type {import('../../src/records.js').CallRecord[][]} */
   frames = [];
-  /** @type {'accept' | 'refuse' | 'ignore'} */
+  /** @type {'accept' | 'refuse' | 'ignore' | 'close' | 'drop frames'} the last two accept the upgrade first */
   upgradePolicy = 'accept';
   respondsToPings = true;
   #test;
@@ -88,8 +88,14 @@ export class FakeMember {
     this.upgrades.push(request);
     if (this.upgradePolicy === 'refuse') {
       connection.end('HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n');
-    } else if (this.upgradePolicy === 'accept') {
-      new WebSocketServer({ noServer: true }).handleUpgrade(request, connection, head, (socket) => this.#serve(socket, connection));
+    } else if (this.upgradePolicy !== 'ignore') {
+      new WebSocketServer({ noServer: true }).handleUpgrade(request, connection, head, (socket) => {
+        if (this.upgradePolicy === 'accept') {
+          this.#serve(socket, connection);
+        } else if (this.upgradePolicy === 'close') {
+          socket.close();
+        }
+      });
     }
   }
 
