@@ -367,7 +367,7 @@ class FallbackTest(TransportTest):
                 plain.sendall(OK)
                 self.assertEqual(read.result().version, 3)
 
-    def test_proxy_that_closes_each_upgraded_connection_gets_plain_http(self) -> None:
+    def test_proxy_that_closes_or_silences_each_upgraded_connection_costs_no_attempt(self) -> None:
         def respond(connection: ServerConnection, request: http11.Request) -> Optional[http11.Response]:
             if "Upgrade" in request.headers:
                 return None
@@ -375,10 +375,20 @@ class FallbackTest(TransportTest):
             response.headers["Quorate-Version"] = "3"
             return response
 
-        proxy = self.cleanups.enter_context(serve(lambda _: None, "127.0.0.1", 0, process_request=respond))
-        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        def close(connection: ServerConnection) -> None:
+            connection.close()
 
-        self.assertEqual(self.connect(f"127.0.0.1:{proxy.socket.getsockname()[1]}").get("/a").text, "plain")
+        def drop_frames(connection: ServerConnection) -> None:
+            list(connection)
+
+        self.patch(_calls, FIRST_PONG_SECONDS=0.05)
+        for handler in (close, drop_frames):
+            with self.subTest(handler.__name__), serve(handler, "127.0.0.1", 0, process_request=respond) as proxy:
+                threading.Thread(target=proxy.serve_forever, daemon=True).start()
+                with quorate.connect(f"127.0.0.1:{proxy.socket.getsockname()[1]}") as client:
+                    call = _members.Call(client._members, Request("GET", "/znodes"), is_single_attempt=True)
+
+                    self.assertEqual(_runtime.run(call.send()).body, b"plain")
 
 
 if __name__ == "__main__":

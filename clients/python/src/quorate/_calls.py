@@ -11,10 +11,10 @@ from typing import Optional
 from websockets.asyncio.client import ClientConnection
 from websockets.exceptions import ConnectionClosed
 
-from ._dialer import send_now
+from ._dialer import NO_STATUS, UpgradeRefused, send_now
 from ._exchange import Exchange
 from ._messages import Request, Response
-from ._runtime import Signal
+from ._runtime import Interrupted, Signal, race
 
 # A member's limits. It rejects a wait at 750 calls in flight, and another call at 1,000.
 MAX_BODY_BYTES = 64 << 10
@@ -27,6 +27,7 @@ MAX_FRAME_BYTES = 128 << 10
 # While calls are in flight, a silent socket gets a ping, and is closed if the silence continues.
 PING_SECONDS = 2.0
 PONG_SECONDS = 5.0
+FIRST_PONG_SECONDS = 2.0
 
 _RECORD = struct.Struct(">BIHI")  # kind, ID, head length, body length
 _CALL, _CANCEL, _PING, _RESPONSE, _PART, _RESET = range(1, 7)
@@ -96,8 +97,8 @@ class CallSocket:
 
     async def serve(self, connection: ClientConnection) -> None:
         """Sends the queued calls and delivers responses, until it raises `ConnectionError`."""
-        self._connection, self._received_at = connection, time.monotonic()
-        self._send_empty(_PING, 0)
+        await self._await_first_pong(connection)
+        self._connection = connection
         try:
             while True:
                 if self.queued:
@@ -129,6 +130,16 @@ class CallSocket:
         self.queued.clear()
         for exchange in exchanges:
             exchange.fail(failure)
+
+    async def _await_first_pong(self, connection: ClientConnection) -> None:
+        """Raises `UpgradeRefused` if a proxy has accepted the upgrade, but closes the socket or drops its frames."""
+        send_now(connection, _RECORD.pack(_PING, 0, 0, 0))
+        try:
+            self._receive(await race(connection.recv(decode=False), FIRST_PONG_SECONDS))
+        except ConnectionClosed:
+            raise UpgradeRefused(Response(NO_STATUS, {})) from None
+        except (Interrupted, ValueError, struct.error):
+            raise UpgradeRefused(Response(101, {})) from None
 
     def _send_empty(self, kind: int, call_id: int) -> None:
         if self._connection is not None:

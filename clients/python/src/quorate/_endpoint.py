@@ -139,8 +139,6 @@ class _Connections:
                 await race(socket.serve(connection), None, socket.closed)
             finally:
                 spawn(connection.close())
-                if socket.is_mute(0):  # A proxy may accept the upgrade, and then close the connection.
-                    self.refused_until = max(self.refused_until, time.monotonic() + TRANSIENT_REFUSAL_SECONDS)
         except Interrupted:
             pass
         except Exception as e:
