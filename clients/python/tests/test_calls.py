@@ -18,10 +18,10 @@ from typing import Any, Optional
 from unittest import mock
 
 import quorate
-from fake import FakeMember
+from fake import FakeMember, PausedClock
 from fake_calls import CALL, CANCEL, PART, RESET, RESPONSE, FakeCallsMember, Record
 from members import WAIT_SECONDS
-from quorate import _calls, _endpoint, _members, _runtime
+from quorate import _calls, _dialer, _endpoint, _members, _runtime
 from quorate._exchange import Exchange
 from quorate._messages import Request
 from test_blocking import OK, failure
@@ -276,6 +276,34 @@ class CallsTest(TransportTest):
             self.client = self.connect("http://localhost")
 
             self.assertEqual(self.open_socket().kind, CALL)
+
+    def connect_by_name(self) -> mock.Mock:
+        """Makes one call to a host name, and returns the mock of its lookups."""
+        port = int(self.member.address.rpartition(":")[2])
+        lookup = mock.Mock(return_value=[(socket.AF_INET, socket.SOCK_STREAM, 0, "", ("127.0.0.1", port))])
+        self.cleanups.enter_context(mock.patch.object(socket, "getaddrinfo", lookup))
+        self.client = self.connect("http://localhost")
+        self.open_socket()
+        return lookup
+
+    def test_responding_host_gets_a_new_connection_during_a_dns_outage(self) -> None:
+        self.cleanups.enter_context(PausedClock())
+        lookup, unblocked = self.connect_by_name(), threading.Event()
+        self.cleanups.callback(unblocked.set)
+        for outage in (socket.gaierror(), lambda *arguments, **options: unblocked.wait()):
+            lookup.side_effect = outage
+            self.client._members.close_idle()
+
+            self.open_socket()
+
+        self.assertEqual(len(self.member.sockets), 3)
+
+    def test_last_ip_addresses_of_a_silent_host_are_not_used(self) -> None:
+        self.patch(_dialer, MAX_SILENCE_SECONDS=0)
+        self.connect_by_name().side_effect = socket.gaierror()
+        self.client._members.close_idle()
+
+        self.assertEqual(failure(lambda: self.client.set("/a", "x", timeout=0.5)), ("CONNECTIONLOSS", "not-applied"))
 
     def test_line_break_cannot_add_a_header(self) -> None:
         request = Request("GET", "/znodes", headers=[("If-Match", "1\nQuorate-Session: other")])

@@ -7,10 +7,12 @@ import contextlib
 import functools
 import ipaddress
 import logging
+import math
 import os
 import socket
 import ssl
 import urllib.parse
+from collections.abc import Sequence
 from typing import Any, Optional, Union
 
 import aiohappyeyeballs
@@ -18,6 +20,7 @@ from websockets.asyncio.client import ClientConnection, connect
 from websockets.asyncio.server import broadcast
 from websockets.exceptions import InvalidStatus, WebSocketException
 
+from . import _clock
 from ._messages import Headers, Response
 from ._runtime import BlockingCall, Interrupted, race
 from ._tls import Tls, current_context
@@ -28,6 +31,11 @@ READ_BUFFER_BYTES = 64 << 10
 
 # RFC 8305 §5: the delay before the next address of a host name is tried as well.
 NEXT_ADDRESS_SECONDS = 0.25
+
+MAX_LOOKUP_WAIT_SECONDS = 0.5
+
+# After this time without a response, the last IP addresses may belong to another host.
+MAX_SILENCE_SECONDS = 30.0
 
 NO_STATUS = 0  # of a handshake that got no valid response
 
@@ -88,8 +96,10 @@ class Dialer:
         self.url = parts._replace(netloc=parts.netloc.encode("idna").decode()).geturl()
         self._tls = (tls or current_context(None)) if parts.scheme == "https" else None
         host, port = parts.hostname or "", parts.port or (443 if self._tls else 80)
-        self._resolve = functools.partial(socket.getaddrinfo, host, port, type=socket.SOCK_STREAM)
-        self._resolve_off_loop = None if _is_ip_address(host) else BlockingCall("quorate-dns", self._resolve)
+        self._getaddrinfo = functools.partial(socket.getaddrinfo, host, port, type=socket.SOCK_STREAM)
+        self._look_up_off_loop = None if _is_ip_address(host) else BlockingCall("quorate-dns", self._look_up)
+        self._last_addresses: Sequence[aiohappyeyeballs.AddrInfoType] = ()
+        self._responded_at = -math.inf
         self._rotation = 0
 
     def tls_context(self) -> Optional[ssl.SSLContext]:
@@ -99,10 +109,28 @@ class Dialer:
         """Prefers the next IP address, since a frozen or partitioned member still accepts connections."""
         self._rotation += 1
 
+    def on_response(self) -> None:
+        """Thread-safe."""
+        self._responded_at = _clock.now()
+
     async def resolve(self) -> list[aiohappyeyeballs.AddrInfoType]:
-        found = await self._resolve_off_loop() if self._resolve_off_loop else self._resolve()
+        """While the host responds, its last IP addresses outlast a failed or slow lookup.
+
+        Any failed attempt replaces the connections, so a DNS outage would otherwise stop the heartbeats.
+        """
+        if self._look_up_off_loop is None:
+            self._look_up()
+        elif _clock.now() - self._responded_at < MAX_SILENCE_SECONDS:
+            with contextlib.suppress(OSError, Interrupted):
+                await self._look_up_off_loop(MAX_LOOKUP_WAIT_SECONDS)
+        else:
+            await self._look_up_off_loop()
+        found = self._last_addresses
         first = self._rotation % len(found)
         return [*found[first:], *found[:first]]
+
+    def _look_up(self) -> None:
+        self._last_addresses = self._getaddrinfo()
 
     async def open_websocket(self, target: str, headers: Headers, tls: Optional[ssl.SSLContext]) -> ClientConnection:
         """Raises `UpgradeRefused`, or another `OSError`. The caller limits the time of the handshake."""

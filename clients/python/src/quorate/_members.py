@@ -386,6 +386,7 @@ class Call:
             self._cancel(exchange)
             raise self._failure_of(exchange, earlier)
         self._is_answered = True
+        endpoint.dialer.on_response()
         if isinstance(exchange, StreamExchange) and response.status == 200:
             if not response.headers.get("content-type", EVENT_STREAM).startswith(EVENT_STREAM):
                 exchange.close()

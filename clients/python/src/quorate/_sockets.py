@@ -87,6 +87,7 @@ class _Socket:
             self._unsent.clear()
             async for message in connection:
                 self._received_at = time.monotonic()
+                dialer.on_response()
                 frame = json.loads(message)
                 if frame.get("id") in self.requests:
                     self.requests[frame["id"]].put_nowait(frame)
