@@ -18,10 +18,10 @@ from typing import Any, Optional
 from unittest import mock
 
 import quorate
-from fake import FakeMember, PausedClock
+from fake import FakeMember, PausedClock, Received
 from fake_calls import CALL, CANCEL, PART, RESET, RESPONSE, FakeCallsMember, Record
 from members import WAIT_SECONDS
-from quorate import _calls, _dialer, _endpoint, _members, _runtime
+from quorate import _calls, _dialer, _endpoint, _late_responses, _members, _runtime
 from quorate._exchange import Exchange
 from quorate._messages import Request
 from test_blocking import OK, failure
@@ -207,6 +207,42 @@ class CallsTest(TransportTest):
         returned.respond()
         self.assertRegex(returned.lines[0], "^PUT /queues.*item-1.*lease=0")
 
+    def test_close_ends_only_after_a_late_item_is_returned(self) -> None:
+        async def close_during_take() -> None:
+            client = quorate.AsyncClient(self.client)
+            take = asyncio.ensure_future(client.queue("/q").take())
+            call = await asyncio.to_thread(self.member.next)
+            close = asyncio.ensure_future(client.close())
+            await asyncio.gather(take, return_exceptions=True)
+            self.assertFalse(close.done())
+            await asyncio.to_thread(self.assert_late_item_is_returned, call)
+            await asyncio.wait_for(close, WAIT_SECONDS)
+
+        self.patch(_late_responses, MAX_CLOSE_DELAY_SECONDS=2 * WAIT_SECONDS)
+
+        asyncio.run(close_during_take())
+
+    def test_close_ends_although_a_cancelled_take_gets_no_response(self) -> None:
+        self.patch(_late_responses, MAX_CLOSE_DELAY_SECONDS=0.05)
+        take = self.threads.submit(self.client.queue("/q").take)
+        self.member.next()
+
+        self.threads.submit(self.client.close).result(WAIT_SECONDS)
+
+        self.assertEqual(failure(take.result), ("CLOSED", "unknown"))
+
+    def test_blocking_close_does_not_wait_for_a_take_on_its_own_thread(self) -> None:
+        async def close_during_take() -> None:
+            take = asyncio.ensure_future(quorate.AsyncClient(self.client).queue("/q").take())
+            call = await asyncio.to_thread(self.member.next)
+            self.client.close()
+            await asyncio.gather(take, return_exceptions=True)
+            self.assert_late_item_is_returned(call)
+
+        self.patch(_late_responses, MAX_CLOSE_DELAY_SECONDS=2 * WAIT_SECONDS)
+
+        self.threads.submit(asyncio.run, close_during_take()).result(WAIT_SECONDS)
+
     def assert_late_item_is_returned(self, take: Record) -> None:
         self.assertEqual(self.member.next().kind, CANCEL)
         take.respond(ITEM)
@@ -365,6 +401,22 @@ class FallbackTest(TransportTest):
             self.connect(member.address, transport="http").set("/a", "x")
 
             self.assertEqual((member.upgrades, len(member.requests)), ([], 1))
+
+    def test_close_expects_no_late_response_over_plain_http(self) -> None:
+        def hold(request: Received) -> None:
+            received.set()
+            finished.wait()
+
+        self.patch(_late_responses, MAX_CLOSE_DELAY_SECONDS=2 * WAIT_SECONDS)
+        received, finished = threading.Event(), threading.Event()
+        self.addCleanup(finished.set)
+        client = self.connect(self.cleanups.enter_context(FakeMember(hold)).address, transport="http")
+        take = self.threads.submit(client.queue("/q").take)
+        self.assertTrue(received.wait(WAIT_SECONDS))
+
+        self.threads.submit(client.close).result(WAIT_SECONDS)
+
+        self.assertEqual(failure(take.result), ("CLOSED", "unknown"))
 
     def test_unknown_transport_is_rejected(self) -> None:
         self.assertRaisesRegex(ValueError, "transport must be", self.connect, transport="grpc")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import functools
 import math
 import os
 import random
@@ -20,6 +19,7 @@ from ._endpoint import Endpoint, Transport
 from ._errors import Problem, QuorateError, bad_response, closed_error, error
 from ._exchange import Exchange, Kind
 from ._keys import Key, Keys
+from ._late_responses import LateResponses, Undo
 from ._messages import Request, Response
 from ._plain_http import StreamExchange
 from ._reads import ReadPolicy, Reads
@@ -198,7 +198,7 @@ class Call:
         is_single_attempt: bool = False,
         stop: Sequence[Signal] = (),
         check: Callable[[], object] = lambda: None,
-        undo: Optional[Callable[[Response], object]] = None,
+        undo: Optional[Undo] = None,
     ) -> None:
         """``expect`` lists the success statuses that a member sends, and ``wait`` is the long-poll duration.
 
@@ -207,8 +207,8 @@ class Call:
         a proxy requires it. The call may wait ``token_wait`` seconds for a valid token, which restarts its timeout.
         ``check`` runs before each attempt, and ends the call by raising a `QuorateError`. A heartbeat waits
         neither behind calls nor for the ``Retry-After`` of an unavailable member. A single-attempt call fails instead
-        of retrying. If the wait is shared, each attempt waits only for the rest of it. ``undo``, which must not block,
-        gets a response that the caller does not get because the call was interrupted or timed out.
+        of retrying. If the wait is shared, each attempt waits only for the rest of it. ``undo`` runs in the background,
+        for a response that the caller does not get because the call was interrupted or timed out.
         """
         seconds = members.timeout if timeout is None else timeout
         self.sent_at = 0.0  # when the last attempt began
@@ -243,7 +243,7 @@ class Call:
         self._round_retry_after: list[float] = []  # of the members that were unavailable in this round
         self._stream: Optional[tuple[int, Stream]] = None
         self._last_exchange: Optional[Exchange] = None
-        self._cancelled: list[Exchange] = []
+        self._late: Optional[LateResponses] = None
 
     def _set_wait(self, seconds: float) -> None:
         self._wait_ms = max(1, round(seconds * 1000)) if seconds > 0 else 0
@@ -267,6 +267,8 @@ class Call:
     async def send(self) -> Response:
         delivered: Optional[Response] = None
         try:
+            if self._undo is not None:
+                self._late = LateResponses(self._undo, self._members.on_close)
             if self._needs_key:
                 self._key = self._members.keys.take()
             delivered = await self._send()
@@ -277,14 +279,8 @@ class Call:
             raise
         finally:
             self._finish_key()
-            for exchange in self._cancelled:
-                exchange.done.subscribe(functools.partial(self._undo_response, exchange, delivered))
-
-    def _undo_response(self, exchange: Exchange, delivered: Optional[Response]) -> None:
-        """A retry gets the result of an applied attempt through its key, but may find nothing before it is applied."""
-        late = exchange.response
-        if self._undo is not None and late is not None and (delivered is None or delivered.status != late.status):
-            self._undo(late)
+            if self._late is not None:
+                self._late.on_call_ended(delivered)
 
     def _finish_key(self) -> None:
         key, self._key = self._key, None
@@ -396,8 +392,8 @@ class Call:
 
     def _cancel(self, exchange: Exchange) -> None:
         exchange.cancel()
-        if self._undo is not None and exchange.failure is None and exchange.was_sent():
-            self._cancelled.append(exchange)
+        if self._late is not None and exchange.failure is None and exchange.was_sent():
+            self._late.cancelled.append(exchange)
 
     def _new_exchange(self, request: Request) -> Exchange:
         if self._watch is not None:

@@ -96,6 +96,7 @@ class HttpPool:
             self._last_heartbeat = task
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
+        task.add_done_callback(lambda _: exchange.done.set())  # A cancelled request gets no late response.
         exchange.cancel_in_loop = task.cancel  # which closes the connection
 
     async def close(self) -> None:

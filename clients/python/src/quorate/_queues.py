@@ -325,10 +325,10 @@ class AsyncQueue:
         held_grants(members)  # Raises FENCED, unless the caller's block has ended or has acquired again.
         return None
 
-    def _return_undelivered(self, response: Response) -> None:
+    async def _return_undelivered(self, response: Response) -> None:
         name, fence = response.headers.get("quorate-item"), response.headers.get("quorate-fence")
         if name and fence:
-            spawn(_Lease(self._members, self.path, name, int(fence, 16), 0, 0).abandon())
+            await _Lease(self._members, self.path, name, int(fence, 16), 0, 0).abandon()
 
 
 def _log_failure(error: Exception, item: Union[Item, AsyncItem]) -> None:
