@@ -37,13 +37,6 @@ final class Dialer {
 
   private Optional<HttpClient> client = Optional.empty();
 
-  /** Stands in for the JVM's default context, which loads slowly, where no TLS is used. */
-  private static final class UnusedTlsContext extends SSLContext {
-    UnusedTlsContext() {
-      super(null, null, "none");
-    }
-  }
-
   /**
    * @param tls returns empty for the JVM's default context
    */

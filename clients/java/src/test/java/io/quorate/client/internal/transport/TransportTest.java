@@ -408,6 +408,21 @@ class TransportTest {
     dialer.release();
   }
 
+  /** The constructor of JDK 26's {@code HttpClient} makes this call. */
+  @Test
+  void tlsContextOfAPlainAddressReportsNoProtocols() throws Exception {
+    var dialer =
+        new Dialer(
+            Address.parse("127.0.0.1:1").findFirst().orElseThrow(),
+            Optional::empty,
+            InetAddress::getAllByName);
+
+    var supported = dialer.route().client().sslContext().getSupportedSSLParameters();
+
+    assertEquals(List.of(), List.of(supported.getProtocols()));
+    dialer.release();
+  }
+
   @Test
   void closeLeavesNoConnection() throws Exception {
     try (var server = new ScriptedServer(RESPONSIVE)) {
