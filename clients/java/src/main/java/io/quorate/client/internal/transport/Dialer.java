@@ -96,14 +96,14 @@ final class Dialer {
   }
 
   private HttpClient newClient() throws IOException {
+    ProxySelector proxies =
+        Objects.requireNonNullElse(ProxySelector.getDefault(), HttpClient.Builder.NO_PROXY);
     HttpClient.Builder builder =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(connectTimeout())
             .executor(Runnable::run) // the I/O thread wakes a caller directly
-            .proxy(
-                Objects.requireNonNullElse(
-                    ProxySelector.getDefault(), HttpClient.Builder.NO_PROXY));
+            .proxy(new HostProxySelector(proxies, address));
     if (!address.isHttps()) {
       return builder.sslContext(new UnusedTlsContext()).sslParameters(new SSLParameters()).build();
     }

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HostNameTest {
   private static final String UNAVAILABLE = "HTTP/1.1 503 \r\nContent-Length: 0\r\n\r\n";
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
-  private static final NameService TWO_ADDRESSES = host -> new InetAddress[] {LOOPBACK, LOOPBACK};
+  private static final NameService TWO_ADDRESSES = new TwoIpAddresses();
 
   private static TestTransport transport(
       Optional<Supplier<SSLContext>> tls, NameService nameService) {

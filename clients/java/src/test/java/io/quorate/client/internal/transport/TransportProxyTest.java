@@ -24,17 +24,21 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The JVM's proxy settings. */
 @Timeout(Waits.LIMIT_SECONDS)
 class TransportProxyTest {
   private static final String PROXY_CHALLENGE =
       "HTTP/1.1 407 \r\nProxy-Authenticate: Basic realm=\"out\"\r\nContent-Length: 0\r\n\r\n";
+  private static final String UNAVAILABLE =
+      "HTTP/1.1 503 \r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
 
   private final ProxySelector originalSelector = ProxySelector.getDefault();
   private final TestTransport transport = TestTransport.overHttp();
@@ -46,15 +50,15 @@ class TransportProxyTest {
   }
 
   private static void select(Proxy.Type type, ScriptedServer proxy) {
-    select(() -> List.of(new Proxy(type, proxy.socketAddress()), Proxy.NO_PROXY));
+    select(uri -> List.of(new Proxy(type, proxy.socketAddress()), Proxy.NO_PROXY));
   }
 
-  private static void select(Supplier<List<Proxy>> proxies) {
+  private static void select(Function<URI, List<Proxy>> proxies) {
     ProxySelector.setDefault(
         new ProxySelector() {
           @Override
           public List<Proxy> select(URI uri) {
-            return proxies.get();
+            return proxies.apply(uri);
           }
 
           @Override
@@ -82,7 +86,7 @@ class TransportProxyTest {
   @Test
   void failingSelectorIsNotSent() throws Exception {
     select(
-        () -> {
+        uri -> {
           throw new IllegalStateException("no proxy configuration");
         });
 
@@ -111,6 +115,23 @@ class TransportProxyTest {
       assertEquals(1, member.heads.size());
       assertTrue(proxy.heads.getFirst().startsWith("GET " + member.address().base() + "/a HTTP"));
       assertTrue(proxy.heads.getFirst().contains("Proxy-Authorization: Basic a"));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"localhost", "a_member"})
+  void exceptionForANameAppliesToItsIpAddresses(String name) throws Exception {
+    try (var member = new ScriptedServer(respondingOnce(UNAVAILABLE));
+        var proxy = new ScriptedServer(RESPONSIVE);
+        var resolving = new TestTransport(TwoIpAddresses.transport())) {
+      var viaProxy = new Proxy(Proxy.Type.HTTP, proxy.socketAddress());
+      select(uri -> List.of(uri.getAuthority().startsWith(name) ? Proxy.NO_PROXY : viaProxy));
+
+      resolving.exchange(member.address("http://" + name), get(), NEVER_MS);
+      resolving.exchange(member.address("http://" + name), get(), NEVER_MS);
+
+      assertEquals(List.of(), proxy.heads);
+      assertTrue(member.heads.getLast().contains("Host: 127.0.0.1"));
     }
   }
 
