@@ -55,6 +55,9 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
   /** The member on which the next stream repeats a failed subscription. */
   private OptionalInt fallbackMember = OptionalInt.empty();
 
+  /** Leaves the IP address of the current stream, since one name may stand for all members. */
+  private Runnable ipFailover = () -> {};
+
   /** The headers of the stream that {@link #position} is from. */
   private final Map<String, String> origin = new HashMap<>();
 
@@ -262,6 +265,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     onInterrupted.run();
     sinceFailure = Stopwatch.begin();
     backoffMs = Backoff.withJitter(STALE_BACKOFF_MS);
+    ipFailover.run();
     cluster.connectionTracker().failOverFrom(current.member());
   }
 
@@ -303,6 +307,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
       throw Errors.interrupted();
     }
     WatchStream opened = cluster.watch(query, headers, fallbackMember);
+    ipFailover = cluster.ipFailover(opened);
     sentClaims = TokenClaims.lasting(headers.getOrDefault(Credentials.HEADER, ""));
     sinceOpened = cluster.startStopwatch();
     hasOldToken = false;
@@ -349,6 +354,9 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     } else if (broken.isAccepted() && broken.hasEnded()) { // e.g. when a token expires
       cluster.connectionTracker().failOverFrom(broken.member());
     } else {
+      if (rejection.filter(response -> response.headers().isProxied()).isEmpty()) {
+        ipFailover.run();
+      }
       cluster
           .connectionTracker()
           .onFailure(broken.member(), "no events received for the watch on " + path);

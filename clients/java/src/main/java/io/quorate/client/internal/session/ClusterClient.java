@@ -158,6 +158,11 @@ public final class ClusterClient implements AutoCloseable {
     return shared.orElseGet(() -> new EventStream(context, member, request));
   }
 
+  /** Returns an action that leaves the IP address at which {@code stream} has just been opened. */
+  public Runnable ipFailover(WatchStream stream) {
+    return context.transport().ipFailover(connectionTracker().addresses().get(stream.member()));
+  }
+
   /** Sleeps, and throws if the thread is interrupted or the client is closed. */
   public void sleep(long ms) {
     try {

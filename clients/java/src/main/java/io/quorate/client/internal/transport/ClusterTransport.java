@@ -97,6 +97,14 @@ public final class ClusterTransport implements AutoCloseable {
     return endpoint(member).open(route -> route.openSocket(target, headers, listener));
   }
 
+  /**
+   * Returns an action that leaves the member's current IP address, for a stream that turns out to
+   * be useless. It does nothing once another request has left that address.
+   */
+  public Runnable ipFailover(Address member) {
+    return endpoint(member).dialer.skipAction();
+  }
+
   private void track(CompletableFuture<?> response, Runnable cancel) {
     inFlight.put(response, cancel);
     response.whenComplete((result, failure) -> inFlight.remove(response));

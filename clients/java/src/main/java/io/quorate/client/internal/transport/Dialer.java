@@ -19,7 +19,7 @@ import javax.net.ssl.SSLParameters;
 
 /**
  * Owns the {@link HttpClient} of one address, and chooses among the IP addresses of its host.
- * Confined to the thread of its {@link Endpoint}, except for {@link #skip}.
+ * Confined to the thread of its {@link Endpoint}, except where noted.
  *
  * <p>{@code HttpClient} connects only to a name's first IP address. The others replace the name in
  * the URL, and the name remains the TLS server name, against which the certificate is verified.
@@ -76,7 +76,17 @@ final class Dialer {
 
   /** Moves on to the next IP address, unless another request already has. Thread-safe. */
   void skip(Route route) {
-    position.compareAndSet(route.position(), route.position() + 1);
+    skip(route.position());
+  }
+
+  private void skip(long failed) {
+    position.compareAndSet(failed, failed + 1);
+  }
+
+  /** Returns an action that skips the IP address that is now current. Thread-safe. */
+  Runnable skipAction() {
+    long current = position.get();
+    return () -> skip(current);
   }
 
   boolean isCurrent(Route route) {
