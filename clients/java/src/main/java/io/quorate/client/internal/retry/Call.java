@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -51,8 +52,8 @@ public final class Call {
   private final long timeoutMs;
   private final Backoff backoff;
 
-  /** Completes only if the call fails. */
-  private final CompletableFuture<Boolean> failed = new CompletableFuture<>();
+  /** The status of the response that the caller gets, or empty if the call fails. */
+  private final CompletableFuture<OptionalInt> deliveredStatus = new CompletableFuture<>();
 
   /** The last failure of each member, in the order of the first attempts. */
   private final Map<Integer, String> reasons = new LinkedHashMap<>();
@@ -106,7 +107,9 @@ public final class Call {
       assignKey();
       while (true) {
         try {
-          return retryUntilResponse();
+          Response response = retryUntilResponse();
+          deliveredStatus.complete(OptionalInt.of(response.status()));
+          return response;
         } catch (InterruptedException e) {
           interrupted = true;
           if (isInterruptible) {
@@ -116,7 +119,7 @@ public final class Call {
         }
       }
     } catch (QuorateException e) {
-      failed.complete(true);
+      deliveredStatus.complete(OptionalInt.empty());
       throw e;
     } finally {
       sequencedKey.ifPresent(key -> context.sequencedKeys().orElseThrow().finish(key));
@@ -264,14 +267,21 @@ public final class Call {
     return handle(member, toResponse(lastResponse, sinceSent));
   }
 
-  /** Waits for the call to fail, because a successful retry returns the same item to the caller. */
+  /**
+   * Forwards the response once the call has ended without it. A retry gets the result of an applied
+   * attempt through its key, but may find nothing before that attempt is applied.
+   */
   private void forwardLateResponse(Exchange exchange, Stopwatch sinceSent) {
     request.lateResponseListener.ifPresent(
         listener ->
             exchange.lateResponse.thenAccept(
                 late ->
-                    failed.thenRunAsync(
-                        () -> listener.accept(toResponse(late, sinceSent)),
+                    deliveredStatus.thenAcceptAsync(
+                        delivered -> {
+                          if (!delivered.equals(OptionalInt.of(late.status()))) {
+                            listener.accept(toResponse(late, sinceSent));
+                          }
+                        },
                         Thread::startVirtualThread)));
   }
 

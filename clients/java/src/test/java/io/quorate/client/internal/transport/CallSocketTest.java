@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
@@ -297,6 +298,43 @@ class CallSocketTest {
       var queue = q.withTimeout(Duration.ofSeconds(4)).queue("/q");
 
       assertThrows(QuorateException.class, () -> queue.take(Duration.ZERO));
+
+      assertEquals(
+          "PUT /queues?path=%2Fq&item=i&fence=0x1&lease=0ms",
+          Waits.result(giveBack).head().lines().findFirst().orElseThrow());
+    }
+  }
+
+  @Test
+  void lateItemIsReturnedIfTheRetryFoundNone() throws Exception {
+    var isRetried = new CountDownLatch(1);
+    var isFirst = new AtomicBoolean(true);
+    var giveBack = new CompletableFuture<CallRecord>();
+    FakeCallSocket.Script script =
+        socket -> {
+          Optional<CallRecord> delayed = Optional.empty();
+          while (true) {
+            CallRecord next = socket.read();
+            if (next.head().startsWith("PUT ")) {
+              giveBack.complete(next);
+              socket.respond(next, "204", "");
+            } else if (isFirst.getAndSet(false)) {
+              delayed = Optional.of(next);
+              socket.write(CallRecord.signal(CallRecord.PONG, 0)); // the socket is not silent
+            } else if (next.kind() != CallRecord.CANCEL) {
+              socket.respond(next, "204", "");
+              isRetried.await();
+              socket.respond(
+                  delayed.orElseThrow(),
+                  "200\nQuorate-Item: i\nQuorate-Fence: 0x1\nQuorate-Attempt: 1",
+                  "");
+            }
+          }
+        };
+    try (var server = new ScriptedServer(serving(script));
+        var q = Quorate.to(server.address().base()).connectLater()) {
+      assertEquals(Optional.empty(), q.queue("/q").take(Duration.ZERO));
+      isRetried.countDown();
 
       assertEquals(
           "PUT /queues?path=%2Fq&item=i&fence=0x1&lease=0ms",
