@@ -127,12 +127,12 @@ final class Endpoint {
         });
   }
 
-  /** Tries the host's next IP address if this one is unreachable, and otherwise fails. */
+  /**
+   * Leaves the IP address. Tries the next one at once if it is unreachable, and otherwise fails.
+   */
   void onFailure(Route route, Exchange exchange, Throwable failure) {
     boolean isUnreachable = !exchange.isSent() && Failures.isUnreachable(failure);
-    if (isUnreachable || route.isSubstitute()) {
-      dialer.skip(route);
-    }
+    dialer.skip(route);
     if (isUnreachable && exchange.unreachableCount.incrementAndGet() < route.ipAddressCount()) {
       send(exchange);
     } else {

@@ -82,6 +82,23 @@ class HostNameTest {
     }
   }
 
+  @Test
+  void brokenConnectionMovesTheNextAttemptToTheSecondAddress() throws Exception {
+    ScriptedServer.Script script =
+        peer -> {
+          if (!peer.readHead().contains("Host: localhost")) {
+            peer.write(ScriptedServer.OK);
+          }
+        };
+    try (var server = new ScriptedServer(script);
+        var transport = transport(Optional.empty(), TWO_ADDRESSES)) {
+      Address member = server.address("http://localhost");
+      assertThrows(IOException.class, () -> transport.exchange(member, get(), NEVER_MS));
+
+      assertEquals(200, transport.exchange(member, get(), NEVER_MS).status());
+    }
+  }
+
   /** A proxy that serves only the name, and whose first response makes a client move on. */
   private static ScriptedServer virtualHost() throws IOException {
     var isFirst = new AtomicBoolean(true);
