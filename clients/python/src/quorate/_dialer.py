@@ -100,14 +100,18 @@ class Dialer:
         self._look_up_off_loop = None if _is_ip_address(host) else BlockingCall("quorate-dns", self._look_up)
         self._last_addresses: Sequence[aiohappyeyeballs.AddrInfoType] = ()
         self._responded_at = -math.inf
-        self._rotation = 0
+        self.rotation = 0  # selects the preferred IP address, modulo their number
 
     def tls_context(self) -> Optional[ssl.SSLContext]:
         return current_context(self._tls) if self._tls else None
 
-    def rotate(self) -> None:
-        """Prefers the next IP address, since a frozen or partitioned member still accepts connections."""
-        self._rotation += 1
+    def rotate_from(self, rotation: int) -> None:
+        """Prefers the next IP address, since a frozen or partitioned member still accepts connections.
+
+        Does nothing if another connection has already left the address of that ``rotation``.
+        """
+        if self.rotation == rotation:
+            self.rotation = rotation + 1
 
     def on_response(self) -> None:
         """Thread-safe."""
@@ -126,7 +130,7 @@ class Dialer:
         else:
             await self._look_up_off_loop()
         found = self._last_addresses
-        first = self._rotation % len(found)
+        first = self.rotation % len(found)
         return [*found[first:], *found[:first]]
 
     def _look_up(self) -> None:

@@ -96,6 +96,7 @@ class _Connections:
         self.refused_until = refused_until
         self.retired = Signal()  # Any thread may set it.
         self._dialer = dialer
+        self._rotation = dialer.rotation
         self._socket: Optional[CallSocket] = None
         self._pool: Optional[HttpPool] = None
         self._opened_at = self._used_at = time.monotonic()
@@ -126,7 +127,7 @@ class _Connections:
             socket = self._socket
             if socket is not None and socket.is_mute(MIN_AGE_SECONDS):  # A proxy may drop only WebSocket traffic.
                 self.refused_until = time.monotonic() + REFUSAL_SECONDS
-            self._dialer.rotate()
+            self._dialer.rotate_from(self._rotation)
             self.retired.set()
 
     async def _run_socket(self, socket: CallSocket, first: Exchange) -> None:

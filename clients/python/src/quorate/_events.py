@@ -64,6 +64,10 @@ class _Restart(Exception):
     """The stream must be opened again."""
 
 
+class _StaleMember(_Restart):
+    """The member no longer follows the cluster."""
+
+
 class _NewToken(Exception):
     """The client has a new token, whose permissions may differ from those of the stream."""
 
@@ -161,7 +165,12 @@ class EventStream:
     async def _read(self, stream: Stream, head: Response) -> None:
         stop = (self.closed, self._members.closed)
         if isinstance(stream, StreamExchange):
-            await self._read_sse(stream.chunks(IDLE_TIMEOUT_SECONDS, *stop))
+            try:
+                await self._read_sse(stream.chunks(IDLE_TIMEOUT_SECONDS, *stop))
+            except _StaleMember:
+                if stream.retire_connections is not None:
+                    stream.retire_connections()
+                raise
         else:
             self._on_start(head.header("Quorate-Zxid"))
             async for frame in stream.messages(IDLE_TIMEOUT_SECONDS, *stop):
@@ -208,7 +217,7 @@ class EventStream:
         if kind == "bookmark":
             self._observer.on_current(not message.get("stale"))
         if message.get("stale"):
-            raise _Restart("the member is not caught up")
+            raise _StaleMember("the member is not caught up")
 
     def _check_token(self, message: dict[str, Any]) -> None:
         """Follows a message, so that a stream makes progress even if each call returns a new token."""

@@ -41,7 +41,7 @@ _RETRY_AFTER = {"retry-after": "1"}  # for error frames, as members send it over
 class _Socket:
     """Queues each frame for its request, so it never waits for a consumer. Closes with its last request."""
 
-    def __init__(self, member: int, headers: Headers) -> None:
+    def __init__(self, member: int, dialer: Dialer, headers: Headers) -> None:
         self.member = member
         self.closed = Signal()
         self.ids = itertools.count(1)
@@ -49,6 +49,8 @@ class _Socket:
         self.is_retired = False  # Behind a load balancer, only a new connection can reach another member.
         self.heartbeats_from = math.inf
         self.rejection: Optional[Response] = None  # of the handshake
+        self._dialer = dialer
+        self._rotation = dialer.rotation
         self._headers = headers
         self._received_at = time.monotonic()
         self._unsent: list[str] = []
@@ -65,9 +67,14 @@ class _Socket:
         elif not self.closed.is_set:
             send_now(self._connection, message)
 
-    async def run(self, dialer: Dialer) -> None:
+    def leave_member(self) -> None:
+        """Gives later subscriptions a new socket, to the next IP address of the host."""
+        self.is_retired = True
+        self._dialer.rotate_from(self._rotation)
+
+    async def run(self) -> None:
         try:
-            await race(self._read(dialer), None, self.closed)
+            await race(self._read(self._dialer), None, self.closed)
         except UpgradeRefused as e:
             self.rejection = e.response
         except (OSError, ValueError, ConnectionClosed, Interrupted):
@@ -127,7 +134,9 @@ class Subscription(_Request):
 
     async def next(self, seconds: float, *stop: Signal) -> Frame:
         frame = await super().next(seconds, *stop)
-        if frame.get("status") in (401, 503) or frame.get("stale"):
+        if frame.get("status") == 503 or frame.get("stale"):
+            self._socket.leave_member()
+        elif frame.get("status") == 401:
             self._socket.is_retired = True
         return frame
 
@@ -164,9 +173,9 @@ class Sockets:
             return None, None
         socket = next((each for each in self._open() if each.accepts(member, headers)), None)
         if socket is None:
-            socket = _Socket(member, headers)
+            socket = _Socket(member, self._dialers[member], headers)
             self._open().insert(0, socket)
-            spawn(socket.run(self._dialers[member]))
+            spawn(socket.run())
         with contextlib.ExitStack() as cleanup:
             subscription = Subscription(socket, {"op": "subscribe", **watch, "window": WINDOW_BYTES})
             cleanup.callback(subscription.close)
@@ -178,6 +187,8 @@ class Sockets:
             if "window" not in frame:
                 error = socket.rejection or Response(frame.get("status", 0), _RETRY_AFTER, json.dumps(frame).encode())
                 is_busy = error.status in _BUSY and Problem(error.status, error.body, "").is_from_member
+                if is_busy and error.status == 503:
+                    socket.leave_member()
                 return error if is_busy else None, None
             cleanup.pop_all()
         self._timeouts_left = MAX_TIMEOUTS_AFTER_SUCCESS
@@ -238,8 +249,7 @@ class Sockets:
 
     def _on_timeout(self, socket: _Socket) -> None:
         if not socket.is_retired:
-            socket.is_retired = True
-            self._dialers[socket.member].rotate()
+            socket.leave_member()
             self._timeouts_left -= 1
         if self._timeouts_left <= 0:
             self._suspended_until = time.monotonic() + SUSPENSION_SECONDS
