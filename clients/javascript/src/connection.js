@@ -492,7 +492,7 @@ export class Connection extends EventTarget {
         break;
       case 'bookmark':
         subscription.onBookmark(frame, chars);
-        if (frame.stale && subscription.takesBookmarks) {
+        if (frame.stale && (subscription.takesBookmarks || this.#canFailOver)) {
           this.#fail();
         }
         this.#renew(subscription, frame);
@@ -519,6 +519,11 @@ export class Connection extends EventTarget {
     }
   }
 
+  /** Whether a new socket may reach another member. A page cannot choose among the IP addresses of a host name. */
+  get #canFailOver() {
+    return this.#members.addresses.length > 1 || !globalThis.document;
+  }
+
   /** After a 503 the retry goes to the next member, since this one may be partitioned. */
   async #retryRejected(subscription, { id, status }) {
     const socket = this.#socket;
@@ -527,7 +532,7 @@ export class Connection extends EventTarget {
     if (socket !== this.#socket || !this.#subscriptions.has(id)) {
       return;
     }
-    if (status === 503 && (this.#members.addresses.length > 1 || this.isOptional)) {
+    if (status === 503 && (this.#canFailOver || this.isOptional)) {
       this.#fail();
     } else {
       this.begin(subscription);

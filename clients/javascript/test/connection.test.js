@@ -347,6 +347,25 @@ test('a subscription moves to another member after a 503, and is repeated after 
   assert.equal((await watch.next()).value.position, '0x6.0');
 });
 
+for (const [state, frame] of [
+  ['unavailable', { op: 'error', status: 503, code: 'CONNECTIONLOSS' }],
+  ['stale', { op: 'bookmark', pos: '0x5', stale: true }],
+]) {
+  test(`a required socket to the only host name is replaced if its member is ${state}`, async (t) => {
+    const q = await connect('http://a', { socket: true, check: false, transport: 'http' });
+    t.after(() => q.close());
+    const watch = q.watch('/t', { since: '0x5' });
+    sockets[0].open();
+
+    sockets[0].receive({ id: sockets[0].subscription('/t').id, ...frame });
+    await eventually(() => sockets.length === 2);
+    sockets[1].open();
+    sockets[1].change('/t', '0x6');
+
+    assert.equal((await watch.next()).value.position, '0x6');
+  });
+}
+
 test('the failure of one watch does not fail the others', async (t) => {
   const q = await client();
   t.after(() => q.close());
