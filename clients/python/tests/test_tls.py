@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import select
 import shutil
 import socket
 import ssl
@@ -15,6 +16,7 @@ from typing import Any, Callable
 from unittest import mock
 
 import quorate
+from quorate._dialer import _Socket
 
 
 class SubjectHandler(BaseHTTPRequestHandler):
@@ -91,6 +93,20 @@ class TlsFilesTest(unittest.TestCase):
         with quorate.connect(self.address, tls=quorate.TlsFiles(self.root / "ca")) as client:
             with self.assertRaisesRegex(quorate.UnavailableError, "TLS handshake"):
                 client.set("/a", "x")
+
+    def test_alert_is_read_although_a_reset_fails_the_send(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            with _Socket((socket.AF_INET, socket.SOCK_STREAM, 0, "", listener.getsockname())) as client:
+                client.connect(listener.getsockname())
+                with listener.accept()[0] as server:
+                    client.send(b"unread")
+                    server.recv(1)  # Closing with unread data sends a reset.
+                    server.send(b"alert")
+                poll = select.poll()
+                poll.register(client, select.POLLHUP)
+                poll.poll()
+                self.assertEqual(7, client.send(b"request"))
+                self.assertEqual(b"alert", client.recv(100))
 
     def test_host_name_is_verified(self) -> None:
         with quorate.connect(self.address.replace("127.0.0.1", "localhost"), tls=self.tls) as client:

@@ -58,6 +58,13 @@ class _Socket(socket.socket):
         super().__init__(*address[:3])
         self._process = os.getpid()
 
+    def send(self, data: Any, flags: int = 0, /) -> int:
+        """Leaves a reset to the reader, which first gets what preceded it, such as a TLS alert."""
+        try:
+            return super().send(data, flags)
+        except (BrokenPipeError, ConnectionResetError):
+            return len(data)
+
     def close(self) -> None:
         if self._process == os.getpid():
             with contextlib.suppress(OSError):
