@@ -1,6 +1,7 @@
 package io.quorate.client;
 
 import io.quorate.client.internal.retry.CallContext;
+import io.quorate.client.internal.retry.CallListeners;
 import io.quorate.client.internal.retry.ConnectionTracker;
 import io.quorate.client.internal.retry.Credentials;
 import io.quorate.client.internal.retry.IdempotencyKeys;
@@ -27,6 +28,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -302,6 +304,7 @@ public final class Quorate extends Znodes implements AutoCloseable {
                   tls.map(files -> () -> files.reload(warnings))),
               tracker,
               new Credentials(Map.copyOf(headers), tokenSupplier, onTokenWait),
+              new CallListeners(tracker),
               isShortLived ? Optional.empty() : Optional.of(new IdempotencyKeys()),
               stopwatches,
               readPolicy::observe,
@@ -402,6 +405,34 @@ public final class Quorate extends Znodes implements AutoCloseable {
    */
   public Runnable onState(Consumer<ConnectionState> listener) {
     return cluster.connectionTracker().addListener(listener);
+  }
+
+  /**
+   * Registers a listener that is called before each attempt of a request, including heartbeats and
+   * other background requests. Watch streams and their frames are not attempts. The listener runs
+   * in the caller's thread, and must neither block nor call the client. What it throws is logged.
+   *
+   * <p>{@code async()} and the waits that have a timeout or a fencing token send their requests
+   * from a new thread, which inherits only inheritable thread-locals. For any other context, use
+   * {@link #onCall(Consumer, UnaryOperator)}.
+   *
+   * @return an action that removes the listener
+   */
+  public Runnable onCall(Consumer<CallAttempt> listener) {
+    return onCall(listener, UnaryOperator.identity());
+  }
+
+  /**
+   * As {@link #onCall(Consumer)}, for a listener that reads the caller's trace context.
+   *
+   * @param propagator is called in the caller's thread when a call moves to another thread, and
+   *     returns a task that runs the given one in the caller's context. With OpenTelemetry: {@code
+   *     task -> Context.current().wrap(task)}
+   */
+  public Runnable onCall(Consumer<CallAttempt> listener, UnaryOperator<Runnable> propagator) {
+    return cluster
+        .callListeners()
+        .add(attempt -> listener.accept(new CallAttempt(attempt)), propagator);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.quorate.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.client.internal.retry.CallContext;
+import io.quorate.client.internal.retry.CallListeners;
 import io.quorate.client.internal.retry.ConnectionTracker;
 import io.quorate.client.internal.retry.Credentials;
 import io.quorate.client.internal.session.ClusterClient;
@@ -28,11 +29,13 @@ class WatchFailoverTest {
       "HTTP/1.1 503 \r\nConnection: close\r\n\r\n{\"code\":\"CONNECTIONLOSS\"}";
 
   private static ClusterClient client(Address address) {
+    var tracker = new ConnectionTracker(List.of(address), Optional.empty(), warning -> {});
     var context =
         new CallContext(
             TwoIpAddresses.transport(),
-            new ConnectionTracker(List.of(address), Optional.empty(), warning -> {}),
+            tracker,
             new Credentials(Map.of(), Optional.empty(), failure -> {}),
+            new CallListeners(tracker),
             Optional.empty(),
             Stopwatch::begin,
             zxid -> {},

@@ -10,6 +10,7 @@ import io.quorate.client.internal.transport.Address;
 import io.quorate.client.internal.transport.Exchange;
 import io.quorate.client.internal.transport.Failures;
 import io.quorate.client.internal.transport.NotSentException;
+import io.quorate.client.internal.transport.WireRequest;
 import io.quorate.client.internal.transport.WireResponse;
 import java.io.IOException;
 import java.time.Duration;
@@ -238,33 +239,68 @@ public final class Call {
       }
       throw withOutcome(e);
     }
-    boolean wasPossiblyApplied = mayBeApplied;
-    mayBeApplied = !request.isRead(); // until the attempt shows otherwise
-    Stopwatch sinceSent = context.stopwatches().get();
-    request.updateWait(sinceStart.elapsedMs());
-    request.attemptCount++;
-    lastAddress = connectionTracker.addresses().get(member);
-    Exchange exchange = context.transport().send(lastAddress, request.toWire(), attemptTimeoutMs());
     try {
-      lastResponse = exchange.await();
-    } catch (InterruptedException e) {
-      mayBeApplied = wasPossiblyApplied || (mayBeApplied && exchange.isSent());
-      forwardLateResponse(exchange, sinceSent);
-      throw e;
+      return handle(member, exchange(member));
     } catch (NotSentException e) {
-      mayBeApplied = wasPossiblyApplied;
       backoff.onFailure();
       boolean awaitsRenewal = context.reloadsTls() && connectionTracker.hasConnected();
       onAttemptFailed(member, e, e.isTlsRejection() && !awaitsRenewal);
       return Optional.empty();
     } catch (IOException e) {
-      forwardLateResponse(exchange, sinceSent);
       backoff.onFailure();
       onAttemptFailed(member, e, false);
       return Optional.empty();
     }
-    mayBeApplied = wasPossiblyApplied;
-    return handle(member, toResponse(lastResponse, sinceSent));
+  }
+
+  /** Sends one attempt, and reports it to the application's listeners. */
+  private Response exchange(int member) throws IOException, InterruptedException {
+    request.updateWait(sinceStart.elapsedMs());
+    request.attemptCount++;
+    lastAddress = connectionTracker.addresses().get(member);
+    Optional<ObservedAttempt> observed = context.callListeners().begin(request, lastAddress);
+    if (observed.isEmpty()) {
+      return send(request.toWire());
+    }
+    Response response;
+    try {
+      response = send(observed.get().toWire());
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      QuorateException error = Errors.notApplied(attemptErrorCode(e), Failures.reason(e));
+      observed.get().end(OptionalInt.empty(), Optional.of(withOutcome(error)), connectionTracker);
+      throw e;
+    }
+    Optional<QuorateException> error =
+        request.accepts(response) ? Optional.empty() : Optional.of(Errors.of(response));
+    observed.get().end(OptionalInt.of(response.status()), error, connectionTracker);
+    return response;
+  }
+
+  private ErrorCode attemptErrorCode(Exception failure) {
+    return switch (failure) {
+      case InterruptedException e -> ErrorCode.INTERRUPTED;
+      case IllegalArgumentException e -> ErrorCode.BADARGUMENTS;
+      default -> connectionTracker.isClosed() ? ErrorCode.CLOSED : ErrorCode.CONNECTIONLOSS;
+    };
+  }
+
+  private Response send(WireRequest wire) throws IOException, InterruptedException {
+    Stopwatch sinceSent = context.stopwatches().get();
+    Exchange exchange = context.transport().send(lastAddress, wire, attemptTimeoutMs());
+    try {
+      lastResponse = exchange.await();
+      return toResponse(lastResponse, sinceSent);
+    } catch (NotSentException e) {
+      throw e;
+    } catch (InterruptedException e) {
+      mayBeApplied |= !request.isRead() && exchange.isSent();
+      forwardLateResponse(exchange, sinceSent);
+      throw e;
+    } catch (IOException e) {
+      mayBeApplied |= !request.isRead();
+      forwardLateResponse(exchange, sinceSent);
+      throw e;
+    }
   }
 
   /**
@@ -345,7 +381,7 @@ public final class Call {
       lastFailure = Errors.of(response);
       return Optional.empty();
     }
-    if (response.isSuccess() || request.acceptedErrors.stream().anyMatch(response::hasError)) {
+    if (request.accepts(response)) {
       return Optional.of(response);
     }
     QuorateException error = Errors.of(response);

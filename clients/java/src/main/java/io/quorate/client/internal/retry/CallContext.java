@@ -19,6 +19,7 @@ public record CallContext(
     ClusterTransport transport,
     ConnectionTracker connectionTracker,
     Credentials credentials,
+    CallListeners callListeners,
     Optional<IdempotencyKeys> sequencedKeys,
     Supplier<Stopwatch> stopwatches,
     Consumer<String> zxidListener,

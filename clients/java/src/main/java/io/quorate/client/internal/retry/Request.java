@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -26,7 +27,7 @@ public final class Request {
 
   final String method;
   public final Map<String, String> headers = new LinkedHashMap<>();
-  final Set<ErrorCode> acceptedErrors = EnumSet.noneOf(ErrorCode.class);
+  private final Set<ErrorCode> acceptedErrors = EnumSet.noneOf(ErrorCode.class);
   byte[] body = {};
   int waitSeconds;
   long tokenWaitMs;
@@ -108,6 +109,13 @@ public final class Request {
   /** Returns the next attempt. */
   public WireRequest toWire() {
     return new WireRequest(method, target(), headers, body, kind(), outlivesClose);
+  }
+
+  /** Returns the next attempt, with headers that later attempts do not get. */
+  WireRequest toWire(Map<String, String> attemptHeaders) {
+    var all = new HashMap<>(headers);
+    all.putAll(attemptHeaders);
+    return new WireRequest(method, target(), all, body, kind(), outlivesClose);
   }
 
   private WireRequest.Kind kind() {
@@ -279,6 +287,11 @@ public final class Request {
 
   boolean retriesForever() {
     return totalTimeout.equals(FOREVER);
+  }
+
+  /** Whether the response is returned to the caller: a success, or an accepted error. */
+  boolean accepts(Response response) {
+    return response.isSuccess() || acceptedErrors.stream().anyMatch(response::hasError);
   }
 
   /** Lists the error codes that are returned to the caller as responses instead of being thrown. */

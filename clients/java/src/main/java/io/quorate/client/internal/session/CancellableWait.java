@@ -37,7 +37,8 @@ public final class CancellableWait {
       throw Errors.interrupted();
     }
     var result = new CompletableFuture<Optional<T>>();
-    Thread thread = Thread.ofVirtual().name("quorate-wait").start(() -> complete(result, requests));
+    Runnable task = caller.callListeners().inCallerContext(() -> complete(result, requests));
+    Thread thread = Thread.ofVirtual().name("quorate-wait").start(task);
     awaitEnd(deadline);
     thread.interrupt();
     try {

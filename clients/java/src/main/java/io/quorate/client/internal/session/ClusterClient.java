@@ -5,6 +5,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.RawResponse;
 import io.quorate.client.internal.retry.Call;
 import io.quorate.client.internal.retry.CallContext;
+import io.quorate.client.internal.retry.CallListeners;
 import io.quorate.client.internal.retry.ConnectionTracker;
 import io.quorate.client.internal.retry.Credentials;
 import io.quorate.client.internal.retry.Errors;
@@ -98,6 +99,10 @@ public final class ClusterClient implements AutoCloseable {
 
   public Credentials credentials() {
     return context.credentials();
+  }
+
+  public CallListeners callListeners() {
+    return context.callListeners();
   }
 
   /** Starts a stopwatch of the clock that sessions and leases use. */

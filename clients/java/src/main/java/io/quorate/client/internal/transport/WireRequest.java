@@ -69,7 +69,7 @@ public record WireRequest(
   }
 
   /** {@code HttpClient} would quote an invalid value, which may be a secret, or corrupt it. */
-  private static void requireValidHeader(String name, String value) {
+  public static void requireValidHeader(String name, String value) {
     requireToken(name, "header name");
     for (int i = 0; i < value.length(); i++) {
       char c = value.charAt(i);
