@@ -64,6 +64,14 @@ channels:
           properties:
             op: {type: string, const: resume}
             id: {$ref: "#/components/schemas/Id"}
+      progress:
+        summary: "Requests a bookmark of the watch with this id, once it has caught up. No other response."
+        payload:
+          type: object
+          required: [op, id]
+          properties:
+            op: {type: string, const: progress}
+            id: {$ref: "#/components/schemas/Id"}
       heartbeat:
         summary: "Renews any session once, like PUT /sessions/{id}, without attaching it. Response: alive."
         payload:
@@ -253,7 +261,7 @@ channels:
             children: {type: integer, description: Number of children.}
             creations: {type: integer, description: "Sequence number of the next sequential child."}
       bookmark:
-        summary: "Progress notification: every event up to pos has been sent. Sent every 10 seconds, after the initial snapshot, and to end a transaction whose last event had more."
+        summary: "Progress notification: every event up to pos has been sent. Sent every 10 seconds, after the initial snapshot, on request, and to end a transaction whose last event had more."
         payload:
           type: object
           required: [op, id, pos]
@@ -475,6 +483,7 @@ operations:
       - $ref: "#/channels/watch/messages/subscribe"
       - $ref: "#/channels/watch/messages/unsubscribe"
       - $ref: "#/channels/watch/messages/resume"
+      - $ref: "#/channels/watch/messages/progress"
       - $ref: "#/channels/watch/messages/heartbeat"
       - $ref: "#/channels/watch/messages/ping"
       - $ref: "#/channels/watch/messages/authenticate"

@@ -243,6 +243,17 @@ final class Subscriptions {
     writer.releasePermit();
   }
 
+  /**
+   * Requests a bookmark. An unknown ID is ignored, because the client cannot know whether the
+   * subscription has just ended.
+   */
+  void requestProgress(@Nullable String id) {
+    if (id != null && active.get(id) instanceof Subscription subscription) {
+      subscription.stream.requestBookmark();
+    }
+    writer.releasePermit();
+  }
+
   void unsubscribe(@Nullable String id) {
     opening.join(); // must not overtake its subscribe request
     Subscription subscription = id == null ? null : active.remove(id);

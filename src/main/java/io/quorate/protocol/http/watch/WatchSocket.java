@@ -56,7 +56,15 @@ final class WatchSocket implements SocketResource.Socket {
    * expired.
    */
   private static final Set<String> EXEMPT_OPS =
-      Set.of("authenticate", "ping", "attach", "heartbeat", "resume", "unsubscribe", "release");
+      Set.of(
+          "authenticate",
+          "ping",
+          "attach",
+          "heartbeat",
+          "resume",
+          "progress",
+          "unsubscribe",
+          "release");
 
   private static final Logger LOG = LoggerFactory.getLogger(WatchSocket.class);
 
@@ -268,6 +276,7 @@ final class WatchSocket implements SocketResource.Socket {
         }
         case "unsubscribe" -> subscriptions.unsubscribe(id);
         case "resume" -> subscriptions.resume(id);
+        case "progress" -> subscriptions.requestProgress(id);
         case "heartbeat" -> heartbeat(message.path("token").asString(""), id);
         case "attach" -> attach(message.path("token").asString(""), id);
         case "authenticate" -> authenticate(message.path("authorization").asString(""), id);
@@ -298,7 +307,7 @@ final class WatchSocket implements SocketResource.Socket {
       }
     }
     throw Problem.badArguments(
-        "\"op\" must be subscribe, unsubscribe, resume, heartbeat, attach, authenticate, ping,"
+        "\"op\" must be subscribe, unsubscribe, resume, progress, heartbeat, attach, authenticate, ping,"
             + " lock, group, release, put, take, done, add or barrier");
   }
 

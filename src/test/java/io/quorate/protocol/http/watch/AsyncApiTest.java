@@ -83,6 +83,7 @@ class AsyncApiTest extends WatchTestBase {
         .send("{'op':'subscribe','id':'f','path':'/tree','initial':'snapshot','window':1}")
         .await("paused");
     client.send("{'op':'resume','id':'f'}").await("bookmark");
+    client.send("{'op':'progress','id':'f'}");
   }
 
   private static void exerciseQueueAndCounter(FrameClient client) throws InterruptedException {

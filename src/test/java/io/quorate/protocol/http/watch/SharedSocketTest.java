@@ -46,6 +46,24 @@ class SharedSocketTest extends WatchTestBase {
   }
 
   @Test
+  void progressRequestGetsABookmarkPastUnrelatedWrites() throws Exception {
+    try (var client = new FrameClient(server.port, "/watch")) {
+      client.send("{'op':'subscribe','id':'s','path':'/quiet'}").await("subscribed");
+      String zxid = http().put("/znodes/unrelated", "").header("Quorate-Zxid");
+      client.send("{'op':'ping'}").await("pong");
+
+      client.send("{'op':'progress','id':'ended'}");
+      for (int i = 0; i < 3; i++) {
+        JsonNode bookmark = client.send("{'op':'progress','id':'s'}").await("bookmark");
+
+        assertThat(Long.decode(bookmark.path("pos").asString()))
+            .isGreaterThanOrEqualTo(Long.decode(zxid));
+      }
+      assertThat(client.received).noneMatch(frame -> frame.has("code"));
+    }
+  }
+
+  @Test
   void pauseWithinSnapshotKeepsTheOrderOfFrames() throws Exception {
     for (String name : List.of("a", "b", "c")) {
       http().put("/znodes/ordered/" + name + "?parents=true", "");
