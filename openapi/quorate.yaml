@@ -1288,7 +1288,7 @@ paths:
                     children:
                     - config
                     - lock
-                    next: 5f0c8a9b1d2e3f4a5b6c7d8e.bG9jaw
+                    next: 5f0c8a9b1d2e3f4a5b6c7d8e.2a.9c41e07b.bG9jaw
         "304":
           description: "Not modified: the ETag matches If-None-Match."
           headers:
@@ -2217,6 +2217,92 @@ paths:
           $ref: "#/components/responses/TooLarge"
         "422":
           $ref: "#/components/responses/KeyReused"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+  /get:
+    post:
+      tags:
+      - znodes
+      summary: Read several znodes from one snapshot
+      description: "Omits absent znodes, and fails if the caller may not read one."
+      operationId: readMany
+      parameters:
+      - name: consistency
+        in: query
+        description: "Read consistency. linearizable (default): reflects every write\
+          \ acknowledged before the request. session: at least as recent as Quorate-Min-Zxid.\
+          \ local: this member's current state, which may be stale."
+        schema:
+          type: string
+          enum:
+          - linearizable
+          - session
+          - local
+      - name: Quorate-Min-Zxid
+        in: header
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
+        schema:
+          type: string
+      - name: Quorate-Max-Staleness
+        in: header
+        description: "With consistency=local or session: the maximum staleness, such\
+          \ as 2s. Returns 503 if this member's data may be older."
+        schema:
+          type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/ZnodePaths"
+            examples:
+              paths:
+                description: paths
+                value:
+                  paths:
+                  - /app/config
+                  - /app/absent
+        required: true
+      responses:
+        "200":
+          description: "The znodes, each once, in request order."
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ZnodeValues"
+              examples:
+                values:
+                  description: values
+                  value:
+                    zxid: "0x2a"
+                    znodes:
+                    - path: /app/config
+                      data: hello
+                      version: 1
+                      etag: "0x2a"
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
+        "413":
+          $ref: "#/components/responses/TooLarge"
         "429":
           $ref: "#/components/responses/TooManyRequests"
         "503":
@@ -3413,6 +3499,12 @@ paths:
           enum:
           - members
           - leader
+      - name: since
+        in: query
+        description: A recent zxid. A response that has the field removed lists only
+          the later changes; any other response is complete.
+        schema:
+          type: string
       - name: If-None-Match
         in: header
         description: ETags that the client has cached. Returns 304 if one of them
@@ -3502,6 +3594,8 @@ paths:
           $ref: "#/components/responses/Forbidden"
         "404":
           $ref: "#/components/responses/NotFound"
+        "410":
+          $ref: "#/components/responses/Gone"
         "429":
           $ref: "#/components/responses/TooManyRequests"
         "503":
@@ -4121,6 +4215,12 @@ paths:
         description: Includes drained instances.
         schema:
           type: boolean
+      - name: since
+        in: query
+        description: A recent zxid. A response that has the field removed lists only
+          the later changes; any other response is complete.
+        schema:
+          type: string
       - name: reveal
         in: query
         description: Includes the instances that a rule marks as secret.
@@ -4214,6 +4314,8 @@ paths:
           $ref: "#/components/responses/Unauthorized"
         "403":
           $ref: "#/components/responses/Forbidden"
+        "410":
+          $ref: "#/components/responses/Gone"
         "429":
           $ref: "#/components/responses/TooManyRequests"
         "503":
@@ -9756,6 +9858,13 @@ components:
           description: true if the value is a secret and was left out; otherwise absent.
         contentType:
           type: string
+        version:
+          type: integer
+          format: int32
+          description: "Present, as is etag, with the data of a child that has no\
+            \ stat."
+        etag:
+          type: string
         stat:
           $ref: "#/components/schemas/Stat"
         acl:
@@ -10268,6 +10377,11 @@ components:
             \ or /groups?path=, without view=leader."
           items:
             $ref: "#/components/schemas/ListedGroup"
+        removed:
+          type: array
+          description: "With since: the places of the members that have left."
+          items:
+            type: string
     GroupLeader:
       type:
       - object
@@ -11433,8 +11547,8 @@ components:
           format: int32
     Operation:
       type: object
-      description: "Exactly one of create, set, setAcl, delete, check, get, done,\
-        \ add, sequence, put and deleteKey, plus the fields of that operation."
+      description: "Exactly one of create, set, upsert, setAcl, delete, check, get,\
+        \ done, add, sequence, put and deleteKey, plus the fields of that operation."
       properties:
         create:
           type: string
@@ -11442,6 +11556,9 @@ components:
         set:
           type: string
           description: Replaces the value of the znode at this path.
+        upsert:
+          type: string
+          description: "Creates the znode at this path, or replaces its value."
         setAcl:
           type: string
           description: Replaces the ACL of the znode at this path.
@@ -11472,13 +11589,13 @@ components:
           description: Deletes this etcd key.
         data:
           type: string
-          description: "create, set: the value as text."
+          description: "create, set, upsert: the value as text."
         dataBase64:
           type: string
-          description: "create, set: the value in Base64, instead of data."
+          description: "create, set, upsert: the value in Base64, instead of data."
         contentType:
           type: string
-          description: "create, set: the content type to store with the value."
+          description: "create, set, upsert: the content type to store with the value."
         version:
           type: integer
           format: int32
@@ -11502,7 +11619,7 @@ components:
           description: "create: appends a 10-digit sequence number to the name."
         parents:
           type: boolean
-          description: "create: creates missing parents."
+          description: "create, upsert: creates missing parents."
         acl:
           type:
           - array
@@ -12268,6 +12385,12 @@ components:
           format: int32
           description: "Number of child znodes that were skipped: malformed, denied\
             \ or secret."
+        removed:
+          type: array
+          description: "With since, instead of unreadable: the IDs that have left\
+            \ the list."
+          items:
+            type: string
     ServiceHealth:
       type: object
       additionalProperties: true
@@ -12745,6 +12868,51 @@ components:
           example: "0x2a"
         stat:
           $ref: "#/components/schemas/Stat"
+    ZnodePaths:
+      type: object
+      properties:
+        paths:
+          type: array
+          items:
+            type: string
+      required:
+      - paths
+    ZnodeValue:
+      type: object
+      additionalProperties: true
+      properties:
+        path:
+          type: string
+        data:
+          type: string
+          description: "The data, if it is valid UTF-8."
+        dataBase64:
+          type: string
+          description: "The data in Base64, if it is not valid UTF-8."
+        contentType:
+          type: string
+        version:
+          type: integer
+          format: int32
+        etag:
+          type: string
+      required:
+      - etag
+      - path
+      - version
+    ZnodeValues:
+      type: object
+      additionalProperties: true
+      properties:
+        zxid:
+          type: string
+        znodes:
+          type: array
+          items:
+            $ref: "#/components/schemas/ZnodeValue"
+      required:
+      - znodes
+      - zxid
   responses:
     BadRequest:
       description: The request is malformed; see the detail field.

@@ -656,7 +656,7 @@ paths:
                     children:
                     - config
                     - lock
-                    next: 5f0c8a9b1d2e3f4a5b6c7d8e.bG9jaw
+                    next: 5f0c8a9b1d2e3f4a5b6c7d8e.2a.9c41e07b.bG9jaw
         "304":
           description: "Not modified: the ETag matches If-None-Match."
       x-position: 2
@@ -1618,6 +1618,68 @@ paths:
                     policies: []
                     zxid: "0x2c"
       x-position: 15
+  /get:
+    post:
+      tags:
+      - znodes
+      summary: Read several znodes from one snapshot
+      description: "Omits absent znodes, and fails if the caller may not read one."
+      operationId: readMany
+      parameters:
+      - name: consistency
+        in: query
+        description: "Read consistency. linearizable (default): reflects every write\
+          \ acknowledged before the request. session: at least as recent as Quorate-Min-Zxid.\
+          \ local: this member's current state, which may be stale."
+        schema:
+          type: string
+          enum:
+          - linearizable
+          - session
+          - local
+      - name: Quorate-Min-Zxid
+        in: header
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
+        schema:
+          type: string
+      - name: Quorate-Max-Staleness
+        in: header
+        description: "With consistency=local or session: the maximum staleness, such\
+          \ as 2s. Returns 503 if this member's data may be older."
+        schema:
+          type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/ZnodePaths"
+            examples:
+              paths:
+                description: paths
+                value:
+                  paths:
+                  - /app/config
+                  - /app/absent
+        required: true
+      responses:
+        "200":
+          description: "The znodes, each once, in request order."
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ZnodeValues"
+              examples:
+                values:
+                  description: values
+                  value:
+                    zxid: "0x2a"
+                    znodes:
+                    - path: /app/config
+                      data: hello
+                      version: 1
+                      etag: "0x2a"
+      x-position: 16
   /history:
     get:
       tags:
@@ -1685,7 +1747,7 @@ paths:
                   $ref: "#/components/schemas/PastChange"
         "304":
           description: "Not modified: the ETag matches If-None-Match."
-      x-position: 16
+      x-position: 17
     delete:
       tags:
       - cluster
@@ -1736,7 +1798,7 @@ paths:
                     path: /leaked
                     zxid: "0x2c"
                     remaining: The old values remain …
-      x-position: 125
+      x-position: 127
   /secrets/match:
     post:
       tags:
@@ -1795,7 +1857,7 @@ paths:
                   value:
                     secret:
                     - /app/password
-      x-position: 18
+      x-position: 19
   /txn:
     post:
       tags:
@@ -1911,7 +1973,7 @@ paths:
                       path: /app
                       code: NODEEXISTS
                     outcome: not-applied
-      x-position: 19
+      x-position: 20
   /sessions:
     post:
       tags:
@@ -1951,7 +2013,7 @@ paths:
                     id: "0x100019e2f3a40001"
                     token: 100019e2f3a40001.c2l4dGVlbiBieXRlcyE
                     timeoutMs: 30000
-      x-position: 20
+      x-position: 21
     get:
       tags:
       - cluster
@@ -2027,7 +2089,7 @@ paths:
                       ephemerals: 1
                       paths:
                       - /app/workers/web-1
-      x-position: 129
+      x-position: 131
   /sessions/{id}:
     put:
       tags:
@@ -2052,7 +2114,7 @@ paths:
       responses:
         "204":
           description: The heartbeat was accepted and the session timeout restarted.
-      x-position: 22
+      x-position: 23
     get:
       tags:
       - sessions
@@ -2110,7 +2172,7 @@ paths:
                     timeoutMs: 30000
                     ephemerals:
                     - /app/lock
-      x-position: 23
+      x-position: 24
     delete:
       tags:
       - sessions
@@ -2139,7 +2201,7 @@ paths:
       responses:
         "204":
           description: The session was closed.
-      x-position: 24
+      x-position: 25
   /locks:
     post:
       tags:
@@ -2217,7 +2279,7 @@ paths:
                     ahead: 2
                     place: _c_00000000-0000-0000-2001-9e2f3a400010-lock-0000000003
                     timeoutMs: 15000
-      x-position: 25
+      x-position: 26
     get:
       tags:
       - locks
@@ -2291,7 +2353,7 @@ paths:
                     mayRelease: true
         "304":
           description: "Not modified: the ETag matches If-None-Match."
-      x-position: 26
+      x-position: 27
     delete:
       tags:
       - locks
@@ -2315,7 +2377,7 @@ paths:
       responses:
         "204":
           description: "The lock was released, or the client left the wait queue."
-      x-position: 27
+      x-position: 28
   /groups:
     post:
       tags:
@@ -2358,7 +2420,7 @@ paths:
                     fence: "0x2a"
                     place: _c_00000000-0000-0000-2001-9e2f3a400010-latch-0000000000
                     timeoutMs: 15000
-      x-position: 28
+      x-position: 29
     get:
       tags:
       - groups
@@ -2380,6 +2442,12 @@ paths:
           enum:
           - members
           - leader
+      - name: since
+        in: query
+        description: A recent zxid. A response that has the field removed lists only
+          the later changes; any other response is complete.
+        schema:
+          type: string
       - name: If-None-Match
         in: header
         description: ETags that the client has cached. Returns 304 if one of them
@@ -2439,7 +2507,7 @@ paths:
                       session: "0x100012ab"
         "304":
           description: "Not modified: the ETag matches If-None-Match."
-      x-position: 29
+      x-position: 30
     delete:
       tags:
       - groups
@@ -2461,7 +2529,7 @@ paths:
       responses:
         "204":
           description: The client left the group.
-      x-position: 30
+      x-position: 31
   /services/{name}/{id}:
     put:
       tags:
@@ -2578,7 +2646,7 @@ paths:
                       zone: a
                     enabled: true
                     registeredMs: 1767225600000
-      x-position: 31
+      x-position: 32
     get:
       tags:
       - services
@@ -2655,7 +2723,7 @@ paths:
                     registeredMs: 1767225600000
         "304":
           description: "Not modified: the ETag matches If-None-Match."
-      x-position: 32
+      x-position: 33
     patch:
       tags:
       - services
@@ -2734,7 +2802,7 @@ paths:
                       zone: a
                     enabled: true
                     registeredMs: 1767225600000
-      x-position: 102
+      x-position: 103
     delete:
       tags:
       - services
@@ -2779,7 +2847,7 @@ paths:
       responses:
         "204":
           description: The instance was deregistered.
-      x-position: 103
+      x-position: 104
   /services/{name}:
     get:
       tags:
@@ -2808,6 +2876,12 @@ paths:
         description: Includes drained instances.
         schema:
           type: boolean
+      - name: since
+        in: query
+        description: A recent zxid. A response that has the field removed lists only
+          the later changes; any other response is complete.
+        schema:
+          type: string
       - name: reveal
         in: query
         description: Includes the instances that a rule marks as secret.
@@ -2873,7 +2947,7 @@ paths:
                     unreadable: 0
         "304":
           description: "Not modified: the ETag matches If-None-Match."
-      x-position: 33
+      x-position: 34
   /services:
     get:
       tags:
@@ -2943,7 +3017,7 @@ paths:
                       unreadable: 0
         "304":
           description: "Not modified: the ETag matches If-None-Match."
-      x-position: 34
+      x-position: 35
   /service-health:
     get:
       tags:
@@ -3017,7 +3091,7 @@ paths:
                       unreadable: 0
         "304":
           description: "Not modified: the ETag matches If-None-Match."
-      x-position: 35
+      x-position: 36
   /service-health/{name}:
     get:
       tags:
@@ -3110,7 +3184,7 @@ paths:
                     unreadable: 0
         "304":
           description: "Not modified: the ETag matches If-None-Match."
-      x-position: 36
+      x-position: 37
   /service-targets:
     get:
       tags:
@@ -3189,7 +3263,7 @@ paths:
                       __meta_quorate_service: shop
         "304":
           description: "Not modified: the ETag matches If-None-Match."
-      x-position: 37
+      x-position: 38
   /services/{name}/{id}/failure:
     put:
       tags:
@@ -3259,7 +3333,7 @@ paths:
       responses:
         "204":
           description: The report is stored.
-      x-position: 38
+      x-position: 39
   /queues:
     put:
       tags:
@@ -3302,7 +3376,7 @@ paths:
                     maxAttempts: 5
                     dead: /mail-dead
                     maxItems: 100000
-      x-position: 39
+      x-position: 40
     post:
       tags:
       - queues
@@ -3361,7 +3435,7 @@ paths:
                   value:
                     path: /jobs
                     item: 5-0000000000000014
-      x-position: 40
+      x-position: 41
     get:
       tags:
       - queues
@@ -3430,7 +3504,7 @@ paths:
                       maxItems: 100000
         "304":
           description: "Not modified: the ETag matches If-None-Match."
-      x-position: 41
+      x-position: 42
     delete:
       tags:
       - queues
@@ -3458,7 +3532,7 @@ paths:
       responses:
         "204":
           description: The item was deleted.
-      x-position: 105
+      x-position: 106
   /queue-items/take:
     post:
       tags:
@@ -3513,7 +3587,7 @@ paths:
                     fence: "0x2b"
                     attempt: 1
                     data: hello
-      x-position: 42
+      x-position: 43
   /counters:
     put:
       tags:
@@ -3556,7 +3630,7 @@ paths:
                   value:
                     value: 0
                     previous: 42
-      x-position: 43
+      x-position: 44
     post:
       tags:
       - counters
@@ -3598,7 +3672,7 @@ paths:
                   value:
                     value: 47
                     previous: 42
-      x-position: 44
+      x-position: 45
     get:
       tags:
       - counters
@@ -3660,7 +3734,7 @@ paths:
                     value: 47
         "304":
           description: "Not modified: the ETag matches If-None-Match."
-      x-position: 45
+      x-position: 46
   /barriers:
     post:
       tags:
@@ -3723,7 +3797,7 @@ paths:
                   value:
                     present: 3
                     timeoutMs: 15000
-      x-position: 46
+      x-position: 47
     delete:
       tags:
       - barriers
@@ -3745,7 +3819,7 @@ paths:
       responses:
         "204":
           description: The client left the barrier.
-      x-position: 47
+      x-position: 48
   /diff:
     get:
       tags:
@@ -3831,7 +3905,7 @@ paths:
                           dataLength: 5
                           numChildren: 0
                           pzxid: 41
-      x-position: 48
+      x-position: 49
   /keys/restore:
     post:
       tags:
@@ -3888,7 +3962,7 @@ paths:
                     leased: 0
                     newRevision: 45
                     zxid: "0x2c"
-      x-position: 49
+      x-position: 50
   /restore:
     post:
       tags:
@@ -3952,7 +4026,7 @@ paths:
                     changes:
                     - change: set
                       path: /app/config
-      x-position: 50
+      x-position: 51
   /query:
     post:
       tags:
@@ -4030,7 +4104,7 @@ paths:
                     - - /app/config
                       - 5
                     truncated: false
-      x-position: 51
+      x-position: 52
   /query/csv:
     post:
       tags:
@@ -4095,7 +4169,7 @@ paths:
                   value: |
                     path,size
                     /app/config,5
-      x-position: 52
+      x-position: 53
   /keys:
     get:
       tags:
@@ -4179,7 +4253,7 @@ paths:
                       version: 1
                       created: 7
                       modified: 7
-      x-position: 53
+      x-position: 54
   /keys/entry:
     get:
       tags:
@@ -4253,7 +4327,7 @@ paths:
                     revision: 42
                     leaseTtlSeconds: 60
                     leaseRemainingSeconds: 51
-      x-position: 54
+      x-position: 55
   /keys/history:
     get:
       tags:
@@ -4324,7 +4398,7 @@ paths:
                       kind: created
                       version: 1
                       size: 4
-      x-position: 55
+      x-position: 56
   /keys/login:
     post:
       tags:
@@ -4356,7 +4430,7 @@ paths:
                   description: token
                   value:
                     token: cm9vdA.c2lnbmF0dXJl
-      x-position: 56
+      x-position: 57
   /keys/status:
     get:
       tags:
@@ -4411,7 +4485,7 @@ paths:
                     anonymousRead: true
                     anonymousWrite: true
                     operatorsConfigured: false
-      x-position: 57
+      x-position: 58
   /policies:
     put:
       tags:
@@ -4490,7 +4564,7 @@ paths:
                       perms:
                       - read
                       - admin
-      x-position: 58
+      x-position: 59
     patch:
       tags:
       - policies
@@ -4544,7 +4618,7 @@ paths:
         "204":
           description: The grants were changed.
           content: {}
-      x-position: 59
+      x-position: 60
     get:
       tags:
       - policies
@@ -4601,7 +4675,7 @@ paths:
                         perms:
                         - read
                         - admin
-      x-position: 60
+      x-position: 61
     delete:
       tags:
       - policies
@@ -4632,7 +4706,7 @@ paths:
         "204":
           description: The policy was removed.
           content: {}
-      x-position: 61
+      x-position: 62
   /access:
     get:
       tags:
@@ -4708,7 +4782,7 @@ paths:
                     editableRules: []
                     readableServices:
                     - billing
-      x-position: 62
+      x-position: 63
   /digests:
     post:
       tags:
@@ -4743,7 +4817,7 @@ paths:
                   value:
                     scheme: digest
                     id: alice:aYXlLOpEooaV1cRAvUL1fp9Qt7E=
-      x-position: 63
+      x-position: 64
   /identity:
     get:
       tags:
@@ -4778,7 +4852,7 @@ paths:
                     - ip:10.0.0.7
                     - digest:alice:aYXlLOpEooaV1cRAvUL1fp9Qt7E=
                     operator: false
-      x-position: 64
+      x-position: 65
   /login:
     get:
       tags:
@@ -4806,7 +4880,7 @@ paths:
                     - openid
                     - profile
                     - offline_access
-      x-position: 65
+      x-position: 66
   /permissions:
     get:
       tags:
@@ -4870,7 +4944,7 @@ paths:
                     - the policy of /payments grants read to world:anyone
                     - "the ACL of /payments/card grants read, write, create, delete,\
                       \ admin to world:anyone"
-      x-position: 66
+      x-position: 67
   /rules:
     put:
       tags:
@@ -4969,7 +5043,7 @@ paths:
                         - pointer: /pool
                           line: 1
                           message: required property 'pool' not found
-      x-position: 67
+      x-position: 68
     get:
       tags:
       - rules
@@ -5038,7 +5112,7 @@ paths:
                         keepVersions: 20
         "304":
           description: "Not modified: the ETag matches If-None-Match."
-      x-position: 68
+      x-position: 69
     delete:
       tags:
       - rules
@@ -5081,7 +5155,7 @@ paths:
         "204":
           description: The rules were removed.
           content: {}
-      x-position: 69
+      x-position: 70
   /rules/validate:
     post:
       tags:
@@ -5139,7 +5213,7 @@ paths:
                     - path: /config/shop
                       match: '**/*.yml'
                       format: yaml
-      x-position: 70
+      x-position: 71
   /rules/validate-all:
     post:
       tags:
@@ -5178,7 +5252,7 @@ paths:
                       - pointer: /pool
                         line: 1
                         message: required property 'pool' not found
-      x-position: 71
+      x-position: 72
   /cluster:
     get:
       tags:
@@ -5229,7 +5303,7 @@ paths:
                       version: 0.1.0
                       formatLevel: 6
                     formatLevel: 6
-      x-position: 72
+      x-position: 73
   /activity:
     get:
       tags:
@@ -5275,7 +5349,7 @@ paths:
                     largest:
                     - path: /app
                       heapBytes: 52428800
-      x-position: 73
+      x-position: 74
   /backup:
     get:
       tags:
@@ -5299,7 +5373,7 @@ paths:
                 backup file:
                   description: backup file
                   value: (binary)
-      x-position: 74
+      x-position: 75
   /cluster/leader:
     post:
       tags:
@@ -5353,7 +5427,7 @@ paths:
                       version: 0.1.0
                       formatLevel: 6
                     formatLevel: 6
-      x-position: 75
+      x-position: 76
   /cluster/members:
     post:
       tags:
@@ -5405,7 +5479,7 @@ paths:
                       version: 0.1.0
                       formatLevel: 6
                     formatLevel: 6
-      x-position: 76
+      x-position: 77
       description: |-
         **Needs a new member.**
 
@@ -5467,7 +5541,7 @@ paths:
                       version: 0.1.0
                       formatLevel: 6
                     formatLevel: 6
-      x-position: 77
+      x-position: 78
       description: |-
         **Needs a member that moves to another address.**
 
@@ -5486,7 +5560,7 @@ paths:
       responses:
         "204":
           description: The member was removed.
-      x-position: 78
+      x-position: 79
       description: '**Needs a second member.**'
   /cluster/safe-to-stop:
     get:
@@ -5501,7 +5575,7 @@ paths:
         "204":
           description: "The other voters are a quorum, or the cluster has none or\
             \ fewer than 3 voters."
-      x-position: 79
+      x-position: 80
   /cluster/settings:
     patch:
       tags:
@@ -5547,7 +5621,7 @@ paths:
                     closed: false
                     idempotencyKeys: 100000
                     idempotencySize: 32MB
-      x-position: 80
+      x-position: 81
     get:
       tags:
       - cluster
@@ -5582,7 +5656,7 @@ paths:
                     closed: false
                     idempotencyKeys: 100000
                     idempotencySize: 32MB
-      x-position: 81
+      x-position: 82
   /cluster/upgrade:
     post:
       tags:
@@ -5627,7 +5701,7 @@ paths:
                       version: 0.1.0
                       formatLevel: 6
                     formatLevel: 6
-      x-position: 82
+      x-position: 83
   /mirror:
     post:
       tags:
@@ -5666,7 +5740,7 @@ paths:
                     keys: mirrored
                     revision: 17
                     lagMs: 140
-      x-position: 83
+      x-position: 84
     get:
       tags:
       - cluster
@@ -5692,7 +5766,7 @@ paths:
                     keys: mirrored
                     revision: 17
                     lagMs: 140
-      x-position: 84
+      x-position: 85
       description: '**Needs a mirror.**'
     delete:
       tags:
@@ -5706,7 +5780,7 @@ paths:
       responses:
         "204":
           description: Mirroring has stopped.
-      x-position: 85
+      x-position: 86
   /mirror/keys:
     get:
       tags:
@@ -5741,7 +5815,7 @@ paths:
                 a stream:
                   description: a stream
                   value: (binary)
-      x-position: 86
+      x-position: 87
   /mirror/policies:
     get:
       tags:
@@ -5771,7 +5845,7 @@ paths:
                     digest: 4f53cd
                     closed: true
                     policies: []
-      x-position: 87
+      x-position: 88
   /mirror/policy-differences:
     get:
       tags:
@@ -5796,7 +5870,7 @@ paths:
                     paths:
                     - /payments
                     onlySourceClosed: false
-      x-position: 88
+      x-position: 89
   /mirror/promote:
     post:
       tags:
@@ -5841,7 +5915,7 @@ paths:
                     keys: mirrored
                     revision: 17
                     missing: 0
-      x-position: 89
+      x-position: 90
   /mirror/purges:
     get:
       tags:
@@ -5870,7 +5944,7 @@ paths:
                     purges:
                     - zxid: 44
                       path: /leaked
-      x-position: 90
+      x-position: 91
   /mirror/resync:
     post:
       tags:
@@ -5906,7 +5980,7 @@ paths:
                     keys: mirrored
                     revision: 17
                     lagMs: 140
-      x-position: 91
+      x-position: 92
   /diagnostics/doctor:
     get:
       tags:
@@ -5933,7 +6007,7 @@ paths:
                       remedy: "start it, or check its network and its disk"
                     warnings: []
                     skipped: []
-      x-position: 92
+      x-position: 93
   /diagnostics/health:
     get:
       tags:
@@ -5958,7 +6032,7 @@ paths:
                     components:
                       quorum:
                         status: UP
-      x-position: 93
+      x-position: 94
   /diagnostics/metrics:
     get:
       tags:
@@ -5979,7 +6053,7 @@ paths:
                 one metric:
                   description: one metric
                   value: quorate_znodes 12.0
-      x-position: 94
+      x-position: 95
   /diagnostics/overload:
     get:
       tags:
@@ -6005,7 +6079,7 @@ paths:
                       causes:
                       - connections
                     expirySuspended: 14
-      x-position: 95
+      x-position: 96
   /diagnostics/security:
     get:
       tags:
@@ -6030,7 +6104,7 @@ paths:
                     revoked: none
                     auditBytes: 4096
                     freeBytes: 900000000
-      x-position: 96
+      x-position: 97
   /diagnostics/setup:
     get:
       tags:
@@ -6059,7 +6133,7 @@ paths:
                     anonymouslyWritable: []
                     audit: true
                     archive: true
-      x-position: 97
+      x-position: 98
   /migration:
     post:
       tags:
@@ -6106,7 +6180,7 @@ paths:
                     sessions: 14
                     digest: equal
                     problems: []
-      x-position: 98
+      x-position: 99
     get:
       tags:
       - migration
@@ -6144,7 +6218,7 @@ paths:
                     problems: []
         "204":
           description: "There is no migration, and the optional parameter was set."
-      x-position: 99
+      x-position: 100
     delete:
       tags:
       - migration
@@ -6181,7 +6255,7 @@ paths:
                     problems: []
         "204":
           description: The cluster has stopped replicating from the source.
-      x-position: 107
+      x-position: 108
   /export:
     get:
       tags:
@@ -6223,7 +6297,7 @@ paths:
                 an archive:
                   description: an archive
                   value: (binary)
-      x-position: 100
+      x-position: 101
     post:
       tags:
       - migration
@@ -6261,7 +6335,7 @@ paths:
                 an archive:
                   description: an archive
                   value: (binary)
-      x-position: 106
+      x-position: 107
   /migration/finish:
     post:
       tags:
@@ -6315,7 +6389,7 @@ paths:
                     sessions: 14
                     digest: equal
                     problems: []
-      x-position: 101
+      x-position: 102
   /queue-items/lease:
     put:
       tags:
@@ -6361,7 +6435,7 @@ paths:
                     item: 5-000000000000002a
                     fence: "0x2b"
                     leaseMs: 30000
-      x-position: 104
+      x-position: 105
 components:
   schemas:
     Acl:
@@ -6592,6 +6666,13 @@ components:
           type: boolean
           description: true if the value is a secret and was left out; otherwise absent.
         contentType:
+          type: string
+        version:
+          type: integer
+          format: int32
+          description: "Present, as is etag, with the data of a child that has no\
+            \ stat."
+        etag:
           type: string
         stat:
           $ref: "#/components/schemas/Stat"
@@ -7105,6 +7186,11 @@ components:
             \ or /groups?path=, without view=leader."
           items:
             $ref: "#/components/schemas/ListedGroup"
+        removed:
+          type: array
+          description: "With since: the places of the members that have left."
+          items:
+            type: string
     GroupLeader:
       type:
       - object
@@ -8270,8 +8356,8 @@ components:
           format: int32
     Operation:
       type: object
-      description: "Exactly one of create, set, setAcl, delete, check, get, done,\
-        \ add, sequence, put and deleteKey, plus the fields of that operation."
+      description: "Exactly one of create, set, upsert, setAcl, delete, check, get,\
+        \ done, add, sequence, put and deleteKey, plus the fields of that operation."
       properties:
         create:
           type: string
@@ -8279,6 +8365,9 @@ components:
         set:
           type: string
           description: Replaces the value of the znode at this path.
+        upsert:
+          type: string
+          description: "Creates the znode at this path, or replaces its value."
         setAcl:
           type: string
           description: Replaces the ACL of the znode at this path.
@@ -8309,13 +8398,13 @@ components:
           description: Deletes this etcd key.
         data:
           type: string
-          description: "create, set: the value as text."
+          description: "create, set, upsert: the value as text."
         dataBase64:
           type: string
-          description: "create, set: the value in Base64, instead of data."
+          description: "create, set, upsert: the value in Base64, instead of data."
         contentType:
           type: string
-          description: "create, set: the content type to store with the value."
+          description: "create, set, upsert: the content type to store with the value."
         version:
           type: integer
           format: int32
@@ -8339,7 +8428,7 @@ components:
           description: "create: appends a 10-digit sequence number to the name."
         parents:
           type: boolean
-          description: "create: creates missing parents."
+          description: "create, upsert: creates missing parents."
         acl:
           type:
           - array
@@ -9105,6 +9194,12 @@ components:
           format: int32
           description: "Number of child znodes that were skipped: malformed, denied\
             \ or secret."
+        removed:
+          type: array
+          description: "With since, instead of unreadable: the IDs that have left\
+            \ the list."
+          items:
+            type: string
     ServiceHealth:
       type: object
       additionalProperties: true
@@ -9582,6 +9677,51 @@ components:
           example: "0x2a"
         stat:
           $ref: "#/components/schemas/Stat"
+    ZnodePaths:
+      type: object
+      properties:
+        paths:
+          type: array
+          items:
+            type: string
+      required:
+      - paths
+    ZnodeValue:
+      type: object
+      additionalProperties: true
+      properties:
+        path:
+          type: string
+        data:
+          type: string
+          description: "The data, if it is valid UTF-8."
+        dataBase64:
+          type: string
+          description: "The data in Base64, if it is not valid UTF-8."
+        contentType:
+          type: string
+        version:
+          type: integer
+          format: int32
+        etag:
+          type: string
+      required:
+      - etag
+      - path
+      - version
+    ZnodeValues:
+      type: object
+      additionalProperties: true
+      properties:
+        zxid:
+          type: string
+        znodes:
+          type: array
+          items:
+            $ref: "#/components/schemas/ZnodeValue"
+      required:
+      - znodes
+      - zxid
   responses:
     BadRequest:
       description: The request is malformed; see the detail field.

@@ -3,6 +3,7 @@ package io.quorate.protocol.http;
 import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.ResponseWriter;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
@@ -66,7 +67,9 @@ public final class CrossSiteGuard implements Filter {
 
   /** A WebSocket handshake is a GET, but the socket then accepts writes. */
   private static boolean mayChangeState(HttpServletRequest request) {
-    return !SAFE_METHODS.contains(request.getMethod()) || request.getHeader("Upgrade") != null;
+    boolean isSafe =
+        SAFE_METHODS.contains(request.getMethod()) || Problems.isRead(ApiRequest.of(request));
+    return !isSafe || request.getHeader("Upgrade") != null;
   }
 
   private boolean isCrossOrigin(HttpServletRequest request) {

@@ -25,6 +25,7 @@ final class ValueRoutes {
           putText | PUT /text?path=/secret/x&parents=true $VALUE
           create | POST /znodes$ROOT?name=y&parents=true&acl=$QUERY_ACL $VALUE
           transact | POST /txn {'then':[{'get':'$LIVE'},{'set':'$LIVE','data':'$VALUE'}]}
+          transact | POST /txn {'then':[{'upsert':'$LIVE','data':'$VALUE'}]}
           transact | POST /txn {'then':[{'put':'k','value':'$VALUE'}]}
           copy | POST /copy {'from':'$LIVE','to':'$ROOT/$NAME'}
           copy | POST /copy {'from':'$LIVE','to':'$ROOT/$NAME','move':true}
@@ -84,6 +85,7 @@ final class ValueRoutes {
       parse(
           """
           read | GET /znodes$LIVE
+          readMany | POST /get {'paths':['$LIVE','$OLD_PATH']}
           readText | GET /text?path=$OLD_PATH&at=$OLD_ZXID
           readNode | GET /node?path=$OLD_PATH&at=$OLD_ZXID&reveal=true
           listChildDetails | GET /children/details?path=$ROOT&reveal=true

@@ -236,7 +236,7 @@ class DeclaredRequestsTest extends WebServerTestBase {
   @ParameterizedTest
   @CsvSource({
     "if, Condition, path holding key",
-    "then, Operation, create set setAcl delete check get done add sequence put deleteKey"
+    "then, Operation, create set upsert setAcl delete check get done add sequence put deleteKey"
   })
   void acceptedFieldsOfTransactionElementsAreTheDescribedOnes(
       String list, String schema, String kinds) {

@@ -17,6 +17,7 @@ final class CallRoutes {
   static final List<CallRoute> ALL =
       List.of(
           route("/znodes/**", "GET", "HEAD", "PUT", "POST", "DELETE"),
+          route("/get", "POST"),
           route("/txn", "POST"),
           route("/locks/**", "GET", "POST", "DELETE"),
           route("/queues/**", "GET", "PUT", "POST", "DELETE"),

@@ -209,6 +209,15 @@ public final class Api {
   @Retention(RetentionPolicy.RUNTIME)
   public @interface LongPollParams {}
 
+  /** {@code ?since=} on a list whose entries are the children of a znode. */
+  @Param(
+      name = "since",
+      description =
+          "A recent zxid. A response that has the field removed lists only the later changes;"
+              + " any other response is complete.")
+  @Retention(RetentionPolicy.RUNTIME)
+  public @interface ChangesSince {}
+
   /** {@code ?allow-lockout=}. */
   @Param(
       name = LockoutGuard.PARAMETER,

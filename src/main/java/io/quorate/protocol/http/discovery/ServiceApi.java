@@ -186,6 +186,7 @@ interface ServiceApi {
   @ServiceName
   @MetadataFilter
   @AllInstances
+  @Api.ChangesSince
   @ListingParams
   @Api.Returns(
       description = "The instances, sorted by ID. An unknown service has none.",

@@ -18,16 +18,20 @@ import io.quorate.security.auth.SecretMask;
 import io.quorate.server.discovery.DiscoveryTree;
 import io.quorate.server.discovery.ServiceCatalog;
 import io.quorate.server.discovery.ServiceInstance;
+import io.quorate.server.history.ChangedChildren;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.springframework.stereotype.Controller;
 
 /** Serves service discovery at {@code /services}. */
@@ -92,7 +96,23 @@ class ServiceController implements ServiceApi {
       return health(request, path);
     }
     Predicate<ServiceInstance> filter = filter(request);
-    return listing(request, path, catalog -> ServiceDocuments.service(catalog, path, filter));
+    Optional<Long> since = RequestTarget.of(request).zxid("since");
+    Function<State, Optional<List<ZPath>>> changed =
+        state -> since.flatMap(zxid -> ChangedChildren.since(zxid, state, path));
+    return listing(
+        request,
+        path,
+        List.of(),
+        state ->
+            changed
+                .apply(state)
+                .map(children -> dataBytes(state, children))
+                .orElseGet(() -> dataBytesBelow(state, path)),
+        (state, catalog) ->
+            changed
+                .apply(state)
+                .map(children -> ServiceDocuments.changes(catalog, path, children, filter))
+                .orElseGet(() -> ServiceDocuments.service(catalog, path, filter)));
   }
 
   @Override
@@ -187,6 +207,20 @@ class ServiceController implements ServiceApi {
       ZPath path,
       List<ZPath> others,
       Function<ServiceCatalog, Object> builder) {
+    ToLongFunction<State> estimatedBytes =
+        state ->
+            dataBytesBelow(state, path)
+                + others.stream().mapToLong(other -> dataBytesBelow(state, other)).sum();
+    return listing(
+        request, path, others, estimatedBytes, (state, catalog) -> builder.apply(catalog));
+  }
+
+  private Response listing(
+      ApiRequest request,
+      ZPath path,
+      List<ZPath> others,
+      ToLongFunction<State> estimatedBytes,
+      BiFunction<State, ServiceCatalog, Object> builder) {
     RequestTarget target = RequestTarget.of(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     SecretMask mask = secretMasks.forListing(target, caller);
@@ -195,13 +229,17 @@ class ServiceController implements ServiceApi {
         target,
         path,
         others,
-        state ->
-            dataBytesBelow(state, path)
-                + others.stream().mapToLong(other -> dataBytesBelow(state, other)).sum(),
+        estimatedBytes,
         state -> {
           var catalog = new ServiceCatalog(state, caller.identities(), mask);
-          return listingView(() -> builder.apply(catalog));
+          return listingView(() -> builder.apply(state, catalog));
         });
+  }
+
+  private static long dataBytes(State state, List<ZPath> paths) {
+    return paths.stream()
+        .mapToLong(path -> state.find(path) instanceof Znode node ? node.weightBytes() : 0)
+        .sum();
   }
 
   private static long dataBytesBelow(State state, ZPath path) {

@@ -28,7 +28,27 @@ final class ServiceDocuments {
         service.name(),
         service.toString(),
         instances.stream().filter(filter).map(ServiceSchemas.Instance::of).toList(),
-        children.size() - instances.size());
+        children.size() - instances.size(),
+        /* removed= */ null);
+  }
+
+  /** Lists each of the {@code changed} children as an instance or as removed. */
+  static ServiceSchemas.Service changes(
+      ServiceCatalog catalog,
+      ZPath service,
+      List<ZPath> changed,
+      Predicate<ServiceInstance> filter) {
+    var instances = new ArrayList<ServiceSchemas.Instance>();
+    var removed = new ArrayList<String>();
+    for (ZPath path : changed) {
+      catalog
+          .instance(path)
+          .filter(filter)
+          .map(ServiceSchemas.Instance::of)
+          .ifPresentOrElse(instances::add, () -> removed.add(path.name()));
+    }
+    return new ServiceSchemas.Service(
+        service.name(), service.toString(), instances, /* unreadable= */ null, removed);
   }
 
   static ServiceSchemas.ServiceList services(ServiceCatalog catalog, ZPath base) {

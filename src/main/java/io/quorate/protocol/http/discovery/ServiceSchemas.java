@@ -120,7 +120,9 @@ final class ServiceSchemas {
       String name,
       @Schema(description = "The service's znode, for a watch. It may not exist yet.") String path,
       List<Instance> instances,
-      @Schema(description = UNREADABLE) int unreadable) {}
+      @Schema(description = UNREADABLE) @Nullable Integer unreadable,
+      @Schema(description = "With since, instead of unreadable: the IDs that have left the list.")
+          @Nullable List<String> removed) {}
 
   @Schema(name = "ServiceSummary")
   record ServiceSummary(

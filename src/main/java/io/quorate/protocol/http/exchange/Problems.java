@@ -188,8 +188,13 @@ public final class Problems {
     };
   }
 
+  /** {@code POST /get} is a read whose paths would not fit in a URL. */
   public static boolean isRead(ApiRequest request) {
-    return request.getMethod().equals("GET") || request.getMethod().equals("HEAD");
+    return switch (request.getMethod()) {
+      case "GET", "HEAD" -> true;
+      case "POST" -> RequestTarget.rawPath(request).equals("/get");
+      default -> false;
+    };
   }
 
   private static Problem notApplied(NotAppliedException e, String detail) {

@@ -31,6 +31,7 @@ interface GroupApi {
               + " its data.",
       oneOf = {"members", "leader"})
   @RecipeOptions.GroupPath
+  @Api.ChangesSince
   @Api.LongPollParams
   @Api.ConsistencyParams
   @Api.Returns(

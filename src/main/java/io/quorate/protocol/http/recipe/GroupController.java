@@ -13,6 +13,7 @@ import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
+import io.quorate.server.history.ChangedChildren;
 import io.quorate.server.recipes.RecipeService;
 import io.quorate.server.recipes.RecipeService.AcquireResult;
 import io.quorate.state.Command;
@@ -131,18 +132,24 @@ class GroupController implements GroupApi {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
     boolean leaderOnly = target.choice("view", "members").equals("leader");
+    Optional<Long> since = target.zxid("since");
     HttpCaller caller = httpAuthenticator.authenticate(request);
     return lockRequests.read(
         request,
         target,
         path,
         state -> {
+          LockNodeDocuments group = LockNodeDocuments.of(state, path, caller);
           if (leaderOnly) {
-            return LockNodeDocuments.of(state, path, caller).leaderView();
+            return group.leaderView();
           }
-          return LockRequests.isListRequest(request, RESOURCE)
-              ? LockNodeDocuments.groups(state, path, caller)
-              : LockNodeDocuments.of(state, path, caller).group();
+          if (LockRequests.isListRequest(request, RESOURCE)) {
+            return LockNodeDocuments.groups(state, path, caller);
+          }
+          return since
+              .flatMap(zxid -> ChangedChildren.since(zxid, state, path))
+              .map(group::groupChanges)
+              .orElseGet(group::group);
         });
   }
 

@@ -244,7 +244,26 @@ final class LockNodeDocuments {
 
   ViewReader.View<Group> group() {
     List<LockNode> lockNodes = waitQueue.lockNodes(MAX_LISTED_NODES);
-    return view(lockNodes, () -> new Group(leader(), members(lockNodes), null));
+    return view(lockNodes, () -> new Group(leader(), members(lockNodes), null, null));
+  }
+
+  /** Lists each of the {@code changed} children as a member or as removed. */
+  ViewReader.View<Group> groupChanges(List<ZPath> changed) {
+    var members = new ArrayList<LockNode>();
+    var removed = new ArrayList<String>();
+    for (ZPath child : changed) {
+      LockNode lockNode =
+          state.find(child) instanceof Znode node && node.isEphemeral()
+              ? LockNode.of(child, node.czxid(), state.level())
+              : null;
+      if (lockNode != null && isGroupMember(lockNode)) {
+        members.add(lockNode);
+      } else {
+        removed.add(child.name());
+      }
+    }
+    var document = new Group(leader(), members(members), null, removed);
+    return ViewReader.View.of(document, LockRequests.contentEtag(document));
   }
 
   /**
@@ -315,7 +334,7 @@ final class LockNodeDocuments {
   }
 
   ViewReader.View<Group> leaderView() {
-    return view(leaders(), () -> new Group(leader(), null, null));
+    return view(leaders(), () -> new Group(leader(), null, null, null));
   }
 
   private List<LockNode> leaders() {

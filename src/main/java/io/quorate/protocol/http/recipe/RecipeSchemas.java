@@ -190,9 +190,11 @@ final class RecipeSchemas {
               description =
                   "The groups below the path; present only in a response to /groups or"
                       + " /groups?path=, without view=leader.")
-          @Nullable List<ListedGroup> groups) {
+          @Nullable List<ListedGroup> groups,
+      @Schema(description = "With since: the places of the members that have left.")
+          @Nullable List<String> removed) {
     Group withGroups(List<ListedGroup> below) {
-      return new Group(leader, members, below);
+      return new Group(leader, members, below, removed);
     }
   }
 

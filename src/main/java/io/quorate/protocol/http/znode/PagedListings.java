@@ -6,14 +6,13 @@ import io.quorate.server.Clock;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.tree.ZPath;
-import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -21,12 +20,12 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.stereotype.Component;
 
 /**
- * Pins the state of paginated child listings, so that all pages of a listing come from the same
- * zxid.
+ * Pins the state of paginated child listings, so that their pages need not be read from the
+ * history.
  *
  * <p>A listing expires {@link #IDLE_TIMEOUT} after its last page was read. At most {@link
  * #MAX_LISTINGS} are kept, with LRU eviction, and {@link PinnedStates} may unpin a state earlier.
- * The page tokens of an expired listing get 410. Thread-safe.
+ * Thread-safe.
  */
 @Component
 final class PagedListings {
@@ -71,15 +70,6 @@ final class PagedListings {
     }
   }
 
-  /**
-   * The position at which a listing continues.
-   *
-   * @param id the listing's ID
-   * @param view the state that all pages are read from
-   * @param after the last name on the previous page
-   */
-  record Cursor(String id, ReadView view, String after) {}
-
   /** Pins {@code view} for a new listing and returns the listing ID to use in page tokens. */
   synchronized String open(ReadView view, ZPath path) {
     long now = clock.monotonicMs();
@@ -110,38 +100,19 @@ final class PagedListings {
     return listings.size();
   }
 
-  static String token(String id, String after) {
-    return id
-        + "."
-        + Base64.getUrlEncoder()
-            .withoutPadding()
-            .encodeToString(after.getBytes(StandardCharsets.UTF_8));
-  }
-
-  /** Resolves a page token to a cursor and renews the listing's timeout. */
-  synchronized Cursor resume(String token, ZPath path) {
+  /** Returns the listing's state and renews its timeout; empty if this member has not pinned it. */
+  synchronized Optional<ReadView> resume(String id, ZPath path) {
     long now = clock.monotonicMs();
     evict(now);
-    int dot = token.indexOf('.');
-    Listing listing = dot < 0 ? null : listings.get(token.substring(0, dot));
-    ReadView view = listing == null ? null : listing.pin.access().orElse(null);
-    if (listing == null || view == null) {
-      throw Problem.gone(
-          "the page token has expired; restart the listing, or continue with ?after=");
+    Listing listing = listings.get(id);
+    if (listing == null) {
+      return Optional.empty();
     }
+    listing.deadlineMs = now + IDLE_TIMEOUT.toMillis();
     if (!listing.path.equals(path)) {
       throw Problem.badArguments("the page token belongs to " + listing.path);
     }
-    String after;
-    try {
-      after =
-          new String(
-              Base64.getUrlDecoder().decode(token.substring(dot + 1)), StandardCharsets.UTF_8);
-    } catch (IllegalArgumentException e) {
-      throw Problem.badArguments("\"page\" is not a valid page token");
-    }
-    listing.deadlineMs = now + IDLE_TIMEOUT.toMillis();
-    return new Cursor(token.substring(0, dot), view, after);
+    return listing.pin.access();
   }
 
   /**

@@ -65,6 +65,7 @@ class TransactionController implements TransactionApi {
       List.of(
           "create",
           "set",
+          "upsert",
           "setAcl",
           "delete",
           "check",

@@ -179,6 +179,7 @@ final class TransactionReader {
     return switch (kind) {
       case "create" -> parseCreate(op, inheritedAcls);
       case "set" -> parseSet(op);
+      case "upsert" -> parseUpsert(op);
       case "setAcl" ->
           new Command.SetAcl(path(op.setAcl()), Json.readAcl(op.acl()), Precondition.NONE);
       case "delete" ->
@@ -294,6 +295,20 @@ final class TransactionReader {
         parseLifetime(op),
         Command.Parents.REQUIRED,
         Command.LifetimeScope.ANY_ZNODE);
+  }
+
+  /** Takes no ACL, which an existing znode would silently not get. */
+  private Command.Put parseUpsert(Operation op) {
+    Acl acl = defaultAcls.defaultFor(caller);
+    Command.Parents parents = defaultAcls.parents(op.parents(), caller);
+    return new Command.Put(
+        path(op.upsert()),
+        data(op),
+        contentType(op),
+        Precondition.NONE,
+        acl,
+        Lifetime.PERSISTENT,
+        defaultAcls.parentsOf(parents, acl, Lifetime.PERSISTENT, Command.Naming.EXACT));
   }
 
   private Lifetime parseLifetime(Operation op) {

@@ -115,8 +115,8 @@ final class ViewEtags {
     if (hasData) {
       boolean isMasked = mask.hides(view.currentState(), path, node);
       hash.add(isMasked).add(node.contentType().orElse(""));
-      // With a stat, mzxid stands for the data.
-      if (!isMasked && (!hasStat || path.isWithin(QUOTAS))) {
+      hash.add(node.mzxid()).add(node.version()); // which stand for the data
+      if (!isMasked && path.isWithin(QUOTAS)) {
         hash.add(node.data().isPresent()).add(node.data().orElse(Bytes.EMPTY));
       }
     }

@@ -29,6 +29,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
@@ -55,6 +56,7 @@ final class ZnodeReads {
   private final PinnedStates pinnedStates;
   private final ActivityTracker activity;
   private final SecretMasks masks;
+  private final Supplier<String> clusterId;
 
   ZnodeReads(
       HttpAuthenticator httpAuthenticator,
@@ -71,6 +73,7 @@ final class ZnodeReads {
     this.pinnedStates = pinnedStates;
     this.activity = coordinator.activity();
     this.masks = masks;
+    this.clusterId = coordinator::clusterId;
   }
 
   Response read(ApiRequest request, RequestTarget target) {
@@ -233,7 +236,7 @@ final class ZnodeReads {
       ClearanceGuard.requireVisible(state, caller, path);
       String page = target.parameter("page");
       if (page != null && view.equals("children")) {
-        return subsequentPage(page);
+        return subsequentPage(state, PageToken.parse(page));
       }
       if (view.equals("history")) {
         Collection<PastChange> changes = history(state);
@@ -347,10 +350,7 @@ final class ZnodeReads {
     private Response firstPage(ReadView readView, Znode node) {
       ZnodeViews.Page page =
           page(readView, node, target.parameter("after"), listingMask(readView, 1));
-      String token =
-          page.lastName() == null
-              ? null
-              : PagedListings.token(listings.open(readView, path), page.lastName());
+      String token = nextToken(readView, page, () -> listings.open(readView, path));
       return pageResponse(readView, page, token).etag(pageEtag(readView, node, page));
     }
 
@@ -359,19 +359,41 @@ final class ZnodeReads {
       return ZnodeViews.page(readView, path, node, after, limit(), include, caller, mask);
     }
 
-    private Response subsequentPage(String token) {
+    private Response subsequentPage(State state, PageToken token) {
       if (target.parameter("after") != null) {
         throw Problem.badArguments("\"page\" and \"after\" are mutually exclusive");
       }
-      PagedListings.Cursor cursor = listings.resume(token, path);
-      ReadView readView = cursor.view();
+      Optional<ReadView> pinned = listings.resume(token.listingId(), path);
+      ReadView readView = pinned.orElseGet(() -> viewFromHistory(state, token));
       Znode node = ReadViews.require(readView, path);
       ReadViews.requireRead(readView, caller, path, node);
-      ZnodeViews.Page page = page(readView, node, cursor.after(), listingMask(readView, 1));
-      return pageResponse(
-          readView,
-          page,
-          page.lastName() == null ? null : PagedListings.token(cursor.id(), page.lastName()));
+      ZnodeViews.Page page = page(readView, node, token.after(), listingMask(readView, 1));
+      Supplier<String> listingId =
+          () -> pinned.isPresent() ? token.listingId() : listings.open(readView, path);
+      return pageResponse(readView, page, nextToken(readView, page, listingId));
+    }
+
+    private ReadView viewFromHistory(State state, PageToken token) {
+      boolean isRetained =
+          token.zxid() >= state.history().retainedAfter() && token.zxid() <= state.zxid();
+      if (!isRetained || !token.scope().equals(tokenScope())) {
+        throw PageToken.gone();
+      }
+      return ReadViews.at(
+          token.zxid(), state, pinnedStates, path, ReadViews.Extent.SUBTREE, caller);
+    }
+
+    /** Returns null after the last page, without calling {@code listingId}. */
+    private @Nullable String nextToken(
+        ReadView readView, ZnodeViews.Page page, Supplier<String> listingId) {
+      String lastName = page.lastName();
+      return lastName == null
+          ? null
+          : new PageToken(listingId.get(), readView.zxid(), tokenScope(), lastName).format();
+    }
+
+    private String tokenScope() {
+      return PageToken.scopeOf(clusterId.get(), path);
     }
 
     private Response pageResponse(ReadView readView, ZnodeViews.Page page, @Nullable String token) {

@@ -32,7 +32,7 @@ final class ZnodeSchemas {
 
   static final String CHILDREN_EXAMPLE =
       "{\"path\":\"/app\",\"zxid\":\"0x2a\",\"total\":3,\"children\":[\"config\",\"lock\"],"
-          + "\"next\":\"5f0c8a9b1d2e3f4a5b6c7d8e.bG9jaw\"}";
+          + "\"next\":\"5f0c8a9b1d2e3f4a5b6c7d8e.2a.9c41e07b.bG9jaw\"}";
 
   private static final String RESTRICTED =
       "Whether an ACL, a policy or a closed cluster denies reading to an anonymous client.";
@@ -199,6 +199,9 @@ final class ZnodeSchemas {
       @Nullable String dataBase64,
       @Schema(description = MASKED) @Nullable Boolean secret,
       @Nullable String contentType,
+      @Schema(description = "Present, as is etag, with the data of a child that has no stat.")
+          @Nullable Integer version,
+      @Nullable String etag,
       @Nullable StatDocument stat,
       @Schema(
               description =
@@ -212,7 +215,8 @@ final class ZnodeSchemas {
       @Schema(description = "Present only in a tree response.") @Nullable List<Child> children) {
     static Child denied(String name) {
       return new Child(
-          name, "NOAUTH", null, null, null, null, null, null, null, null, null, null, null);
+          name, "NOAUTH", null, null, null, null, null, null, null, null, null, null, null, null,
+          null);
     }
   }
 
@@ -311,11 +315,12 @@ final class ZnodeSchemas {
   @Schema(
       name = "Operation",
       description =
-          "Exactly one of create, set, setAcl, delete, check, get, done, add, sequence, put and"
-              + " deleteKey, plus the fields of that operation.")
+          "Exactly one of create, set, upsert, setAcl, delete, check, get, done, add, sequence,"
+              + " put and deleteKey, plus the fields of that operation.")
   record Operation(
       @Schema(description = "Creates the znode at this path.") String create,
       @Schema(description = "Replaces the value of the znode at this path.") String set,
+      @Schema(description = "Creates the znode at this path, or replaces its value.") String upsert,
       @Schema(description = "Replaces the ACL of the znode at this path.") String setAcl,
       @Schema(description = "Deletes the znode at this path.") String delete,
       @Schema(description = "Fails unless the znode at this path has the given version.")
@@ -328,13 +333,14 @@ final class ZnodeSchemas {
           String sequence,
       @Schema(description = "Writes this etcd key.") String put,
       @Schema(description = "Deletes this etcd key.") String deleteKey,
-      @Schema(description = "create, set: the value as text.") @For({"create", "set"})
+      @Schema(description = "create, set, upsert: the value as text.")
+          @For({"create", "set", "upsert"})
           @Nullable String data,
-      @Schema(description = "create, set: the value in Base64, instead of data.")
-          @For({"create", "set"})
+      @Schema(description = "create, set, upsert: the value in Base64, instead of data.")
+          @For({"create", "set", "upsert"})
           @Nullable String dataBase64,
-      @Schema(description = "create, set: the content type to store with the value.")
-          @For({"create", "set"})
+      @Schema(description = "create, set, upsert: the content type to store with the value.")
+          @For({"create", "set", "upsert"})
           String contentType,
       @Schema(
               description = "set, delete, check: the expected version; -1 matches any version.",
@@ -355,7 +361,8 @@ final class ZnodeSchemas {
       @Schema(description = "create: appends a 10-digit sequence number to the name.")
           @For("create")
           boolean sequential,
-      @Schema(description = "create: creates missing parents.") @For("create") boolean parents,
+      @Schema(description = "create, upsert: creates missing parents.") @For({"create", "upsert"})
+          boolean parents,
       @Schema(description = "create, setAcl: the ACL.", implementation = AclEntry[].class)
           @For({"create", "setAcl"})
           JsonNode acl,

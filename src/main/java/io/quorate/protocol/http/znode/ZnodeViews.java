@@ -217,6 +217,7 @@ final class ZnodeViews {
       return Child.denied(path.name());
     }
     boolean hasData = include.contains("data");
+    boolean hasStat = include.contains("stat");
     boolean hasAcl = include.contains("acl");
     boolean isMasked = hasData && mask.hides(view.currentState(), path, node);
     var data = TextOrBase64.of(hasData && !isMasked ? node.data().orElse(null) : null);
@@ -229,7 +230,9 @@ final class ZnodeViews {
         data.base64(),
         isMasked ? true : null,
         hasData ? contentType.orElse(null) : null,
-        include.contains("stat") ? StatDocument.of(node.stat()) : null,
+        hasData && !hasStat ? node.version() : null,
+        hasData && !hasStat ? Etags.data(node) : null,
+        hasStat ? StatDocument.of(node.stat()) : null,
         hasAcl ? Json.acl(visibleAcl(view, path, node, caller)) : null,
         hasAcl ? !view.canRead(List.of(), path, node) : null,
         hasAcl && node.childCreations() >= minSequence ? node.childCreations() : null,

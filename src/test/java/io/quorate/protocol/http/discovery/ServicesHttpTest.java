@@ -23,6 +23,28 @@ class ServicesHttpTest extends WebServerTestBase {
   private static final String DRAIN = "{'enabled':false}";
 
   @Test
+  void listSinceAZxidHasOnlyTheLaterChanges() {
+    for (String id : List.of("deleted", "drained", "moved", "same")) {
+      send(201, http(), "PUT /services/delta/" + id, PORT);
+    }
+    String since = "/services/delta?since=" + http().get("/services/delta").header("Quorate-Zxid");
+    send(204, http(), "DELETE /services/delta/deleted", "");
+    send(200, http(), "PATCH /services/delta/drained", DRAIN);
+    send(200, http(), "PUT /services/delta/moved", "{'port':81}");
+    send(201, http(), "PUT /services/delta-other/a", PORT);
+
+    assertThat(ids(since)).containsExactly("moved");
+    assertThat(http().get(since).json().path("removed").toString())
+        .isEqualTo(json("['deleted','drained']"));
+
+    http().put("/znodes/services/delta", "changed");
+    for (String target : List.of(since, "/services/delta?since=0x7fffffffffff")) {
+      assertThat(ids(target)).containsExactly("moved", "same");
+      assertThat(http().get(target).json().has("removed")).isFalse();
+    }
+  }
+
+  @Test
   void instanceWithoutAddressGetsTheCallersAndPersists() {
     send(201, http(), "PUT /services/plain/a;1", "{'port':80,'metadata':{'zone':'ü'}}");
 

@@ -21,6 +21,22 @@ class RecipesHttpTest extends RecipeTestBase {
   }
 
   @Test
+  void groupSinceAZxidHasTheLeaderAndOnlyTheLaterChanges() {
+    String member = "{\"id\":\"%s\",\"ttl\":\"10m\"}";
+    RawResponse first = expect(201, http().post("/groups/delta", member.formatted("a")));
+    expect(201, http().post("/groups/delta", member.formatted("b")));
+    String zxid = http().get("/groups/delta").header("Quorate-Zxid");
+    expect(201, http().post("/groups/delta", member.formatted("c")));
+    expect(204, withSessionOf(first).delete("/groups/delta"));
+
+    var changes = expect(200, http().get("/groups/delta?since=" + zxid)).json();
+
+    assertThat(changes.at("/leader/id").asString()).isEqualTo("b");
+    assertThat(changes.path("members").findValuesAsString("id")).containsExactly("c");
+    assertThat(changes.path("removed")).containsExactly(first.json().path("place"));
+  }
+
+  @Test
   void groupElectsLeaderAndLongPollSeesChange() {
     String member = "{\"id\":\"%s\",\"data\":\"http://%s:9000\",\"leads\":%s,\"ttl\":\"15s\"}";
     expect(201, http().post("/groups/g", member.formatted("watcher", "w", false)));

@@ -94,19 +94,52 @@ class ListingHttpTest extends ZnodeTestBase {
   }
 
   @Test
-  void expiredPageTokenReturns410() {
+  void pageTokenWithoutAPinnedStateContinuesFromTheHistory() {
     String target = uniqueTarget();
-    http().put(target, "");
-    http().put(target + "/a", "");
-    http().put(target + "/b", "");
-    RawResponse first = http().get(target + "?view=children&limit=1");
+    for (String name : List.of("a", "b", "c")) {
+      http().put(target + "/" + name + "?parents=true", "old");
+    }
+    RawResponse first = http().get(target + "?view=children&include=data&limit=1");
+    http().delete(target + "/b");
+    http().put(target + "/c", "new");
 
     server.advance(PagedListings.IDLE_TIMEOUT.plusSeconds(1));
-    RawResponse late = http().get(nextPageLink(first));
+    RawResponse second = http().get(nextPageLink(first));
+    RawResponse third = http().get(nextPageLink(second));
 
-    assertThat(late.status()).isEqualTo(410);
-    assertThat(late.code()).isEqualTo("GONE");
-    assertThat(http().get(target + "?view=children&page=nonsense").status()).isEqualTo(410);
+    assertThat(second.json().at("/children/0/name").asString()).isEqualTo("b");
+    assertThat(third.json().at("/children/0/data").asString()).isEqualTo("old");
+    assertThat(third.header("Quorate-Zxid")).isEqualTo(first.header("Quorate-Zxid"));
+  }
+
+  @Test
+  void pageTokenOfAnotherPathOrOutsideTheHistoryReturns410() {
+    String target = uniqueTarget();
+    http().put(target + "/a?parents=true", "");
+    http().put(target + "/b", "");
+    var issued =
+        PageToken.parse(
+            http().get(target + "?view=children&limit=1").json().at("/next").asString());
+    var future = new PageToken("0", issued.zxid() + 1_000, issued.scope(), "a");
+    var foreign = new PageToken("0", issued.zxid(), "0", "a");
+
+    for (String token : List.of(future.format(), foreign.format(), "nonsense")) {
+      assertThat(http().get(target + "?view=children&page=" + token).code()).isEqualTo("GONE");
+    }
+  }
+
+  @Test
+  void childWithDataHasTheVersionAndEtagOfARead() {
+    String target = uniqueTarget();
+    http().put(target + "/a?parents=true", "same");
+    RawResponse before = http().get(target + "?view=children&include=data");
+    String etag = http().put(target + "/a", "same").header("ETag");
+
+    RawResponse after = http().get(target + "?view=children&include=data");
+
+    assertThat(after.json().at("/children/0/version").asInt()).isEqualTo(1);
+    assertThat('"' + after.json().at("/children/0/etag").asString() + '"').isEqualTo(etag);
+    assertThat(after.header("ETag")).isNotEqualTo(before.header("ETag"));
   }
 
   @Test

@@ -1,11 +1,9 @@
 package io.quorate.protocol.http.znode;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.http.WebServer;
-import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
@@ -66,10 +64,8 @@ class PagedListingsTest {
     states.sweep();
 
     assertThat(states.count()).isEqualTo(1);
-    assertThat(listings.resume(PagedListings.token(last, "x"), ZPath.ROOT).after()).isEqualTo("x");
-    assertThatThrownBy(() -> listings.resume(PagedListings.token(first, "x"), ZPath.ROOT))
-        .isInstanceOfSatisfying(
-            Problem.class, problem -> assertThat(problem.status()).isEqualTo(410));
+    assertThat(listings.resume(last, ZPath.ROOT)).isPresent();
+    assertThat(listings.resume(first, ZPath.ROOT)).isEmpty();
   }
 
   private String openListing(PagedListings listings) {

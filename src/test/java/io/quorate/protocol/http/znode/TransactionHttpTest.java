@@ -5,10 +5,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** Tests dry runs of transactions, and the operation that replaces an ACL. */
 class TransactionHttpTest extends ZnodeTestBase {
   private static final String READ_ONLY = "[{'scheme':'world','id':'anyone','perms':['read']}]";
+
+  @Test
+  void upsertCreatesOrReplaces() {
+    String target = uniqueTarget();
+    String body =
+        """
+        {"then":[{"upsert":"%1$s/a","data":"one","parents":true},
+                 {"upsert":"%1$s/a","data":"two","contentType":"text/x-two"}]}"""
+            .formatted(path(target));
+
+    JsonNode results = http().post("/txn", body).json().path("results");
+
+    assertThat(results.findValuesAsString("op")).containsExactly("upsert", "upsert");
+    assertThat(results.findValuesAsString("version")).containsExactly("0", "1");
+    assertThat(http().get(target + "/a").text()).isEqualTo("two");
+    assertThat(http().get(target + "/a").header("Content-Type")).isEqualTo("text/x-two");
+  }
 
   @Test
   void dryRunAppliesNothing() {

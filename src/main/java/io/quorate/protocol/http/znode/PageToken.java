@@ -1,0 +1,53 @@
+package io.quorate.protocol.http.znode;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.state.tree.ZPath;
+import java.util.Base64;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The position at which a listing continues, on any member. It grants nothing: each page is
+ * authorized like a read at that zxid.
+ *
+ * @param listingId names the state that the issuing member has pinned in {@link PagedListings}
+ * @param scope see {@link #scopeOf}
+ * @param after the last name on the previous page
+ */
+record PageToken(String listingId, long zxid, String scope, String after) {
+  private static final Pattern FORMAT =
+      Pattern.compile("(\\p{XDigit}+)\\.(\\p{XDigit}{1,16})\\.(\\w+)\\.([\\w-]+)");
+
+  /** Returns a hash that detects a token of another path or cluster. */
+  static String scopeOf(String clusterId, ZPath path) {
+    return Integer.toHexString((clusterId + path).hashCode());
+  }
+
+  static PageToken parse(String text) {
+    Matcher parts = FORMAT.matcher(text);
+    if (!parts.matches()) {
+      throw gone(); // a member of another version may have issued it
+    }
+    try {
+      return new PageToken(
+          parts.group(1),
+          Long.parseLong(parts.group(2), 16),
+          parts.group(3),
+          new String(Base64.getUrlDecoder().decode(parts.group(4)), UTF_8));
+    } catch (IllegalArgumentException e) {
+      throw Problem.badArguments("\"page\" is not a valid page token");
+    }
+  }
+
+  static Problem gone() {
+    return Problem.gone(
+        "the page token has expired; restart the listing, or continue with ?after=");
+  }
+
+  String format() {
+    String name = Base64.getUrlEncoder().withoutPadding().encodeToString(after.getBytes(UTF_8));
+    return String.join(".", listingId, Long.toHexString(zxid), scope, name);
+  }
+}
