@@ -35,7 +35,9 @@ class ClientsIT {
           "data.scenario",
           "features.scenario",
           "lock.scenario",
-          "services.scenario");
+          "services.scenario",
+          "snapshots.scenario",
+          "updates.scenario");
 
   /** With the basic ones, these cover what a library's HTTP envelope does differently. */
   private static final List<String> TRANSPORT_SCENARIOS =

@@ -73,6 +73,8 @@ public final class PlayerProxy implements AutoCloseable {
     NO_ROUTE,
     /** Forwards requests only to the last member. Open streams from the others continue. */
     DIVERTED,
+    /** Closes each connection to the last member at its next message. */
+    ISOLATED,
     /** Forwards requests without their {@code Upgrade} header, as nginx does by default. */
     NO_UPGRADE,
     /** Closes open connections, and forwards new ones from 127.0.0.99, as a load balancer does. */
@@ -306,8 +308,12 @@ public final class PlayerProxy implements AutoCloseable {
   }
 
   private boolean isDropped(Condition current, int member, boolean isRequest) {
-    return current == Condition.DISCONNECTED
-        || (isRequest && current == Condition.DIVERTED && member != diversionTarget);
+    return switch (current) {
+      case DISCONNECTED -> true;
+      case DIVERTED -> isRequest && member != diversionTarget;
+      case ISOLATED -> member == diversionTarget;
+      default -> false;
+    };
   }
 
   /** Forwards whole frames, so that the proxy's own responses can go between them. */

@@ -13,13 +13,20 @@ import java.util.Map;
  *
  * @param sessionTimeout session timeout of the players
  * @param reads the players' option {@code reads}
+ * @param prefersLast whether the players' option {@code prefer} is their last address
  * @param includesCli whether {@link CliPlayer} can take part
  */
 record Scenario(
-    String name, String sessionTimeout, String reads, boolean includesCli, List<Line> lines) {
+    String name,
+    String sessionTimeout,
+    String reads,
+    boolean prefersLast,
+    boolean includesCli,
+    List<Line> lines) {
   static final String EACH = "each";
   private static final String SESSION = "session ";
   private static final String READS = "reads ";
+  private static final String PREFER_LAST = "prefer last";
   private static final String WITH_CLI = "with cli";
   private static final String UNTIL = "until ";
   private static final String DEFERRED_RESPONSE = "...";
@@ -82,6 +89,7 @@ record Scenario(
     var lines = new ArrayList<Line>();
     String sessionTimeout = "15s";
     String reads = "linearizable";
+    boolean prefersLast = false;
     boolean includesCli = false;
     int number = 0;
     for (String text : Files.readAllLines(file)) {
@@ -91,6 +99,8 @@ record Scenario(
         sessionTimeout = line.substring(SESSION.length()).strip();
       } else if (line.startsWith(READS)) {
         reads = line.substring(READS.length()).strip();
+      } else if (line.equals(PREFER_LAST)) {
+        prefersLast = true;
       } else if (line.equals(WITH_CLI)) {
         includesCli = true;
       } else if (!line.isEmpty() && !line.startsWith("#")) {
@@ -98,7 +108,12 @@ record Scenario(
       }
     }
     return new Scenario(
-        String.valueOf(file.getFileName()), sessionTimeout, reads, includesCli, List.copyOf(lines));
+        String.valueOf(file.getFileName()),
+        sessionTimeout,
+        reads,
+        prefersLast,
+        includesCli,
+        List.copyOf(lines));
   }
 
   private static void parseLine(List<Line> lines, int number, String line) {
@@ -131,6 +146,7 @@ record Scenario(
           "lag",
           "proxy",
           "divert",
+          "isolate",
           "balance",
           "standby",
           "downgrade",

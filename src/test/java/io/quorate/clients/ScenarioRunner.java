@@ -95,6 +95,9 @@ final class ScenarioRunner {
       throws IOException, InterruptedException {
     var players = new TreeMap<String, Player>();
     try {
+      if (scenario.prefersLast()) {
+        restartDeadMembers();
+      }
       if (scenario.hasPartition()) {
         observerCluster =
             Optional.of(
@@ -143,6 +146,9 @@ final class ScenarioRunner {
     var proxy = new PlayerProxy(ports, transport);
     if (envelope == Envelope.REFUSED) {
       proxy.refuseCalls();
+    }
+    if (scenario.prefersLast()) {
+      environment.put("QUORATE_PREFER", proxy.addresses().getLast());
     }
     return new Player(name, program, proxy, scenario.sessionTimeout(), directory, environment);
   }
@@ -303,6 +309,7 @@ final class ScenarioRunner {
             case "balance" -> player.proxy().setCondition(PlayerProxy.Condition.BALANCED);
             case "standby" -> player.proxy().setCondition(PlayerProxy.Condition.STANDBY);
             case "divert" -> player.proxy().setCondition(PlayerProxy.Condition.DIVERTED);
+            case "isolate" -> player.proxy().setCondition(PlayerProxy.Condition.ISOLATED);
             default -> player.proxy().setCondition(PlayerProxy.Condition.HEALTHY);
           }
         }

@@ -75,6 +75,10 @@ class SecureClientsIT {
               "put /x 1",
               "take /x r",
               "cache /x r",
+              "list /x",
+              "getall /x",
+              "append /x 1",
+              "group /x r",
               "service x r",
               "instance x 1 80 r")) {
         player.send(command);
