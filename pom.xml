@@ -656,11 +656,41 @@
           </execution>
         </executions>
       </plugin>
+      <!-- As quorate-server, the jar is on the class path of an application, whose Spring reads META-INF. Spring Boot's plugin
+           leaves that directory at the root, so the server's part of it is moved beside the classes here. -->
+      <plugin>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>hide-spring-metadata</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>copy-resources</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.outputDirectory}/BOOT-INF/classes/META-INF</outputDirectory>
+              <resources>
+                <resource>
+                  <directory>${project.build.outputDirectory}/META-INF</directory>
+                  <excludes>
+                    <exclude>native-image/**</exclude>
+                    <exclude>THIRD-PARTY.txt</exclude>
+                  </excludes>
+                </resource>
+              </resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <excludes>
             <exclude>META-INF/native-image/**</exclude>
+            <exclude>META-INF/maven/**</exclude>
+            <exclude>META-INF/resources/**</exclude>
+            <exclude>META-INF/spring*/**</exclude>
+            <exclude>META-INF/build-info.properties</exclude>
           </excludes>
           <archive>
             <manifestEntries>
@@ -732,11 +762,11 @@
                     <!-- Programs have it from quorate-client. -->
                     <exclude>io/quorate/client/**</exclude>
                     <exclude>io/quorate/protocol/etcd/**</exclude>
-                    <exclude>etcd.proto</exclude>
+                    <exclude>*.proto</exclude>
                     <exclude>static/**</exclude>
                     <exclude>*.properties</exclude>
                     <exclude>*.xml</exclude>
-                    <exclude>META-INF/spring.factories</exclude>
+                    <exclude>BOOT-INF/**</exclude>
                     <exclude>org/**</exclude>
                   </excludes>
                 </filter>

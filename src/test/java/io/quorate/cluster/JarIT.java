@@ -11,7 +11,7 @@ import java.util.jar.JarFile;
 import java.util.jar.JarInputStream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the server jar bundles only libraries that it uses. */
+/** Checks that the server jar bundles only libraries that it uses, and exposes none of them. */
 class JarIT {
   @Test
   void jarContainsNoTestLibrariesAndOnlyTheOptionalNativeCode() throws IOException {
@@ -52,6 +52,23 @@ class JarIT {
       assertThat(jar.getInputStream(jar.getEntry("META-INF/THIRD-PARTY.txt")))
           .asString(UTF_8)
           .contains("ace-builds");
+    }
+  }
+
+  /** As quorate-server, the jar is on the class path of Spring Boot applications. */
+  @Test
+  void jarExposesNoSpringMetadataOrResourcesOnAClassPath() throws IOException {
+    try (var jar = new JarFile("target/quorate.jar")) {
+      assertThat(jar.stream().filter(entry -> !entry.isDirectory()).map(JarEntry::getName))
+          .contains("BOOT-INF/classes/META-INF/spring.factories")
+          .filteredOn(name -> !name.startsWith("BOOT-INF/"))
+          .filteredOn(name -> !name.startsWith("org/springframework/boot/loader/"))
+          .filteredOn(name -> !name.startsWith("META-INF/maven/io.quorate/"))
+          .containsExactlyInAnyOrder(
+              "META-INF/MANIFEST.MF",
+              "META-INF/BOOT.SF",
+              "META-INF/THIRD-PARTY.txt",
+              "META-INF/services/java.nio.file.spi.FileSystemProvider");
     }
   }
 
