@@ -270,8 +270,7 @@ public final class Cache implements AutoCloseable {
     if (event.kind() == Event.Kind.DELETED) {
       znodes.remove(event.path());
     } else {
-      znodes.put(
-          event.path(), new Znode(event.path(), event.data().orElse(new byte[0]), event.version()));
+      znodes.put(event.path(), Znode.fromJson(event.path(), Json.object(Json.read(event.json()))));
     }
   }
 

@@ -89,20 +89,19 @@ final class EphemeralRegistry {
    *
    * @param acl empty for the cluster's default ACL
    */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  record CreateArgs(String path, byte[] data, CreateMode mode, Optional<List<Acl>> acl) {
-    CreateArgs withData(byte[] newData) {
-      return new CreateArgs(path, newData.clone(), mode, acl);
+  record CreateArgs(String path, ZnodeValue value, CreateMode mode, Optional<List<Acl>> acl) {
+    CreateArgs withValue(ZnodeValue newValue) {
+      return new CreateArgs(path, newValue, mode, acl);
     }
 
     Request request() {
       int lastSlash = path.lastIndexOf('/');
-      return addOptions(
+      return value.addTo(
+          addOptions(
               Request.of("POST", "/znodes")
                   .with("path", lastSlash <= 0 ? "/" : path.substring(0, lastSlash))
                   .with("name", path.substring(lastSlash + 1))
-                  .with("sequential", mode.sequential))
-          .body(data);
+                  .with("sequential", mode.sequential)));
     }
 
     Request addOptions(Request request) {
@@ -180,7 +179,7 @@ final class EphemeralRegistry {
 
   /** Records a new ephemeral znode. */
   synchronized void onCreated(String path, CreateArgs createArgs, Session owner) {
-    var ephemeral = new Ephemeral(path, createArgs.withData(createArgs.data), owner);
+    var ephemeral = new Ephemeral(path, createArgs, owner);
     Optional.ofNullable(byPath.get(path))
         .filter(previous -> !previous.createArgs.mode.sequential)
         .ifPresent(this::forget);
@@ -194,7 +193,9 @@ final class EphemeralRegistry {
   /** Records the znode of a service instance. */
   synchronized void onRegistered(String path, Registration registration, Session owner) {
     onCreated(
-        path, new CreateArgs(path, new byte[0], CreateMode.EPHEMERAL, Optional.empty()), owner);
+        path,
+        new CreateArgs(path, ZnodeValue.untyped(""), CreateMode.EPHEMERAL, Optional.empty()),
+        owner);
     byPath.get(path).registration = Optional.of(registration);
   }
 
@@ -249,14 +250,14 @@ final class EphemeralRegistry {
   }
 
   /** Records that {@code owner} now owns a znode, which may be tracked already. */
-  synchronized void onTakenOver(String path, byte[] data, Session owner) {
+  synchronized void onTakenOver(String path, ZnodeValue value, Session owner) {
     Optional<Ephemeral> tracked = find(path);
     if (tracked.isEmpty()) {
-      onCreated(path, new CreateArgs(path, data, CreateMode.EPHEMERAL, Optional.empty()), owner);
+      onCreated(path, new CreateArgs(path, value, CreateMode.EPHEMERAL, Optional.empty()), owner);
       return;
     }
     Ephemeral ephemeral = tracked.get();
-    ephemeral.createArgs = ephemeral.createArgs.withData(data);
+    ephemeral.createArgs = ephemeral.createArgs.withValue(value);
     ephemeral.updateCount++;
     ephemeral.owner = owner;
     if (owner.isExpired()) {
@@ -268,13 +269,17 @@ final class EphemeralRegistry {
     return Optional.ofNullable(byPath.get(path));
   }
 
+  boolean isTracked(String path) {
+    return find(path).isPresent();
+  }
+
   /** Returns the current path of a re-created sequential znode, or else {@code path} itself. */
   synchronized String resolve(String path) {
     return find(path).map(ephemeral -> ephemeral.path).orElse(path);
   }
 
-  synchronized void onDataChanged(String path, byte[] data) {
-    find(path).ifPresent(tracked -> tracked.createArgs = tracked.createArgs.withData(data));
+  synchronized void onDataChanged(String path, ZnodeValue value) {
+    find(path).ifPresent(tracked -> tracked.createArgs = tracked.createArgs.withValue(value));
   }
 
   synchronized void onAclChanged(String path, List<Acl> acl) {
@@ -282,7 +287,7 @@ final class EphemeralRegistry {
         .ifPresent(
             tracked -> {
               CreateArgs old = tracked.createArgs;
-              tracked.createArgs = new CreateArgs(old.path, old.data, old.mode, Optional.of(acl));
+              tracked.createArgs = new CreateArgs(old.path, old.value, old.mode, Optional.of(acl));
             });
   }
 
@@ -290,16 +295,17 @@ final class EphemeralRegistry {
    * Creates or replaces a znode. If it is one of this client's ephemerals and is currently missing,
    * it is created as ephemeral: a persistent znode at that path would outlive the client.
    *
-   * @param send adds the data to a request and sends it
+   * @param send adds the value to a request and sends it
    */
-  Response put(ClusterClient caller, String path, byte[] data, Function<Request, Response> send) {
+  Response put(
+      ClusterClient caller, String path, ZnodeValue value, Function<Request, Response> send) {
     while (true) {
       Optional<Ephemeral> tracked = find(path);
       if (tracked.isEmpty()) {
         return send.apply(Request.of("PUT", "/znodes").with("path", path).with("parents", true));
       }
       Optional<Response> response =
-          withSession(caller, true, owner -> put(tracked.get(), data, owner, send));
+          withSession(caller, true, owner -> put(tracked.get(), value, owner, send));
       if (response.isPresent()) {
         return response.get();
       }
@@ -308,7 +314,7 @@ final class EphemeralRegistry {
 
   /** Returns empty if the znode was concurrently re-created. */
   private Optional<Response> put(
-      Ephemeral ephemeral, byte[] data, Session owner, Function<Request, Response> send) {
+      Ephemeral ephemeral, ZnodeValue value, Session owner, Function<Request, Response> send) {
     String path;
     CreateArgs createArgs;
     synchronized (this) {
@@ -327,7 +333,7 @@ final class EphemeralRegistry {
     }
     synchronized (this) {
       if (ephemeral.path.equals(path)) {
-        ephemeral.createArgs = ephemeral.createArgs.withData(data);
+        ephemeral.createArgs = ephemeral.createArgs.withValue(value);
         ephemeral.updateCount++;
         if (isNew) {
           ephemeral.owner = owner;

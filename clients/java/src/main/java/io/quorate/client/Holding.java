@@ -363,7 +363,7 @@ public final class Holding extends Znodes implements AutoCloseable {
 
   /** Does nothing, like {@link #onEphemeralCreated}. */
   @Override
-  void onTakenOver(String path, byte[] data, Session owner) {}
+  void onTakenOver(String path, ZnodeValue value, Session owner) {}
 
   /** Releases the lock, so that the next waiter can acquire it. Idempotent. */
   public void release() {

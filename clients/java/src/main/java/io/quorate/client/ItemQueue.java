@@ -72,6 +72,11 @@ public final class ItemQueue {
         .header("Quorate-Item");
   }
 
+  /** As {@link #put(byte[], int, Duration)}, with the text encoded as UTF-8. */
+  public void put(String text, int priority, Duration delay) {
+    put(Znodes.bytes(text), priority, delay);
+  }
+
   /** Takes the next item, blocking until one is available. */
   public Item take() {
     return take(WaitDeadline.after(Optional.empty())).orElseThrow();

@@ -451,8 +451,8 @@ public final class Quorate extends Znodes implements AutoCloseable {
   }
 
   @Override
-  void onTakenOver(String path, byte[] data, Session owner) {
-    ephemeralRegistry.onTakenOver(path, data, owner);
+  void onTakenOver(String path, ZnodeValue value, Session owner) {
+    ephemeralRegistry.onTakenOver(path, value, owner);
   }
 
   /**

@@ -5,30 +5,47 @@ import io.quorate.client.internal.retry.Response;
 import io.quorate.client.internal.session.Session;
 import io.quorate.client.internal.support.Json;
 import java.util.ArrayList;
-import java.util.Base64;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.OptionalInt;
+import java.util.Set;
 
 /**
- * A builder for a multi-operation transaction, which {@link #commit} applies atomically. Not
+ * A builder for a multi-operation transaction, which {@link #execute} applies atomically. Not
  * thread-safe.
  */
 public final class Transaction {
   private final Znodes znodes;
   private final List<Map<String, Object>> conditions = new ArrayList<>();
-  private final List<Map<String, Object>> operations = new ArrayList<>();
+  private final TransactionBranch thenBranch;
+  private final TransactionBranch elseBranch;
 
-  /** The ephemeral znodes that the transaction creates, by operation index. */
-  private final Map<Integer, EphemeralRegistry.CreateArgs> ephemerals = new HashMap<>();
+  /** Receives the next operation. */
+  private TransactionBranch branch;
 
-  private final List<Item> items = new ArrayList<>();
+  /**
+   * The result of {@link #execute}.
+   *
+   * @param succeeded whether all conditions held
+   * @param operations those of the branch that was applied, in order
+   */
+  public record Result(boolean succeeded, List<Applied> operations) {}
+
+  /**
+   * An applied operation.
+   *
+   * @param path includes the sequence number of a sequential znode
+   * @param version the znode's new data version; present for a create, a set and an upsert
+   */
+  public record Applied(String path, OptionalInt version) {}
 
   Transaction(Znodes znodes) {
     this.znodes = znodes;
+    this.thenBranch = new TransactionBranch(znodes);
+    this.elseBranch = new TransactionBranch(znodes);
+    this.branch = thenBranch;
   }
 
   /** Adds the condition that the znode has the given data version. */
@@ -49,50 +66,115 @@ public final class Transaction {
     return this;
   }
 
+  /**
+   * Starts the else branch: the operations after this call are applied if a condition is false, and
+   * those before it if all hold.
+   */
+  public Transaction otherwise() {
+    if (branch.equals(elseBranch)) {
+      throw new IllegalStateException("a transaction has only one else branch");
+    }
+    branch = elseBranch;
+    return this;
+  }
+
   /** Creates a persistent znode and any missing parents. */
+  public Transaction create(String path, ZnodeValue value) {
+    return create(path, value, CreateMode.PERSISTENT);
+  }
+
+  /** As {@link #create(String, ZnodeValue)}, without a content type. */
   public Transaction create(String path, byte[] data) {
-    return create(path, data, CreateMode.PERSISTENT);
+    return create(path, ZnodeValue.untyped(data));
+  }
+
+  /** As {@link #create(String, ZnodeValue)}, with UTF-8 text and no content type. */
+  public Transaction create(String path, String text) {
+    return create(path, ZnodeValue.untyped(text));
   }
 
   /** Creates a znode with the given mode, and any missing parents. */
+  public Transaction create(String path, ZnodeValue value, CreateMode mode) {
+    branch.create(new EphemeralRegistry.CreateArgs(path, value, mode, Optional.empty()));
+    return this;
+  }
+
+  /** As {@link #create(String, ZnodeValue, CreateMode)}, without a content type. */
   public Transaction create(String path, byte[] data, CreateMode mode) {
-    return create(new EphemeralRegistry.CreateArgs(path, data.clone(), mode, Optional.empty()));
+    return create(path, ZnodeValue.untyped(data), mode);
+  }
+
+  /** As {@link #create(String, ZnodeValue, CreateMode)}, with UTF-8 text and no content type. */
+  public Transaction create(String path, String text, CreateMode mode) {
+    return create(path, ZnodeValue.untyped(text), mode);
   }
 
   /**
    * Creates a znode with the given ACL instead of the cluster's default, and any missing parents.
    */
-  public Transaction create(String path, byte[] data, CreateMode mode, List<Acl> acl) {
-    return create(
-        new EphemeralRegistry.CreateArgs(path, data.clone(), mode, Optional.of(List.copyOf(acl))));
+  public Transaction create(String path, ZnodeValue value, CreateMode mode, List<Acl> acl) {
+    branch.create(
+        new EphemeralRegistry.CreateArgs(path, value, mode, Optional.of(List.copyOf(acl))));
+    return this;
   }
 
-  private Transaction create(EphemeralRegistry.CreateArgs createArgs) {
-    if (createArgs.mode().isEphemeral()) {
-      ephemerals.put(operations.size(), createArgs);
-    }
-    var options = new LinkedHashMap<String, Object>();
-    options.put("dataBase64", encode(createArgs.data()));
-    options.put("parents", true);
-    options.put("mode", createArgs.mode().lifetime);
-    options.put("sequential", createArgs.mode().sequential);
-    createArgs.acl().ifPresent(acl -> options.put("acl", Acl.toJson(acl)));
-    return add("create", createArgs.path(), options);
+  /** As {@link #create(String, ZnodeValue, CreateMode, List)}, without a content type. */
+  public Transaction create(String path, byte[] data, CreateMode mode, List<Acl> acl) {
+    return create(path, ZnodeValue.untyped(data), mode, acl);
+  }
+
+  /**
+   * As {@link #create(String, ZnodeValue, CreateMode, List)}, with UTF-8 text and no content type.
+   */
+  public Transaction create(String path, String text, CreateMode mode, List<Acl> acl) {
+    return create(path, ZnodeValue.untyped(text), mode, acl);
   }
 
   /** Replaces the data of an existing znode. */
+  public Transaction set(String path, ZnodeValue value) {
+    branch.set(path, value);
+    return this;
+  }
+
+  /** As {@link #set(String, ZnodeValue)}, without a content type. */
   public Transaction set(String path, byte[] data) {
-    return add("set", path, Map.of("dataBase64", encode(data)));
+    return set(path, ZnodeValue.untyped(data));
+  }
+
+  /** As {@link #set(String, ZnodeValue)}, with UTF-8 text and no content type. */
+  public Transaction set(String path, String text) {
+    return set(path, ZnodeValue.untyped(text));
+  }
+
+  /**
+   * Replaces the data of a znode, or creates a persistent one and any missing parents. For one of
+   * this client's ephemeral znodes it is a {@code set}, which fails until an expired one is back.
+   */
+  public Transaction upsert(String path, ZnodeValue value) {
+    branch.upsert(path, value);
+    return this;
+  }
+
+  /** As {@link #upsert(String, ZnodeValue)}, without a content type. */
+  public Transaction upsert(String path, byte[] data) {
+    return upsert(path, ZnodeValue.untyped(data));
+  }
+
+  /** As {@link #upsert(String, ZnodeValue)}, with UTF-8 text and no content type. */
+  public Transaction upsert(String path, String text) {
+    return upsert(path, ZnodeValue.untyped(text));
   }
 
   /** Deletes a znode that has no children. */
   public Transaction delete(String path) {
-    return add("delete", path, Map.of());
+    branch.delete(path);
+    return this;
   }
 
   /** Adds {@code amount} to a counter. */
   public Transaction add(String path, long amount) {
-    return add("add", path, Map.of("amount", amount));
+    branch.add(path, amount);
+    return this;
   }
 
   /**
@@ -104,20 +186,16 @@ public final class Transaction {
    * NODEEXISTS}, or a condition was false and all its conditions are {@link #ifAbsent}.
    */
   public Transaction done(Item item) {
-    items.add(item);
-    return add("done", item.queue(), Map.of("item", item.name(), "fence", item.fence()));
-  }
-
-  private static String encode(byte[] data) {
-    return Base64.getEncoder().encodeToString(data);
-  }
-
-  private Transaction add(String operation, String path, Map<String, Object> options) {
-    var document = new LinkedHashMap<String, Object>();
-    document.put(operation, path);
-    document.putAll(options);
-    operations.add(document);
+    branch.done(item);
     return this;
+  }
+
+  /**
+   * As {@link #execute}, but returns only whether all conditions held. If not, only the else branch
+   * was applied.
+   */
+  public boolean commit() {
+    return execute().succeeded();
   }
 
   /**
@@ -125,26 +203,27 @@ public final class Transaction {
    * retried once it has been sent: if the response is lost, it fails with the outcome {@code
    * UNKNOWN}.
    *
-   * @return false if a condition did not hold, in which case nothing was applied
    * @throws QuorateException with the code of the first rejected operation, in which case nothing
    *     was applied
    */
-  public boolean commit() {
+  public Result execute() {
     boolean needsRedelivery = true;
     try {
-      boolean succeeded =
-          ephemerals.isEmpty()
-              ? commit(Optional.empty())
-              : znodes.withSession(false, owner -> commit(Optional.of(owner)));
-      needsRedelivery = !succeeded && !hasOnlyAbsenceConditions();
-      return succeeded;
+      Result result =
+          thenBranch.createsEphemerals() || elseBranch.createsEphemerals()
+              ? znodes.withSession(false, owner -> execute(Optional.of(owner)))
+              : execute(Optional.empty());
+      needsRedelivery = !result.succeeded() && !hasOnlyAbsenceConditions();
+      return result;
     } catch (QuorateException e) {
       needsRedelivery =
           e.errorCode() != ErrorCode.NODEEXISTS || e.outcome() == QuorateException.Outcome.UNKNOWN;
       throw e;
     } finally {
-      for (Item item : items) {
-        item.afterTransaction(needsRedelivery);
+      for (TransactionBranch each : List.of(thenBranch, elseBranch)) {
+        for (Item item : each.items) {
+          item.afterTransaction(needsRedelivery);
+        }
       }
     }
   }
@@ -154,71 +233,63 @@ public final class Transaction {
     return conditions.stream().allMatch(each -> Boolean.FALSE.equals(each.get("exists")));
   }
 
-  private boolean commit(Optional<Session> owner) {
-    List<EphemeralRegistry.Deletion> deletions =
-        operations.stream()
-            .flatMap(operation -> Stream.ofNullable(operation.get("delete")))
-            .map(path -> znodes.ephemeralRegistry.beginDeletion(path.toString(), false))
-            .toList();
-    boolean mayBeApplied = false;
+  private Result execute(Optional<Session> owner) {
+    List<EphemeralRegistry.Deletion> thenDeletions = thenBranch.beginDeletions();
+    List<EphemeralRegistry.Deletion> elseDeletions = elseBranch.beginDeletions();
+    Set<TransactionBranch> possiblyApplied = Set.of();
     Response response;
+    boolean succeeded;
     try {
-      response =
-          znodes.cluster.execute(
-              Request.of("POST", "/txn")
-                  .json(
-                      Map.of(
-                          "if", withCurrentPaths(conditions), "then", withCurrentPaths(operations)))
-                  .fencedBy(znodes.holder().map(Holding::asFence))
-                  .headers(owner.map(Session::headers).orElse(Map.of())));
-      mayBeApplied = Boolean.TRUE.equals(response.field("succeeded"));
+      response = znodes.cluster.execute(request(owner));
+      succeeded = Boolean.TRUE.equals(response.field("succeeded"));
+      possiblyApplied = Set.of(succeeded ? thenBranch : elseBranch);
     } catch (QuorateException e) {
-      mayBeApplied = e.outcome() == QuorateException.Outcome.UNKNOWN;
+      if (e.outcome() == QuorateException.Outcome.UNKNOWN) {
+        possiblyApplied = Set.of(thenBranch, elseBranch);
+      }
       throw e;
     } finally {
-      for (EphemeralRegistry.Deletion deletion : deletions) {
-        deletion.finish(mayBeApplied);
-      }
+      finish(thenDeletions, possiblyApplied.contains(thenBranch));
+      finish(elseDeletions, possiblyApplied.contains(elseBranch));
     }
-    if (mayBeApplied) {
-      onApplied(response, owner);
-    }
-    return mayBeApplied;
+    TransactionBranch applied = succeeded ? thenBranch : elseBranch;
+    List<Applied> results = applied.isEmpty() ? List.of() : resultsOf(response);
+    applied.onApplied(results, owner);
+    return new Result(succeeded, results);
   }
 
-  /** Returns a copy in which re-created sequential ephemerals have their current paths. */
-  private List<Map<String, Object>> withCurrentPaths(List<Map<String, Object>> documents) {
-    var resolved = new ArrayList<Map<String, Object>>();
-    for (Map<String, Object> document : documents) {
-      var copy = new LinkedHashMap<>(document);
-      for (String field : List.of("path", "set", "delete")) {
-        copy.computeIfPresent(
-            field, (key, path) -> znodes.ephemeralRegistry.resolve(path.toString()));
-      }
-      resolved.add(copy);
+  private Request request(Optional<Session> owner) {
+    var document = new LinkedHashMap<String, Object>();
+    document.put("if", conditions.stream().map(this::withCurrentPath).toList());
+    document.put("then", thenBranch.toJson());
+    if (!elseBranch.isEmpty()) {
+      document.put("else", elseBranch.toJson());
     }
-    return resolved;
+    return Request.of("POST", "/txn")
+        .json(document)
+        .fencedBy(znodes.holder().map(Holding::asFence))
+        .headers(owner.map(Session::headers).orElse(Map.of()));
   }
 
-  /** Records the effects on the client's ephemeral znodes and items. */
-  private void onApplied(Response response, Optional<Session> owner) {
-    items.forEach(Item::markSettled);
-    List<Map<String, Object>> results = Json.objects(response.field("results"));
-    var created = new LinkedHashMap<String, EphemeralRegistry.CreateArgs>();
-    for (int i = 0; i < operations.size(); i++) {
-      Map<String, Object> operation = operations.get(i);
-      EphemeralRegistry.CreateArgs createArgs = ephemerals.get(i);
-      if (createArgs != null) {
-        created.put(results.get(i).getOrDefault("path", createArgs.path()).toString(), createArgs);
-      } else if (operation.get("set") instanceof String path) {
-        byte[] data = Json.data(operation).orElseThrow();
-        created.computeIfPresent(path, (key, previous) -> previous.withData(data));
-        znodes.ephemeralRegistry.onDataChanged(path, data);
-      } else if (operation.get("delete") instanceof String path) {
-        created.remove(path);
-      }
-    }
-    created.forEach(
-        (path, createArgs) -> znodes.onEphemeralCreated(path, createArgs, owner.orElseThrow()));
+  private Map<String, Object> withCurrentPath(Map<String, Object> condition) {
+    var copy = new LinkedHashMap<>(condition);
+    copy.put("path", znodes.ephemeralRegistry.resolve(condition.get("path").toString()));
+    return copy;
+  }
+
+  private static void finish(List<EphemeralRegistry.Deletion> deletions, boolean isDeleted) {
+    deletions.forEach(deletion -> deletion.finish(isDeleted));
+  }
+
+  private static List<Applied> resultsOf(Response response) {
+    return Json.objects(response.field("results")).stream()
+        .map(
+            result ->
+                new Applied(
+                    result.getOrDefault("path", "").toString(),
+                    Json.object(result.get("stat")).get("version") instanceof Number version
+                        ? OptionalInt.of(version.intValue())
+                        : OptionalInt.empty()))
+        .toList();
   }
 }

@@ -8,6 +8,7 @@ import io.quorate.client.internal.session.Session;
 import io.quorate.client.internal.support.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,7 +20,7 @@ import java.util.function.Supplier;
  * Holding} carry the lock's fencing token.
  */
 public abstract sealed class Znodes permits Quorate, Holding {
-  private static final int PAGE_SIZE = 10_000;
+  static final int PAGE_SIZE = 10_000;
 
   final ClusterClient cluster;
   final EphemeralRegistry ephemeralRegistry;
@@ -42,7 +43,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
   abstract void onEphemeralCreated(
       String path, EphemeralRegistry.CreateArgs createArgs, Session owner);
 
-  abstract void onTakenOver(String path, byte[] data, Session owner);
+  abstract void onTakenOver(String path, ZnodeValue value, Session owner);
 
   /**
    * Reads a znode.
@@ -56,12 +57,35 @@ public abstract sealed class Znodes permits Quorate, Holding {
 
   /** As {@link #get}, but returns empty if the znode does not exist. */
   public Optional<Znode> find(String path) {
-    Response response =
-        cluster.read(
-            () -> Request.of("GET", "/znodes").with("path", path).accept(ErrorCode.NONODE));
+    Response response = cluster.read(() -> dataRequest(path).accept(ErrorCode.NONODE));
     return response.hasError(ErrorCode.NONODE)
         ? Optional.empty()
-        : Optional.of(new Znode(path, response.body(), version(response)));
+        : Optional.of(Znode.fromResponse(path, response));
+  }
+
+  static Request dataRequest(String path) {
+    return Request.of("GET", "/znodes").with("path", path);
+  }
+
+  /**
+   * Reads the children of a znode from one snapshot, also through a failover.
+   *
+   * @return the children by name, sorted by their UTF-8 bytes
+   * @throws QuorateException {@code NONODE} if the znode does not exist, or {@code NOAUTH} if the
+   *     client may not read it or a child
+   */
+  public Map<String, Znode> list(String path) {
+    return SnapshotReads.list(cluster, path);
+  }
+
+  /**
+   * Reads up to 100,000 znodes from one snapshot.
+   *
+   * @return the znodes by path, in the given order, without absent ones
+   * @throws QuorateException {@code NOAUTH} if the client may not read one of them
+   */
+  public Map<String, Znode> getAll(Collection<String> paths) {
+    return SnapshotReads.getAll(cluster, List.copyOf(paths));
   }
 
   /** Returns whether the znode exists. */
@@ -123,7 +147,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
     return Request.of("GET", "/znodes").with("path", path).with("view", view);
   }
 
-  private static int version(Response response) {
+  static int version(Response response) {
     return Integer.parseInt(response.header("Quorate-Version"));
   }
 
@@ -133,36 +157,64 @@ public abstract sealed class Znodes permits Quorate, Holding {
    *
    * @return the new data version
    */
-  public int set(String path, byte[] data) {
-    return version(
-        ephemeralRegistry.put(
-            cluster,
-            path,
-            data,
-            request ->
-                cluster.execute(request.fencedBy(holder().map(Holding::asFence)).body(data))));
+  public int set(String path, ZnodeValue value) {
+    return version(ephemeralRegistry.put(cluster, path, value, request -> write(request, value)));
   }
 
-  /** As {@link #set(String, byte[])}, with the text encoded as UTF-8. */
+  /** As {@link #set(String, ZnodeValue)}, without a content type. */
+  public int set(String path, byte[] data) {
+    return set(path, ZnodeValue.untyped(data));
+  }
+
+  /** As {@link #set(String, ZnodeValue)}, with UTF-8 text and no content type. */
   public int set(String path, String text) {
-    return set(path, bytes(text));
+    return set(path, ZnodeValue.untyped(text));
   }
 
   /**
-   * Replaces the data only if the znode's data version matches (compare-and-set).
+   * Replaces the data only if the znode's data version matches (compare-and-set). A re-created
+   * znode starts at version 0 again; {@link #update} is safe against that.
    *
    * @return the new data version
    * @throws QuorateException {@code BADVERSION} if the version does not match
    */
-  public int set(String path, byte[] data, int version) {
+  public int set(String path, ZnodeValue value, int version) {
     var request =
         Request.of("PUT", "/znodes")
             .with("path", ephemeralRegistry.resolve(path))
             .with("version", version);
-    int newVersion =
-        version(cluster.execute(request.fencedBy(holder().map(Holding::asFence)).body(data)));
-    ephemeralRegistry.onDataChanged(path, data);
+    int newVersion = version(write(request, value));
+    ephemeralRegistry.onDataChanged(path, value);
     return newVersion;
+  }
+
+  /** As {@link #set(String, ZnodeValue, int)}, without a content type. */
+  public int set(String path, byte[] data, int version) {
+    return set(path, ZnodeValue.untyped(data), version);
+  }
+
+  /** As {@link #set(String, ZnodeValue, int)}, with UTF-8 text and no content type. */
+  public int set(String path, String text, int version) {
+    return set(path, ZnodeValue.untyped(text), version);
+  }
+
+  private Response write(Request request, ZnodeValue value) {
+    return cluster.execute(value.addTo(request.fencedBy(holder().map(Holding::asFence))));
+  }
+
+  /**
+   * Atomically replaces the data of a znode with a function of it. If another write comes first,
+   * even a delete and re-create, the function is called again, so it should have no side effects.
+   * What it throws propagates, and nothing is written.
+   *
+   * @param function returns a {@code String} or {@code byte[]}, which keeps the content type, or a
+   *     {@link ZnodeValue}
+   * @return the new znode
+   * @throws QuorateException {@code NONODE} if the znode does not exist, or {@code BADVERSION} if
+   *     other writes came first until the timeout
+   */
+  public Znode update(String path, Function<Znode, ?> function) {
+    return new ZnodeUpdate(this, path, function).execute();
   }
 
   /**
@@ -171,29 +223,31 @@ public abstract sealed class Znodes permits Quorate, Holding {
    *
    * @return the new data version
    */
-  public int setEphemeral(String path, byte[] data) {
+  public int setEphemeral(String path, ZnodeValue value) {
     return withSession(
         true,
         owner -> {
           String currentPath = ephemeralRegistry.resolve(path);
-          Response response =
-              cluster.execute(
-                  Request.of("PUT", "/znodes")
-                      .with("path", currentPath)
-                      .with("parents", true)
-                      .with("mode", CreateMode.EPHEMERAL.lifetime)
-                      .headers(owner.headers())
-                      .fencedBy(holder().map(Holding::asFence))
-                      .body(data));
-          int version = version(response);
-          onTakenOver(currentPath, data, owner);
+          Request request =
+              Request.of("PUT", "/znodes")
+                  .with("path", currentPath)
+                  .with("parents", true)
+                  .with("mode", CreateMode.EPHEMERAL.lifetime)
+                  .headers(owner.headers());
+          int version = version(write(request, value));
+          onTakenOver(currentPath, value, owner);
           return version;
         });
   }
 
-  /** As {@link #setEphemeral(String, byte[])}, with the text encoded as UTF-8. */
+  /** As {@link #setEphemeral(String, ZnodeValue)}, without a content type. */
+  public int setEphemeral(String path, byte[] data) {
+    return setEphemeral(path, ZnodeValue.untyped(data));
+  }
+
+  /** As {@link #setEphemeral(String, ZnodeValue)}, with UTF-8 text and no content type. */
   public int setEphemeral(String path, String text) {
-    return setEphemeral(path, bytes(text));
+    return setEphemeral(path, ZnodeValue.untyped(text));
   }
 
   static byte[] bytes(String text) {
@@ -205,8 +259,18 @@ public abstract sealed class Znodes permits Quorate, Holding {
    *
    * @throws QuorateException {@code NODEEXISTS} if the znode already exists
    */
+  public void create(String path, ZnodeValue value) {
+    create(path, value, CreateMode.PERSISTENT);
+  }
+
+  /** As {@link #create(String, ZnodeValue)}, without a content type. */
   public void create(String path, byte[] data) {
-    create(path, data, CreateMode.PERSISTENT);
+    create(path, ZnodeValue.untyped(data));
+  }
+
+  /** As {@link #create(String, ZnodeValue)}, with UTF-8 text and no content type. */
+  public void create(String path, String text) {
+    create(path, ZnodeValue.untyped(text));
   }
 
   /**
@@ -215,17 +279,39 @@ public abstract sealed class Znodes permits Quorate, Holding {
    * @return the path of the new znode, which ends with a sequence number if {@code mode} is
    *     sequential
    */
+  public String create(String path, ZnodeValue value, CreateMode mode) {
+    return create(new EphemeralRegistry.CreateArgs(path, value, mode, Optional.empty()));
+  }
+
+  /** As {@link #create(String, ZnodeValue, CreateMode)}, without a content type. */
   public String create(String path, byte[] data, CreateMode mode) {
-    return create(new EphemeralRegistry.CreateArgs(path, data, mode, Optional.empty()));
+    return create(path, ZnodeValue.untyped(data), mode);
+  }
+
+  /** As {@link #create(String, ZnodeValue, CreateMode)}, with UTF-8 text and no content type. */
+  public String create(String path, String text, CreateMode mode) {
+    return create(path, ZnodeValue.untyped(text), mode);
   }
 
   /**
-   * As {@link #create(String, byte[], CreateMode)}, with the given ACL instead of the cluster's
+   * As {@link #create(String, ZnodeValue, CreateMode)}, with the given ACL instead of the cluster's
    * default. Missing parents get the default ACL.
    */
-  public String create(String path, byte[] data, CreateMode mode, List<Acl> acl) {
+  public String create(String path, ZnodeValue value, CreateMode mode, List<Acl> acl) {
     return create(
-        new EphemeralRegistry.CreateArgs(path, data, mode, Optional.of(List.copyOf(acl))));
+        new EphemeralRegistry.CreateArgs(path, value, mode, Optional.of(List.copyOf(acl))));
+  }
+
+  /** As {@link #create(String, ZnodeValue, CreateMode, List)}, without a content type. */
+  public String create(String path, byte[] data, CreateMode mode, List<Acl> acl) {
+    return create(path, ZnodeValue.untyped(data), mode, acl);
+  }
+
+  /**
+   * As {@link #create(String, ZnodeValue, CreateMode, List)}, with UTF-8 text and no content type.
+   */
+  public String create(String path, String text, CreateMode mode, List<Acl> acl) {
+    return create(path, ZnodeValue.untyped(text), mode, acl);
   }
 
   private String create(EphemeralRegistry.CreateArgs createArgs) {
@@ -303,11 +389,11 @@ public abstract sealed class Znodes permits Quorate, Holding {
     return names;
   }
 
-  private static Request childrenRequest(String path) {
+  static Request childrenRequest(String path) {
     return viewRequest(path, "children").with("limit", PAGE_SIZE);
   }
 
-  /** Starts building a transaction, which {@link Transaction#commit} applies atomically. */
+  /** Starts building a transaction, which {@link Transaction#execute} applies atomically. */
   public Transaction transaction() {
     return new Transaction(this);
   }

@@ -87,6 +87,14 @@ public final class Request {
     return new Request(method, resource);
   }
 
+  /** Returns a {@code POST} that changes nothing. */
+  public static Request readOnlyPost(String resource) {
+    var request = new Request("POST", resource);
+    request.options = Set.of(SendOption.READ_ONLY);
+    request.needsKey = false;
+    return request;
+  }
+
   public static Request raw(
       String method, String target, Map<String, String> headers, Set<SendOption> options) {
     var request = new Request(method, target).headers(headers);

@@ -8,6 +8,7 @@ import io.quorate.client.internal.support.Stopwatch;
 import io.quorate.client.internal.transport.HeaderLines;
 import java.net.http.HttpHeaders;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -152,6 +153,13 @@ public final class Response {
       return number.longValue();
     }
     throw badResponse("has no numeric field " + name);
+  }
+
+  public List<?> listField(String name) {
+    if (field(name) instanceof List<?> list) {
+      return list;
+    }
+    throw badResponse("has no array " + name);
   }
 
   /** Returns a required header. */

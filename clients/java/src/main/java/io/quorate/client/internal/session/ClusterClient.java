@@ -110,6 +110,11 @@ public final class ClusterClient implements AutoCloseable {
     return context.stopwatches().get();
   }
 
+  /** Returns what is left of the timeout, for a call that sends several requests. */
+  public long remainingMs(Stopwatch sinceStart) {
+    return timeout.toMillis() - sinceStart.elapsedMs();
+  }
+
   /** Returns the open sessions, which {@link #close} closes. */
   Set<Session> sessions() {
     return sessions;

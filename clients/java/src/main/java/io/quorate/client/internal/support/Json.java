@@ -53,7 +53,7 @@ public final class Json {
   }
 
   /** Decodes the {@code dataBase64} or {@code data} field. */
-  public static Optional<byte[]> data(Map<String, Object> document) {
+  public static Optional<byte[]> data(Map<?, ?> document) {
     if (document.get("dataBase64") instanceof String encoded) {
       return Optional.of(Base64.getDecoder().decode(encoded));
     }
@@ -67,9 +67,13 @@ public final class Json {
   }
 
   private void skipWhitespace() {
-    while (position < text.length() && " \t\r\n".indexOf(text.charAt(position)) >= 0) {
+    while (position < text.length() && isWhitespace(text.charAt(position))) {
       position++;
     }
+  }
+
+  private static boolean isWhitespace(char c) {
+    return c == ' ' || c == '\n' || c == '\r' || c == '\t';
   }
 
   private char next() {
@@ -148,8 +152,14 @@ public final class Json {
   }
 
   private String parseString() {
-    var string = new StringBuilder();
     expect('"');
+    int start = position;
+    while (position < text.length() && text.charAt(position) != '\\') {
+      if (text.charAt(position++) == '"') {
+        return text.substring(start, position - 1);
+      }
+    }
+    var string = new StringBuilder().append(text, start, position);
     for (char c = next(); c != '"'; c = next()) {
       string.append(c == '\\' ? parseEscape() : c);
     }

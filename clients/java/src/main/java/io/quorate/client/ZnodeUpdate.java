@@ -1,0 +1,101 @@
+package io.quorate.client;
+
+import io.quorate.client.internal.retry.Backoff;
+import io.quorate.client.internal.retry.Errors;
+import io.quorate.client.internal.retry.Request;
+import io.quorate.client.internal.retry.Response;
+import io.quorate.client.internal.session.ClusterClient;
+import io.quorate.client.internal.support.Stopwatch;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The read-modify-write loop of {@link Znodes#update}. The write is conditional on the ETag, which
+ * differs after a delete and re-create. Single-use and not thread-safe.
+ */
+final class ZnodeUpdate {
+  private static final long MIN_BACKOFF_MS = 4;
+  private static final int MAX_DOUBLINGS = 5;
+
+  /** A write with no time left for its response would only make the outcome unknown. */
+  private static final long MIN_REQUEST_MS = 1_000;
+
+  private final Znodes znodes;
+  private final ClusterClient cluster;
+  private final String path;
+  private final Function<Znode, ?> function;
+  private final Stopwatch sinceStart;
+
+  ZnodeUpdate(Znodes znodes, String path, Function<Znode, ?> function) {
+    this.znodes = znodes;
+    this.cluster = znodes.cluster;
+    this.path = path;
+    this.function = function;
+    this.sinceStart = cluster.startStopwatch();
+  }
+
+  Znode execute() {
+    for (int conflicts = 0; ; conflicts++) {
+      Optional<Znode> updated = tryOnce();
+      if (updated.isPresent()) {
+        return updated.get();
+      }
+      long delayMs = Backoff.withJitter(MIN_BACKOFF_MS << Math.min(conflicts, MAX_DOUBLINGS));
+      if (cluster.remainingMs(sinceStart) <= delayMs) {
+        throw Errors.notApplied(
+            ErrorCode.BADVERSION,
+            "other writes to %s came first in all %d tries; raise the timeout, or hold a lock"
+                .formatted(path, conflicts + 1));
+      }
+      cluster.pause(delayMs);
+    }
+  }
+
+  /** Returns empty if another write came first. */
+  private Optional<Znode> tryOnce() {
+    znodes.holder().ifPresent(Holding::requireHeld);
+    String currentPath = znodes.ephemeralRegistry.resolve(path);
+    Response read = send(Znodes.dataRequest(currentPath));
+    Znode before = Znode.fromResponse(currentPath, read);
+    // A proxy that compresses the response weakens its ETag.
+    String etag = read.header("ETag").replaceFirst("^W/", "");
+    ZnodeValue value = toValue(function.apply(before)).orTypeOf(before);
+    Request write =
+        Request.of("PUT", "/znodes")
+            .with("path", currentPath)
+            .headers(Map.of("If-Match", etag))
+            .fencedBy(znodes.holder().map(Holding::asFence));
+    try {
+      int version = Znodes.version(send(value.addTo(write)));
+      znodes.ephemeralRegistry.onDataChanged(path, value);
+      return Optional.of(value.toZnode(currentPath, version));
+    } catch (QuorateException e) {
+      boolean isConflict =
+          e.errorCode() == ErrorCode.BADVERSION || e.errorCode() == ErrorCode.NONODE;
+      if (isConflict && e.outcome() == QuorateException.Outcome.NOT_APPLIED) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  private Response send(Request request) {
+    long minMs = Math.min(MIN_REQUEST_MS, cluster.timeout.toMillis());
+    long timeoutMs = Math.max(minMs, cluster.remainingMs(sinceStart));
+    return cluster.withTimeout(Duration.ofMillis(timeoutMs)).execute(request);
+  }
+
+  private static ZnodeValue toValue(Object result) {
+    return switch (result) {
+      case ZnodeValue value -> value;
+      case byte[] data -> ZnodeValue.untyped(data);
+      case String text -> ZnodeValue.untyped(text);
+      case null, default ->
+          throw new IllegalArgumentException(
+              "the function of update must return a String, a byte[] or a ZnodeValue, not "
+                  + (result == null ? "null" : result.getClass().getName()));
+    };
+  }
+}
