@@ -3,7 +3,6 @@ package io.quorate.client;
 import io.quorate.client.internal.retry.Backoff;
 import io.quorate.client.internal.retry.Errors;
 import io.quorate.client.internal.retry.ListenerQueue;
-import io.quorate.client.internal.retry.Request;
 import io.quorate.client.internal.session.ClusterClient;
 import io.quorate.client.internal.support.Json;
 import io.quorate.client.internal.support.Stopwatch;
@@ -13,7 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
-import java.util.Comparator;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -27,6 +26,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
@@ -40,6 +40,7 @@ public final class Cache implements AutoCloseable {
   private static final long RELOAD_DELAY_MS = 200;
   private static final long RETRY_DELAY_MS = 2_000;
   private static final long QUORUM_PROBE_MS = 1_000;
+  private static final long PERMIT_POLL_MS = 100;
 
   /** After a zxid, the position before the first znode of the snapshot at that zxid. */
   private static final String SNAPSHOT_START = ".1073741823";
@@ -49,12 +50,18 @@ public final class Cache implements AutoCloseable {
 
   private final ClusterClient cluster;
   private final String path;
+  private final Observer observer;
+  private final CacheProgress progress = new CacheProgress();
   private final Thread watchThread;
   private final CompletableFuture<Boolean> loaded = new CompletableFuture<>();
   private final List<Consumer<Event>> listeners = new CopyOnWriteArrayList<>();
   private final List<Consumer<Boolean>> currentListeners = new CopyOnWriteArrayList<>();
   private final ListenerQueue listenerQueue;
   private final Semaphore deliveryPermits = new Semaphore(MAX_UNDELIVERED_EVENTS);
+
+  /** While a listener waits in {@link #sync}, the cache must not wait for its listeners. */
+  private final AtomicInteger listenerSyncCount = new AtomicInteger();
+
   private final Object lock = new Object();
 
   /** Written by the watch thread under {@code lock}. */
@@ -64,7 +71,32 @@ public final class Cache implements AutoCloseable {
   private volatile Stopwatch sinceProgress;
   private volatile boolean closed;
 
-  private Cache(ClusterClient cluster, String path) {
+  /** Learns of each new state of the cache, on the watch thread. Must not block. */
+  interface Observer {
+    default void onSnapshot() {}
+
+    default void onChange(long zxid) {}
+  }
+
+  /** An event, and the znode after it. */
+  private record Change(Event event, Znode znode) {
+    static Change of(EventStream.Message message) {
+      Map<String, Object> fields = Json.object(Json.read(message.data()));
+      Event event = Event.of(fields, message.data());
+      return new Change(event, Znode.fromJson(event.path(), fields));
+    }
+
+    void applyTo(Map<String, Znode> znodes) {
+      if (event.kind() == Event.Kind.DELETED) {
+        znodes.remove(event.path());
+      } else {
+        znodes.put(event.path(), znode);
+      }
+    }
+  }
+
+  private Cache(ClusterClient cluster, String path, Observer observer) {
+    this.observer = observer;
     this.cluster = cluster;
     this.path = path;
     this.listenerQueue = new ListenerQueue("quorate-cache-listeners", cluster.connectionTracker());
@@ -74,7 +106,11 @@ public final class Cache implements AutoCloseable {
 
   /** Creates a cache and blocks until the initial snapshot is loaded. */
   static Cache load(ClusterClient cluster, String path) {
-    var cache = new Cache(cluster, path);
+    return load(cluster, path, new Observer() {});
+  }
+
+  static Cache load(ClusterClient cluster, String path, Observer observer) {
+    var cache = new Cache(cluster, path, observer);
     cache.watchThread.start();
     try {
       cache.loaded.get(cluster.timeout.toMillis(), TimeUnit.MILLISECONDS);
@@ -102,15 +138,29 @@ public final class Cache implements AutoCloseable {
 
   /** Returns the names of the children of an absolute path, sorted by their UTF-8 bytes. */
   public List<String> children(String path) {
-    String prefix = path.equals("/") ? path : path + "/";
+    List<String> names;
     synchronized (lock) {
-      return znodes.tailMap(prefix, false).keySet().stream()
-          .takeWhile(descendant -> descendant.startsWith(prefix))
-          .map(descendant -> descendant.substring(prefix.length()))
-          .filter(name -> !name.contains("/"))
-          .sorted(Comparator.comparing(Znodes::bytes, Arrays::compareUnsigned))
-          .toList();
+      names = childNames(znodes, path);
     }
+    names.sort(Znodes.NAME_ORDER);
+    return Collections.unmodifiableList(names);
+  }
+
+  /** Skips the descendants of each child with one lookup. */
+  static List<String> childNames(NavigableMap<String, ?> znodes, String parent) {
+    String prefix = parent.equals("/") ? parent : parent + "/";
+    var names = new ArrayList<String>();
+    String path = znodes.higherKey(prefix);
+    while (path != null && path.startsWith(prefix)) {
+      int slash = path.indexOf('/', prefix.length());
+      if (slash < 0) {
+        names.add(path.substring(prefix.length()));
+        path = znodes.higherKey(path);
+      } else {
+        path = znodes.ceilingKey(path.substring(0, slash) + (char) ('/' + 1));
+      }
+    }
+    return names;
   }
 
   /** Returns all cached znodes of one state, parents before their children. */
@@ -150,11 +200,48 @@ public final class Cache implements AutoCloseable {
     return () -> currentListeners.remove(listener);
   }
 
+  /**
+   * Blocks until the cache includes every write that was acknowledged before this call, such as the
+   * caller's own. Its listeners may not have been called yet. Needs a quorum, and may be called
+   * from a listener.
+   *
+   * @throws QuorateException {@code CONNECTIONLOSS} after the client's timeout, or {@code CLOSED}
+   */
+  public void sync() {
+    sync(cluster.timeout);
+  }
+
+  /** As {@link #sync()}, with another timeout. */
+  public void sync(Duration timeout) {
+    sync(cluster.withTimeout(timeout), listenerQueue.isCurrentThread());
+  }
+
+  private void sync(ClusterClient caller, boolean isForListener) {
+    progress.requireOpen();
+    Stopwatch sinceStart = caller.startStopwatch();
+    LogPosition target = LogPosition.fetch(caller, path);
+    int listenerCount = isForListener ? 1 : 0;
+    listenerSyncCount.addAndGet(listenerCount);
+    try {
+      if (!progress.await(target, caller.remainingMs(sinceStart))) {
+        throw Errors.notApplied(
+            ErrorCode.CONNECTIONLOSS,
+            "the cache of %s has not reached zxid %s within %d ms"
+                .formatted(path, target, caller.timeout.toMillis()));
+      }
+    } catch (InterruptedException e) {
+      throw Errors.interrupted();
+    } finally {
+      listenerSyncCount.addAndGet(-listenerCount);
+    }
+  }
+
   private void run() {
     try {
       watchLoop();
     } finally {
       setCurrent(false);
+      progress.close();
       loaded.completeExceptionally(Errors.closed());
     }
   }
@@ -168,6 +255,7 @@ public final class Cache implements AutoCloseable {
         }
         follow(watch.forCache(() -> setCurrent(false)));
       } catch (RuntimeException e) {
+        progress.onReloadNeeded();
         setCurrent(false);
         boolean isGone = e instanceof QuorateException error && error.errorCode() == ErrorCode.GONE;
         if ((!isGone && loaded.completeExceptionally(e)) || closed || cluster.isClosed()) {
@@ -191,23 +279,16 @@ public final class Cache implements AutoCloseable {
   private boolean hasQuorum() {
     var limit = Duration.ofMillis(Math.clamp(cluster.timeout.toMillis() / 4, 1, QUORUM_PROBE_MS));
     try {
-      cluster.withTimeout(limit).execute(statRequest());
+      cluster.withTimeout(limit).execute(LogPosition.statRequest(path));
       return true;
     } catch (QuorateException e) {
       return false;
     }
   }
 
-  private Request statRequest() {
-    return Request.of("GET", "/znodes")
-        .with("path", path)
-        .with("view", "stat")
-        .accept(ErrorCode.NONODE, ErrorCode.NOAUTH);
-  }
-
   /** Loads a snapshot that may be stale. The linearizable one that replaces it is never older. */
   private void loadWithoutQuorum() {
-    String zxid = cluster.read(this::statRequest).header("Quorate-Zxid");
+    String zxid = cluster.read(() -> LogPosition.statRequest(path)).header("Quorate-Zxid");
     var begin = new Watch.Begin(Optional.of(zxid + SNAPSHOT_START), true);
     try (var watch = new Watch(cluster, path, Watch.Scope.TREE, begin)) {
       loadSnapshot(watch.forCache(() -> {}), cluster);
@@ -217,21 +298,29 @@ public final class Cache implements AutoCloseable {
 
   private void follow(Watch watch) {
     setCurrent(!loadSnapshot(watch, cluster.linearizable()).hasFlag("stale"));
+    progress.onLoaded(watch, positionOf(watch));
+    observer.onSnapshot();
     loaded.complete(true);
-    var transaction = new ArrayList<Event>();
+    var transaction = new ArrayList<Change>();
     while (!closed) {
       EventStream.Message message = watch.nextMessage();
       sinceProgress = cluster.startStopwatch();
       if (message.isChange()) {
-        transaction.add(Event.of(message.data()));
+        transaction.add(Change.of(message));
         if (!message.hasFlag("more")) {
           applyAndClear(transaction);
+          progress.onTransaction(positionOf(watch));
         }
       } else if (message.isBoundary()) {
         applyAndClear(transaction);
         setCurrent(!message.hasFlag("stale"));
+        progress.onBookmark(positionOf(watch));
       }
     }
+  }
+
+  private static LogPosition positionOf(Watch watch) {
+    return new LogPosition(watch.clusterId(), LogPosition.zxidOf(watch.position().orElseThrow()));
   }
 
   /**
@@ -244,14 +333,12 @@ public final class Cache implements AutoCloseable {
     EventStream.Message message = watch.nextMessage();
     for (; !message.isBoundary(); message = watch.nextMessage()) {
       if (message.isChange()) {
-        store(snapshot, Event.of(message.data()));
+        Change.of(message).applyTo(snapshot);
       }
     }
     // The read fails with NOAUTH if the subtree is hidden rather than absent.
     if (snapshot.isEmpty()
-        && reader
-            .read(() -> Request.of("GET", "/znodes").with("path", path).accept(ErrorCode.NONODE))
-            .isSuccess()) {
+        && reader.read(() -> Znodes.dataRequest(path).accept(ErrorCode.NONODE)).isSuccess()) {
       throw Errors.notApplied(ErrorCode.GONE, "the snapshot is outdated");
     }
     sinceProgress = cluster.startStopwatch();
@@ -266,19 +353,17 @@ public final class Cache implements AutoCloseable {
     }
   }
 
-  private static void store(Map<String, Znode> znodes, Event event) {
-    if (event.kind() == Event.Kind.DELETED) {
-      znodes.remove(event.path());
-    } else {
-      znodes.put(event.path(), Znode.fromJson(event.path(), Json.object(Json.read(event.json()))));
+  private void applyAndClear(List<Change> transaction) {
+    if (transaction.isEmpty()) {
+      return;
     }
-  }
-
-  private void applyAndClear(List<Event> transaction) {
     synchronized (lock) {
-      transaction.forEach(event -> store(znodes, event));
+      transaction.forEach(change -> change.applyTo(znodes));
     }
-    transaction.forEach(this::deliver);
+    for (Change change : transaction) {
+      observer.onChange(LogPosition.zxidOf(change.event().position()));
+      deliver(change.event());
+    }
     transaction.clear();
   }
 
@@ -286,19 +371,24 @@ public final class Cache implements AutoCloseable {
     if (listeners.isEmpty()) {
       return;
     }
-    if (!deliveryPermits.tryAcquire()) {
-      setCurrent(false);
-      awaitDeliveryPermit();
-    }
+    boolean hasPermit = deliveryPermits.tryAcquire() || awaitDeliveryPermit();
     listenerQueue.publish(listeners, event);
-    listenerQueue.execute(deliveryPermits::release);
+    if (hasPermit) {
+      listenerQueue.execute(deliveryPermits::release);
+    }
   }
 
-  private void awaitDeliveryPermit() {
+  /** Returns false if a listener waits for the cache, and so cannot release a permit. */
+  private boolean awaitDeliveryPermit() {
     try {
-      while (!deliveryPermits.tryAcquire(1, TimeUnit.SECONDS)) {
+      while (listenerSyncCount.get() == 0) {
+        setCurrent(false);
+        if (deliveryPermits.tryAcquire(PERMIT_POLL_MS, TimeUnit.MILLISECONDS)) {
+          return true;
+        }
         cluster.sleep(0); // throws if the client is closed
       }
+      return false;
     } catch (InterruptedException e) {
       throw Errors.interrupted();
     }
@@ -323,6 +413,7 @@ public final class Cache implements AutoCloseable {
       if (previous == null) {
         deliver(syntheticEvent(Event.Kind.CREATED, znode, position));
       } else if (previous.version() != znode.version()
+          || !previous.contentType().equals(znode.contentType())
           || !Arrays.equals(previous.data(), znode.data())) {
         deliver(syntheticEvent(Event.Kind.CHANGED, znode, position));
       }
@@ -337,6 +428,7 @@ public final class Cache implements AutoCloseable {
     fields.put("version", znode.version());
     if (kind != Event.Kind.DELETED) {
       fields.put("dataBase64", Base64.getEncoder().encodeToString(znode.data()));
+      fields.put("contentType", znode.contentType());
     }
     return Event.of(Json.write(fields));
   }
@@ -345,6 +437,7 @@ public final class Cache implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    progress.close();
     listeners.clear();
     watchThread.interrupt();
   }

@@ -34,7 +34,10 @@ public record Event(
   }
 
   static Event of(String json) {
-    Map<String, Object> message = Json.object(Json.read(json));
+    return of(Json.object(Json.read(json)), json);
+  }
+
+  static Event of(Map<String, Object> message, String json) {
     return new Event(
         Kind.valueOf(message.get("event").toString().toUpperCase(Locale.ROOT)),
         message.get("path").toString(),

@@ -235,7 +235,7 @@ public final class Holding extends Znodes implements AutoCloseable {
    * Returns the {@code Quorate-Holding} header value, for fencing the caller's own HTTP requests.
    */
   public String header() {
-    return Request.encode(path).replace("%2F", "/") + "@" + fencingToken;
+    return Request.encodePath(path) + "@" + fencingToken;
   }
 
   /**

@@ -6,11 +6,9 @@ import io.quorate.client.internal.retry.ConnectionTracker;
 import io.quorate.client.internal.retry.Credentials;
 import io.quorate.client.internal.retry.IdempotencyKeys;
 import io.quorate.client.internal.retry.Request;
-import io.quorate.client.internal.retry.Response;
 import io.quorate.client.internal.session.ClusterClient;
 import io.quorate.client.internal.session.ReadPolicy;
 import io.quorate.client.internal.session.Session;
-import io.quorate.client.internal.support.Json;
 import io.quorate.client.internal.support.Stopwatch;
 import io.quorate.client.internal.transport.Address;
 import io.quorate.client.internal.transport.ClusterTransport;
@@ -596,16 +594,13 @@ public final class Quorate extends Znodes implements AutoCloseable {
 
   /** Returns the current leader of a group, or empty if there is none. */
   public Optional<Leader> leader(String path) {
-    Response response =
-        cluster.execute(Request.of("GET", "/groups").with("path", path).with("view", "leader"));
-    return Optional.ofNullable(response.json().get("leader"))
-        .map(Json::object)
-        .map(
-            leader ->
-                new Leader(
-                    leader.get("id").toString(),
-                    leader.getOrDefault("data", "").toString(),
-                    Long.decode(leader.get("fence").toString())));
+    return Leader.of(
+        cluster.execute(Request.of("GET", "/groups").with("path", path).with("view", "leader")));
+  }
+
+  /** Returns a loaded, live list of the members of a group, which need not exist yet. */
+  public Group group(String path) {
+    return new Group(cluster, path);
   }
 
   /** Returns a handle for the work queue at {@code path}. Sends no request. */

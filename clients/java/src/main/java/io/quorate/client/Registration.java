@@ -273,7 +273,7 @@ public final class Registration implements AutoCloseable {
       cache.close();
       return;
     }
-    long zxid = Long.decode(event.position().replaceFirst("\\..*", ""));
+    long zxid = LogPosition.zxidOf(event.position());
     synchronized (ownership) {
       boolean wasReplaced = ownership.isReplaced();
       switch (event.kind()) {

@@ -4,7 +4,6 @@ import io.quorate.client.internal.retry.Backoff;
 import io.quorate.client.internal.retry.Call;
 import io.quorate.client.internal.retry.Credentials;
 import io.quorate.client.internal.retry.Errors;
-import io.quorate.client.internal.retry.Request;
 import io.quorate.client.internal.retry.Response;
 import io.quorate.client.internal.retry.TokenClaims;
 import io.quorate.client.internal.session.ClusterClient;
@@ -120,20 +119,9 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     this.scope = scope;
     this.snapshot = begin.snapshot;
     this.position =
-        begin.snapshot || begin.after.isPresent() ? begin.after : Optional.of(fetchCurrentZxid());
-  }
-
-  /**
-   * Fetches the current zxid. It is also taken from an error response, because the client may be
-   * allowed to read the descendants of a znode that it cannot read.
-   */
-  private String fetchCurrentZxid() {
-    var stat = Request.of("GET", "/znodes").with("path", path).with("view", "stat");
-    Response response = cluster.execute(stat.accept(ErrorCode.NOAUTH, ErrorCode.NONODE));
-    if (!response.isSuccess() && response.headers().firstValue("Quorate-Zxid").isEmpty()) {
-      throw Errors.of(response);
-    }
-    return response.header("Quorate-Zxid");
+        begin.snapshot || begin.after.isPresent()
+            ? begin.after
+            : Optional.of(LogPosition.fetch(cluster, path).toString());
   }
 
   /** Omits znode data from the events. Must be called before the first event is read. */
@@ -172,6 +160,16 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     tracksAccess = true;
     onInterrupted = interruptionListener;
     return this;
+  }
+
+  /** Requests an early bookmark. Thread-safe. */
+  void requestProgress() {
+    stream.ifPresent(WatchStream::requestProgress);
+  }
+
+  /** Returns the ID of the cluster that the position belongs to, unless a proxy removes it. */
+  Optional<String> clusterId() {
+    return Optional.ofNullable(origin.get("Quorate-Cluster"));
   }
 
   /** Like {@link #next()}, but also returns bookmarks. */
@@ -217,7 +215,9 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
         }
         return message;
       }
-      if (current.hasEnded()
+      if (current.hasEnded() && current.isRestarting()) {
+        stream = Optional.empty();
+      } else if (current.hasEnded()
           || current.idleMs() >= (current.isAccepted() ? IDLE_TIMEOUT_MS : ACCEPT_TIMEOUT_MS)) {
         onStreamBroken(current);
       } else if (hasOldToken) {

@@ -8,7 +8,9 @@ import io.quorate.client.internal.session.Session;
 import io.quorate.client.internal.support.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +23,10 @@ import java.util.function.Supplier;
  */
 public abstract sealed class Znodes permits Quorate, Holding {
   static final int PAGE_SIZE = 10_000;
+
+  /** The order in which members list names. */
+  static final Comparator<String> NAME_ORDER =
+      Comparator.comparing(Znodes::bytes, Arrays::compareUnsigned);
 
   final ClusterClient cluster;
   final EphemeralRegistry ephemeralRegistry;

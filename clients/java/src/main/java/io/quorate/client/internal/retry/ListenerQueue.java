@@ -1,6 +1,7 @@
 package io.quorate.client.internal.retry;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -14,6 +15,7 @@ import java.util.function.Consumer;
 public final class ListenerQueue {
   private final ConnectionTracker log;
   private final Executor executor;
+  private volatile Optional<Thread> runner = Optional.empty();
 
   public ListenerQueue(String threadName, ConnectionTracker log) {
     this.log = log;
@@ -41,6 +43,15 @@ public final class ListenerQueue {
 
   /** Runs {@code task} after the events that were published so far. */
   public void execute(Runnable task) {
-    executor.execute(task);
+    executor.execute(
+        () -> {
+          runner = Optional.of(Thread.currentThread());
+          task.run();
+        });
+  }
+
+  /** Whether the caller is a listener or a task of this queue. */
+  public boolean isCurrentThread() {
+    return runner.filter(Thread.currentThread()::equals).isPresent();
   }
 }

@@ -147,6 +147,11 @@ public final class Request {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
+  /** As {@link #encode}, but keeps the slashes. */
+  public static String encodePath(String path) {
+    return encode(path).replace("%2F", "/");
+  }
+
   public Request headers(Map<String, String> extraHeaders) {
     headers.putAll(extraHeaders);
     return this;

@@ -41,6 +41,8 @@ public final class EventStream implements Flow.Subscriber<String>, WatchStream {
   private volatile Stopwatch sinceLastActivity = Stopwatch.begin();
   private volatile boolean ended;
   private volatile boolean isAccepted;
+  private volatile boolean hasCaughtUp;
+  private volatile boolean isRestarting;
   private volatile Optional<HttpHeaders> headers = Optional.empty();
 
   /** Fields of the partially read message. Confined to the thread that delivers lines. */
@@ -165,8 +167,28 @@ public final class EventStream implements Flow.Subscriber<String>, WatchStream {
       return Optional.empty();
     }
     sinceLastActivity = Stopwatch.begin();
+    if (message.isBoundary()) {
+      hasCaughtUp = true;
+    }
     subscription.join().request(1);
     return Optional.of(message);
+  }
+
+  /**
+   * The request cannot be changed, but a resumed stream gets a bookmark when it has caught up. A
+   * stream that still awaits that bookmark is kept, since each restart would postpone it.
+   */
+  @Override
+  public void requestProgress() {
+    if (hasCaughtUp) {
+      isRestarting = true;
+      close();
+    }
+  }
+
+  @Override
+  public boolean isRestarting() {
+    return isRestarting;
   }
 
   @Override

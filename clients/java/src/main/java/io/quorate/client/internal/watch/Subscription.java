@@ -28,7 +28,7 @@ public final class Subscription implements WatchStream {
   private final SharedSocket socket;
   private final BlockingQueue<Frame> frames = new LinkedBlockingQueue<>();
   private final String id;
-  private Map<String, String> headers = Map.of();
+  private volatile Map<String, String> headers = Map.of();
   private Optional<Frame> lastFrame = Optional.empty();
   private Stopwatch sinceLastActivity = Stopwatch.begin();
 
@@ -73,11 +73,28 @@ public final class Subscription implements WatchStream {
         sockets.onSubscribed();
         context.credentials().onAccepted();
         context.connectionTracker().onResponse(member());
-      } else {
+      } else if (!rejectsProgressRequest(frame)) {
         lastFrame = Optional.of(frame);
       }
     }
     return Optional.empty();
+  }
+
+  /** A member of format level 10 does not know the frame, but continues the subscription. */
+  private boolean rejectsProgressRequest(Frame frame) {
+    return isAccepted() && frame.get("op").equals("error") && frame.status() == 400;
+  }
+
+  @Override
+  public void requestProgress() {
+    if (isAccepted()) {
+      socket.send("progress", id, Map.of());
+    }
+  }
+
+  @Override
+  public boolean isRestarting() {
+    return false;
   }
 
   /**
