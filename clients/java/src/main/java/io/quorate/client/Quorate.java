@@ -5,6 +5,7 @@ import io.quorate.client.internal.retry.CallListeners;
 import io.quorate.client.internal.retry.ConnectionTracker;
 import io.quorate.client.internal.retry.Credentials;
 import io.quorate.client.internal.retry.IdempotencyKeys;
+import io.quorate.client.internal.retry.PreferredMemberProbe;
 import io.quorate.client.internal.retry.Request;
 import io.quorate.client.internal.session.ClusterClient;
 import io.quorate.client.internal.session.ReadPolicy;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -86,6 +88,8 @@ public final class Quorate extends Znodes implements AutoCloseable {
     private Optional<System.Logger> logger = Optional.empty();
     private Consumer<QuorateException> tokenWaitListener = failure -> {};
     private Consumer<String> warningListener = warning -> {};
+    private OptionalInt preferredMember = OptionalInt.empty();
+    private Duration probeInterval = PreferredMemberProbe.MAX_INTERVAL;
     private boolean isShortLived;
     private Reads reads = Reads.LINEARIZABLE;
     private Transport transport = Transport.WEBSOCKET;
@@ -240,6 +244,27 @@ public final class Quorate extends Znodes implements AutoCloseable {
       return this;
     }
 
+    /**
+     * Makes the client use this member, such as an observer in its region, and return to it within
+     * 30 s of its recovery. The address joins the others if it is not among them.
+     */
+    public Connection prefer(String address) {
+      List<Address> parsed = Address.parse(address).toList();
+      if (parsed.size() != 1) {
+        throw new IllegalArgumentException("prefer takes exactly one address");
+      }
+      Address preferred = parsed.getFirst();
+      int index = addresses.stream().map(Address::base).toList().indexOf(preferred.base());
+      preferredMember = OptionalInt.of(index < 0 ? addresses.size() : index);
+      if (index < 0) {
+        addresses.add(preferred);
+      }
+      preferred
+          .userInfo()
+          .ifPresent(userInfo -> headers.putIfAbsent("Authorization", Credentials.basic(userInfo)));
+      return this;
+    }
+
     /** Sets the way in which calls reach a member (default {@link Transport#WEBSOCKET}). */
     public Connection transport(Transport transport) {
       this.transport = Objects.requireNonNull(transport, "transport must be WEBSOCKET or HTTP");
@@ -255,6 +280,12 @@ public final class Quorate extends Znodes implements AutoCloseable {
     /** Replaces the clock that sessions use. For tests. */
     Connection stopwatches(Supplier<Stopwatch> stopwatches) {
       this.stopwatches = stopwatches;
+      return this;
+    }
+
+    /** Replaces the interval between probes of the preferred member. For tests. */
+    Connection probeInterval(Duration interval) {
+      this.probeInterval = interval;
       return this;
     }
 
@@ -307,6 +338,10 @@ public final class Quorate extends Znodes implements AutoCloseable {
               stopwatches,
               readPolicy::observe,
               tls.filter(ClientTlsFiles::isReloadable).isPresent());
+      preferredMember.ifPresent(
+          member ->
+              tracker.prefer(
+                  member, new PreferredMemberProbe(context, member, probeInterval)::start));
       var cluster = new ClusterClient(context, readPolicy, timeout, isShortLived);
       // A reused session needs a release that is conditional on the lock's own token.
       boolean allowsReuse = !isShortLived && !cluster.credentials().replacesFencingToken();

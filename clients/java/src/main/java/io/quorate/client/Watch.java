@@ -65,8 +65,8 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
 
   private Stopwatch sinceOpened = Stopwatch.begin();
 
-  /** Whether to resume with the client's new token once the received messages are consumed. */
-  private boolean hasOldToken;
+  /** Whether to resume on a new stream once the received messages are consumed. */
+  private boolean isOutdated;
 
   /** Counts the consecutive streams that no member accepted. */
   private final Backoff backoff;
@@ -200,16 +200,12 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
         continue;
       }
       Optional<EventStream.Message> message =
-          current.next(hasOldToken ? 0 : Math.min(ACCEPT_TIMEOUT_MS, remainingMs));
+          current.next(isOutdated ? 0 : Math.min(ACCEPT_TIMEOUT_MS, remainingMs));
       if (message.isPresent()) {
         requireContinuity(current, message.get());
         position = message.get().id().or(() -> position);
         position.ifPresent(cluster.readPolicy::observe);
-        // A stream makes progress even if the supplier returns a new token for each call.
-        hasOldToken =
-            sinceOpened.elapsedMs() >= Credentials.TOKEN_CHECK_INTERVAL_MS
-                && isResumable(message.get())
-                && cluster.credentials().isSuperseded(sentClaims);
+        isOutdated = isResumable(message.get()) && needsNewStream(current);
         if (!message.get().isChange() && message.get().hasFlag("stale")) {
           onMemberStale(current);
         }
@@ -220,7 +216,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
       } else if (current.hasEnded()
           || current.idleMs() >= (current.isAccepted() ? IDLE_TIMEOUT_MS : ACCEPT_TIMEOUT_MS)) {
         onStreamBroken(current);
-      } else if (hasOldToken) {
+      } else if (isOutdated) {
         current.close();
         stream = Optional.empty();
       } else if (remainingMs == 0) {
@@ -228,6 +224,15 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
       }
     }
     return Optional.empty();
+  }
+
+  /** Whether the client has a new token, or has returned to its preferred member. */
+  private boolean needsNewStream(WatchStream current) {
+    // A stream makes progress even if the supplier returns a new token for each call.
+    boolean hasOldToken =
+        sinceOpened.elapsedMs() >= Credentials.TOKEN_CHECK_INTERVAL_MS
+            && cluster.credentials().isSuperseded(sentClaims);
+    return hasOldToken || cluster.connectionTracker().shouldLeave(current.member());
   }
 
   /** A position within a snapshot may have left the history. */
@@ -310,7 +315,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     ipFailover = cluster.ipFailover(opened);
     sentClaims = TokenClaims.lasting(headers.getOrDefault(Credentials.HEADER, ""));
     sinceOpened = cluster.startStopwatch();
-    hasOldToken = false;
+    isOutdated = false;
     fallbackMember = OptionalInt.empty();
     stream = Optional.of(opened);
     if (closed) {

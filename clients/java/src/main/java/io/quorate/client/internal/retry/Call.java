@@ -132,7 +132,7 @@ public final class Call {
 
   /** Executes a raw request, whose final error response is returned instead of thrown. */
   public RawResponse executeRaw() {
-    connectionTracker.preferFirstMember();
+    connectionTracker.returnToFirstAddress();
     Response response = execute();
     return new RawResponse(
         lastAddress.uri(request.target()),
@@ -141,6 +141,22 @@ public final class Call {
         lastResponse.body(),
         lastResponse.stream(),
         response.isSuccess() ? Optional.empty() : Optional.of(rejection(response)));
+  }
+
+  /**
+   * Sends one attempt to {@code member}, without a failover or a change of the connection state.
+   * Returns whether a member, and not only a proxy, was able to serve it.
+   */
+  boolean probe(int member) throws InterruptedException {
+    try {
+      authenticate();
+      Response response = exchange(member);
+      return response.headers().isFromMember()
+          && response.status() < 500
+          && response.status() != TOO_MANY_REQUESTS;
+    } catch (IOException | QuorateException e) {
+      return false;
+    }
   }
 
   private void assignKey() {

@@ -7,6 +7,7 @@ import java.lang.System.Logger.Level;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
@@ -31,6 +32,13 @@ public final class ConnectionTracker {
   private ConnectionState state = ConnectionState.DISCONNECTED;
   private int currentMember;
   private boolean hasConnected;
+  private OptionalInt preferredMember = OptionalInt.empty();
+
+  /** Starts the probes that end with {@link #onPreferredMemberRecovered}. */
+  private Runnable startProbes = () -> {};
+
+  /** False from a failover away from the preferred member until a probe of it succeeds. */
+  private boolean isPreferredMemberHealthy;
 
   public ConnectionTracker(
       List<Address> addresses, Optional<Logger> logger, Consumer<String> warningListener) {
@@ -50,11 +58,32 @@ public final class ConnectionTracker {
     return currentMember;
   }
 
-  /** Returns to the first address, unless a member has already responded. */
-  synchronized void preferFirstMember() {
-    if (!hasConnected) {
+  /** Returns to the first address, unless a member is preferred or has already responded. */
+  synchronized void returnToFirstAddress() {
+    if (!hasConnected && preferredMember.isEmpty()) {
       currentMember = 0;
     }
+  }
+
+  /** Starts at {@code member}, and runs {@code startProbes} whenever the client leaves it. */
+  public synchronized void prefer(int member, Runnable startProbes) {
+    this.preferredMember = OptionalInt.of(member);
+    this.startProbes = startProbes;
+    currentMember = member;
+    isPreferredMemberHealthy = true;
+  }
+
+  synchronized void onPreferredMemberRecovered() {
+    currentMember = preferredMember.orElseThrow();
+    isPreferredMemberHealthy = true;
+    log(
+        Level.INFO,
+        "Returning to the preferred member: member=" + addresses.get(currentMember).base());
+  }
+
+  /** Whether a stream on {@code member} should move to the preferred member. */
+  public synchronized boolean shouldLeave(int member) {
+    return isPreferredMemberHealthy && member != currentMember;
   }
 
   public synchronized ConnectionState state() {
@@ -94,6 +123,10 @@ public final class ConnectionTracker {
   public synchronized void failOverFrom(int member) {
     if (currentMember == member) {
       currentMember = (member + 1) % addresses.size();
+      if (isPreferredMemberHealthy && currentMember != member) {
+        isPreferredMemberHealthy = false;
+        startProbes.run();
+      }
     }
   }
 

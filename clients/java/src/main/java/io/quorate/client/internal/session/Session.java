@@ -442,7 +442,7 @@ public final class Session implements AutoCloseable {
 
   private Optional<SharedSocket.Frame> heartbeatOnSocket(FutureTask<?> fallback)
       throws InterruptedException {
-    Optional<SharedSocket> socket = cluster.sockets.forHeartbeat();
+    Optional<SharedSocket> socket = cluster.sockets.forHeartbeat(cluster.connectionTracker());
     long waitMs = Math.min(timeoutMs / HEARTBEATS_PER_TIMEOUT, heartbeatTimeoutMs());
     return socket.isEmpty() || waitMs <= 0
         ? Optional.empty()

@@ -50,7 +50,7 @@ public final class HeaderLines {
   }
 
   /** Whether the headers show that a member has created the response. */
-  boolean isFromMember() {
+  public boolean isFromMember() {
     return findValue("Quorate-Zxid", 0) >= 0
         || findValue("Quorate-Problem", 0) >= 0
         || firstValue("Content-Type").orElse("").startsWith("application/problem+json");

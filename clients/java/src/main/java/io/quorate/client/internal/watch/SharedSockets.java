@@ -1,6 +1,7 @@
 package io.quorate.client.internal.watch;
 
 import io.quorate.client.internal.retry.CallContext;
+import io.quorate.client.internal.retry.ConnectionTracker;
 import io.quorate.client.internal.support.Stopwatch;
 import java.util.List;
 import java.util.Map;
@@ -57,8 +58,10 @@ public final class SharedSockets implements AutoCloseable {
     sinceTimeout = Stopwatch.begin();
   }
 
-  public Optional<SharedSocket> forHeartbeat() {
-    return sockets.stream().filter(SharedSocket::acceptsHeartbeats).findFirst();
+  public Optional<SharedSocket> forHeartbeat(ConnectionTracker tracker) {
+    return sockets.stream()
+        .filter(socket -> socket.acceptsHeartbeats() && !tracker.shouldLeave(socket.member))
+        .findFirst();
   }
 
   @Override
