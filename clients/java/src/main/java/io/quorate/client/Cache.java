@@ -73,7 +73,7 @@ public final class Cache implements AutoCloseable {
 
   /** Learns of each new state of the cache, on the watch thread. Must not block. */
   interface Observer {
-    default void onSnapshot() {}
+    default void onSnapshot(long zxid) {}
 
     default void onChange(long zxid) {}
   }
@@ -299,7 +299,7 @@ public final class Cache implements AutoCloseable {
   private void follow(Watch watch) {
     setCurrent(!loadSnapshot(watch, cluster.linearizable()).hasFlag("stale"));
     progress.onLoaded(watch, positionOf(watch));
-    observer.onSnapshot();
+    observer.onSnapshot(positionOf(watch).zxid());
     loaded.complete(true);
     var transaction = new ArrayList<Change>();
     while (!closed) {
@@ -440,5 +440,28 @@ public final class Cache implements AutoCloseable {
     progress.close();
     listeners.clear();
     watchThread.interrupt();
+  }
+
+  /** Returns the non-blocking view, as described at {@link AsyncQuorate}. */
+  public Async async() {
+    return new Async();
+  }
+
+  /** The non-blocking view of a {@link Cache}. */
+  public final class Async {
+    private final AsyncRunner runner = new AsyncRunner(cluster);
+
+    private Async() {}
+
+    /** See {@link Cache#sync()}. */
+    public CompletableFuture<Void> sync() {
+      return sync(cluster.timeout);
+    }
+
+    /** See {@link Cache#sync(Duration)}. */
+    public CompletableFuture<Void> sync(Duration timeout) {
+      boolean isForListener = listenerQueue.isCurrentThread();
+      return runner.run(() -> Cache.this.sync(cluster.withTimeout(timeout), isForListener));
+    }
   }
 }

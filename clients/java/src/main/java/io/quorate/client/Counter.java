@@ -5,6 +5,7 @@ import io.quorate.client.internal.retry.Response;
 import io.quorate.client.internal.session.ClusterClient;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** A distributed 64-bit counter with atomic updates. The initial value is 0. Thread-safe. */
 public final class Counter {
@@ -48,5 +49,32 @@ public final class Counter {
 
   private static long value(Response response) {
     return response.longField("value");
+  }
+
+  /** Returns the non-blocking view, as described at {@link AsyncQuorate}. */
+  public Async async() {
+    return new Async();
+  }
+
+  /** The non-blocking view of a {@link Counter}. */
+  public final class Async {
+    private final AsyncRunner runner = new AsyncRunner(cluster);
+
+    private Async() {}
+
+    /** See {@link Counter#get()}. */
+    public CompletableFuture<Long> get() {
+      return runner.supply(Counter.this::get);
+    }
+
+    /** See {@link Counter#add(long)}. */
+    public CompletableFuture<Long> add(long amount) {
+      return runner.supply(() -> Counter.this.add(amount));
+    }
+
+    /** See {@link Counter#set(long)}. */
+    public CompletableFuture<Void> set(long value) {
+      return runner.run(() -> Counter.this.set(value));
+    }
   }
 }

@@ -299,6 +299,11 @@ public final class Holding extends Znodes implements AutoCloseable {
     return new Counter(cluster, counterPath, holder());
   }
 
+  /** Returns a view of this lock whose calls return futures instead of blocking. */
+  public AsyncHolding async() {
+    return new AsyncHolding(this);
+  }
+
   @Override
   Optional<Holding> holder() {
     return Optional.of(this);

@@ -9,6 +9,7 @@ import io.quorate.client.internal.support.Stopwatch;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * An item taken from an {@link ItemQueue}. It is leased to this client, and is redelivered if the
@@ -207,5 +208,32 @@ public final class Item {
         .with("path", queue)
         .with("item", name)
         .with("fence", fencingToken);
+  }
+
+  /** Returns the non-blocking view, as described at {@link AsyncQuorate}. */
+  public Async async() {
+    return new Async();
+  }
+
+  /** The non-blocking view of an {@link Item}. */
+  public final class Async {
+    private final AsyncRunner runner = new AsyncRunner(cluster);
+
+    private Async() {}
+
+    /** See {@link Item#done()}. */
+    public CompletableFuture<Void> done() {
+      return runner.run(Item.this::done);
+    }
+
+    /** See {@link Item#extend(Duration)}. */
+    public CompletableFuture<Void> extend(Duration lease) {
+      return runner.run(() -> Item.this.extend(lease));
+    }
+
+    /** See {@link Item#giveBack()}. */
+    public CompletableFuture<Void> giveBack() {
+      return runner.run(Item.this::giveBack);
+    }
   }
 }

@@ -242,4 +242,49 @@ public final class ItemQueue {
       // The item is redelivered when its lease expires.
     }
   }
+
+  /** Returns the non-blocking view, as described at {@link AsyncQuorate}. */
+  public Async async() {
+    return new Async();
+  }
+
+  /** The non-blocking view of an {@link ItemQueue}. */
+  public final class Async {
+    private final AsyncRunner runner = new AsyncRunner(cluster);
+
+    private Async() {}
+
+    /** See {@link ItemQueue#put(byte[])}. */
+    public CompletableFuture<Void> put(byte[] data) {
+      byte[] dataCopy = data.clone();
+      return runner.run(() -> ItemQueue.this.put(dataCopy));
+    }
+
+    /** See {@link ItemQueue#put(String)}. */
+    public CompletableFuture<Void> put(String text) {
+      return runner.run(() -> ItemQueue.this.put(text));
+    }
+
+    /** See {@link ItemQueue#put(byte[], int, Duration)}. */
+    public CompletableFuture<Void> put(byte[] data, int priority, Duration delay) {
+      byte[] dataCopy = data.clone();
+      return runner.run(() -> ItemQueue.this.put(dataCopy, priority, delay));
+    }
+
+    /** See {@link ItemQueue#put(String, int, Duration)}. */
+    public CompletableFuture<Void> put(String text, int priority, Duration delay) {
+      return runner.run(() -> ItemQueue.this.put(text, priority, delay));
+    }
+
+    /** See {@link ItemQueue#take()}. */
+    public CompletableFuture<Item> take() {
+      return runner.acquire(ItemQueue.this::take, Item::giveBack);
+    }
+
+    /** See {@link ItemQueue#take(Duration)}. */
+    public CompletableFuture<Optional<Item>> take(Duration wait) {
+      return runner.acquire(
+          () -> ItemQueue.this.take(wait), item -> item.ifPresent(Item::giveBack));
+    }
+  }
 }

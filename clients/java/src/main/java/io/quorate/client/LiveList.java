@@ -64,11 +64,9 @@ final class LiveList<T> implements AutoCloseable {
 
   /** The range of the zxids of some changes, and whether the cache has loaded a snapshot. */
   private record Signals(long firstZxid, long lastZxid, boolean hasSnapshot) {
-    Signals merge(Signals other) {
-      return new Signals(
-          Math.min(firstZxid, other.firstZxid),
-          Math.max(lastZxid, other.lastZxid),
-          hasSnapshot || other.hasSnapshot);
+    /** A snapshot makes earlier signals obsolete, which may be from another cluster. */
+    Signals followedBy(Signals next) {
+      return next.hasSnapshot ? next : new Signals(firstZxid, next.lastZxid, hasSnapshot);
     }
   }
 
@@ -97,8 +95,8 @@ final class LiveList<T> implements AutoCloseable {
 
   private final class CacheObserver implements Cache.Observer {
     @Override
-    public void onSnapshot() {
-      signal(new Signals(0, 0, /* hasSnapshot= */ true));
+    public void onSnapshot(long zxid) {
+      signal(new Signals(zxid, zxid, /* hasSnapshot= */ true));
     }
 
     @Override
@@ -126,7 +124,8 @@ final class LiveList<T> implements AutoCloseable {
 
   private void signal(Signals signals) {
     Optional<Signals> earlier =
-        pending.getAndUpdate(old -> Optional.of(old.map(signals::merge).orElse(signals)));
+        pending.getAndUpdate(
+            old -> Optional.of(old.map(first -> first.followedBy(signals)).orElse(signals)));
     if (earlier.isEmpty()) {
       refreshQueue.execute(this::refresh);
     }
@@ -141,12 +140,18 @@ final class LiveList<T> implements AutoCloseable {
       return;
     }
     try {
-      for (int failures = 0; !closed && !tryRefresh(signals); failures++) {
+      for (int failures = 0; !closed && (!tryRefresh(signals) || isBehind(signals)); failures++) {
         cluster.sleep(Backoff.exponentialMs(failures));
       }
     } catch (QuorateException e) {
       // The client is closed.
     }
+  }
+
+  /** A single voter of format level 10 may deliver an event before its reads show it. */
+  private boolean isBehind(Signals signals) {
+    boolean isObsolete = pending.get().filter(Signals::hasSnapshot).isPresent();
+    return !isObsolete && position.filter(known -> known.zxid() < signals.lastZxid()).isPresent();
   }
 
   private boolean tryRefresh(Signals signals) {

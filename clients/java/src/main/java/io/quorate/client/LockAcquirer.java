@@ -27,7 +27,7 @@ final class LockAcquirer {
   /** How long a wait that has ended waits for its session to close, which then continues alone. */
   private static final long MAX_CLOSE_WAIT_MS = 1_000;
 
-  private final ClusterClient cluster;
+  final ClusterClient cluster;
   private final EphemeralRegistry ephemeralRegistry;
   private final Session.Config sessionConfig;
 

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
@@ -67,5 +68,25 @@ public final class LockBuilder {
     var document = new HashMap<>(mode.toJson(owner));
     period.ifPresent(time -> document.put("every", time.toMillis() + "ms"));
     return document;
+  }
+
+  /**
+   * Returns the non-blocking view, as described at {@link AsyncQuorate}. Do not change the builder
+   * while its request is in flight.
+   */
+  public Async async() {
+    return new Async();
+  }
+
+  /** The non-blocking view of a {@link LockBuilder}. */
+  public final class Async {
+    private final AsyncRunner runner = new AsyncRunner(acquirer.cluster);
+
+    private Async() {}
+
+    /** See {@link LockBuilder#acquire()}. */
+    public CompletableFuture<Optional<Holding>> acquire() {
+      return runner.acquire(LockBuilder.this::acquire, AsyncQuorate::releaseIfPresent);
+    }
   }
 }

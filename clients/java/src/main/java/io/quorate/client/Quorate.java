@@ -426,6 +426,16 @@ public final class Quorate extends Znodes implements AutoCloseable {
     return new Quorate(cluster.linearizable(), ephemeralRegistry, sessionConfig, owner);
   }
 
+  /** Returns a view of this client whose calls return futures instead of blocking. */
+  public AsyncQuorate async() {
+    return new AsyncQuorate(this);
+  }
+
+  /** Returns the name that other clients see on this client's locks and groups. */
+  public String owner() {
+    return owner;
+  }
+
   /** Returns the connection state, as observed by the most recent requests and heartbeats. */
   public ConnectionState state() {
     return cluster.connectionTracker().state();

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * An instance of a service, which stays registered until it or its client is closed. It is
@@ -401,6 +402,43 @@ public final class Registration implements AutoCloseable {
     if (!cluster.isClosed() && !ephemerals.isSuperseded(path, this)) {
       ephemerals.beginDeletion(path, false).finish(true);
       ephemerals.currentSession().ifPresent(this::deregister);
+    }
+  }
+
+  /** Returns the non-blocking view, as described at {@link AsyncQuorate}. */
+  public Async async() {
+    return new Async();
+  }
+
+  /** The non-blocking view of a {@link Registration}. */
+  public final class Async {
+    private final AsyncRunner runner = new AsyncRunner(cluster);
+
+    private Async() {}
+
+    /** See {@link Registration#reportPassing()}. */
+    public CompletableFuture<Void> reportPassing() {
+      return runner.runUninterruptibly(Registration.this::reportPassing);
+    }
+
+    /** See {@link Registration#reportFailing(String)}. */
+    public CompletableFuture<Void> reportFailing(String output) {
+      return runner.runUninterruptibly(() -> Registration.this.reportFailing(output));
+    }
+
+    /** See {@link Registration#drain()}. */
+    public CompletableFuture<Void> drain() {
+      return runner.run(Registration.this::drain);
+    }
+
+    /** See {@link Registration#setEnabled(boolean)}. */
+    public CompletableFuture<Void> setEnabled(boolean enabled) {
+      return runner.run(() -> Registration.this.setEnabled(enabled));
+    }
+
+    /** See {@link Registration#close()}. */
+    public CompletableFuture<Void> close() {
+      return runner.runUninterruptibly(Registration.this::close);
     }
   }
 }

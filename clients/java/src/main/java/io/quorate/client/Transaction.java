@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A builder for a multi-operation transaction, which {@link #execute} applies atomically. Not
@@ -291,5 +292,30 @@ public final class Transaction {
                         ? OptionalInt.of(version.intValue())
                         : OptionalInt.empty()))
         .toList();
+  }
+
+  /**
+   * Returns the non-blocking view, as described at {@link AsyncQuorate}. Do not change the
+   * transaction while it is in flight.
+   */
+  public Async async() {
+    return new Async();
+  }
+
+  /** The non-blocking view of a {@link Transaction}. */
+  public final class Async {
+    private final AsyncRunner runner = new AsyncRunner(znodes.cluster);
+
+    private Async() {}
+
+    /** See {@link Transaction#execute()}. */
+    public CompletableFuture<Result> execute() {
+      return runner.supply(Transaction.this::execute);
+    }
+
+    /** See {@link Transaction#commit()}. */
+    public CompletableFuture<Boolean> commit() {
+      return runner.supply(Transaction.this::commit);
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.transport.Address;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -28,6 +30,9 @@ import java.util.stream.Stream;
  * line for each. The arguments are the members' addresses.
  */
 public final class Player {
+  private static final String TRACEPARENT =
+      "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+
   private final Quorate q;
   private final Map<String, Object> handles = new ConcurrentHashMap<>();
   private final Map<String, String> cacheReports = new ConcurrentHashMap<>();
@@ -52,6 +57,7 @@ public final class Player {
     connection.reads(Reads.valueOf(reads.toUpperCase(Locale.ROOT)));
     String transport = System.getenv().getOrDefault("QUORATE_TRANSPORT", "websocket");
     connection.transport(Transport.valueOf(transport.toUpperCase(Locale.ROOT)));
+    Optional.ofNullable(System.getenv("QUORATE_PREFER")).ifPresent(connection::prefer);
     if (System.getenv("QUORATE_CERTIFICATE") != null) {
       connection.tls(
           Path.of(System.getenv("QUORATE_TRUSTED")),
@@ -96,7 +102,7 @@ public final class Player {
   /**
    * Executes a command and returns its response; empty means {@code ok}.
    *
-   * @param lock fences the command's queue or counter
+   * @param lock fences the command's queue, counter or update
    */
   private Optional<String> execute(Quorate q, Optional<Holding> lock, List<String> line)
       throws InterruptedException {
@@ -163,6 +169,48 @@ public final class Player {
         String names = String.join(" ", q.children(first));
         return Optional.of(names.isEmpty() ? "none" : names);
       }
+      case "list" -> {
+        return Optional.of(format(q.list(first)));
+      }
+      case "getall" -> {
+        return Optional.of(format(q.getAll(words)));
+      }
+      case "append" -> {
+        Znodes znodes = lock.isPresent() ? lock.get() : q;
+        Znode updated = znodes.update(first, znode -> znode.text() + second);
+        return Optional.of(updated.text() + " " + updated.version());
+      }
+      case "typed" -> q.set(first, ZnodeValue.of(second, third));
+      case "type" -> {
+        return Optional.of(q.get(first).contentType());
+      }
+      case "upsert" -> {
+        return Optional.of(
+            format(q.transaction().upsert(first, second).upsert(third, words.get(3)).execute()));
+      }
+      case "either" -> {
+        String value = words.get(3);
+        Transaction.Result result =
+            q.transaction()
+                .ifExists(first)
+                .upsert(second, value)
+                .otherwise()
+                .upsert(third, value)
+                .execute();
+        return Optional.of((result.succeeded() ? "then " : "else ") + format(result));
+      }
+      case "sync" -> ((Cache) handles.get(first)).sync(q.cluster.timeout);
+      case "group" -> {
+        Group group = q.group(first);
+        group.onChange(members -> cacheReports.put(second + " members", formatMembers(members)));
+        cacheReports.putIfAbsent(second + " members", formatMembers(group.members()));
+      }
+      case "traced" -> {
+        return Optional.of(traced(q, lock, words));
+      }
+      case "member" -> {
+        return Optional.of(isAtPreferredMember(q) ? "preferred" : "other");
+      }
       case "both" ->
           q.transaction()
               .create(first, Znodes.bytes(second))
@@ -189,7 +237,8 @@ public final class Player {
         return held(second, third.isEmpty() ? q.tryLead(first) : q.tryLead(first, seconds(third)));
       }
       case "lead" -> {
-        return held(second, Optional.of(q.lead(first)));
+        return held(
+            second, Optional.of(third.isEmpty() ? q.lead(first) : q.lead(first, third, "")));
       }
       case "holds" -> {
         return Optional.of(holding(first).isHeld() ? "yes" : "no");
@@ -270,7 +319,7 @@ public final class Player {
         cacheReports.putIfAbsent(second + " instances", format(service.instances()));
       }
       case "cache" -> openCache(q.cache(first), second);
-      case "sizes", "current", "instances" -> {
+      case "sizes", "current", "instances", "members" -> {
         return Optional.of(cacheReports.getOrDefault(first + " " + command, "none"));
       }
       case "cached" -> {
@@ -302,6 +351,72 @@ public final class Player {
       default -> throw new IllegalArgumentException("unknown command: " + command);
     }
     return Optional.empty();
+  }
+
+  private String traced(Quorate q, Optional<Holding> lock, List<String> command)
+      throws InterruptedException {
+    var attempts = new CopyOnWriteArrayList<String>();
+    Runnable remove =
+        q.onCall(
+            attempt -> {
+              attempt.header("traceparent", TRACEPARENT);
+              if (attempt.route().equals("znodes") && !attempt.method().equals("HEAD")) {
+                attempt.onEnd(result -> attempts.add(attempt.method() + ":" + status(result)));
+              }
+            });
+    try {
+      execute(q, lock, command);
+    } finally {
+      remove.run();
+    }
+    return attempts.isEmpty() ? "none" : String.join(" ", attempts);
+  }
+
+  private static String status(CallAttempt.Result result) {
+    return result.status().isPresent() ? Integer.toString(result.status().getAsInt()) : "-";
+  }
+
+  private static boolean isAtPreferredMember(Quorate q) {
+    Thread caller = Thread.currentThread();
+    var members = new ArrayList<String>();
+    Runnable remove =
+        q.onCall(
+            attempt -> {
+              if (Thread.currentThread().equals(caller)) {
+                members.add(attempt.member());
+              }
+            });
+    try {
+      q.get("/");
+    } catch (QuorateException e) {
+      if (e.errorCode() != ErrorCode.NOAUTH) {
+        throw e;
+      }
+    } finally {
+      remove.run();
+    }
+    return Address.parse(System.getenv().getOrDefault("QUORATE_PREFER", ""))
+        .anyMatch(preferred -> preferred.base().equals(members.getLast()));
+  }
+
+  private static String join(Stream<String> words) {
+    return words.reduce((left, right) -> left + " " + right).orElse("none");
+  }
+
+  private static String format(Map<String, Znode> znodes) {
+    return join(
+        znodes.entrySet().stream().map(each -> each.getKey() + "=" + each.getValue().text()));
+  }
+
+  private static String format(Transaction.Result result) {
+    return join(
+        result.operations().stream().map(each -> each.path() + "@" + each.version().orElseThrow()));
+  }
+
+  private static String formatMembers(List<Group.Member> members) {
+    Optional<Group.Member> leader = members.stream().filter(Group.Member::leads).findFirst();
+    return join(
+        members.stream().map(each -> (leader.equals(Optional.of(each)) ? "^" : "") + each.id()));
   }
 
   private static void fail(Object event) {
@@ -363,13 +478,13 @@ public final class Player {
   }
 
   private static String format(List<ServiceInstance> instances) {
-    return instances.stream()
-        .map(
-            each ->
-                "%s=%s:%d/%s"
-                    .formatted(each.id(), each.address(), each.port(), each.metadata().get("zone")))
-        .reduce((left, right) -> left + " " + right)
-        .orElse("none");
+    return join(
+        instances.stream()
+            .map(
+                each ->
+                    "%s=%s:%d/%s"
+                        .formatted(
+                            each.id(), each.address(), each.port(), each.metadata().get("zone"))));
   }
 
   private static Acl parseAcl(String entry) {
