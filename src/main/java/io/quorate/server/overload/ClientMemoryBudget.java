@@ -50,6 +50,11 @@ public final class ClientMemoryBudget {
     return shares.usedBytes();
   }
 
+  /** Returns the fair share for payloads of a client that is alone on this member. */
+  public long maxShareBytes() {
+    return FairShares.soleShareOf(memory.payloadLimitBytes());
+  }
+
   /** The bytes reserved for one request, connection or stream. */
   public final class Account extends FairShares.Share {
     private Account(String client, Kind kind) {

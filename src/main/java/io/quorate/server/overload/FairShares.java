@@ -43,6 +43,11 @@ public final class FairShares {
     return freeBytes >= 0 && heldBytes / 2 <= freeBytes;
   }
 
+  /** Returns the part of {@code limitBytes} that {@link #isFair} allows a single client. */
+  static long soleShareOf(long limitBytes) {
+    return limitBytes / 3 * 2;
+  }
+
   public ClientMemory memory() {
     return memory;
   }

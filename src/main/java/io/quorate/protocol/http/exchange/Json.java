@@ -22,11 +22,14 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.TokenStreamLocation;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -41,6 +44,10 @@ public final class Json {
           .changeDefaultPropertyInclusion(
               inclusion -> JsonInclude.Value.construct(NON_NULL, ALWAYS))
           .build();
+
+  /** Retains no field names, which the detection of duplicates would. */
+  private static final ObjectReader TOKEN_READER =
+      MAPPER.reader().without(StreamReadFeature.STRICT_DUPLICATE_DETECTION);
 
   private Json() {}
 
@@ -81,6 +88,23 @@ public final class Json {
       String reason = SyntaxHints.JSON.hint(e.getOriginalMessage());
       throw Problem.badArguments(
           "the body is not JSON: " + reason + describeLocation(e.getLocation()));
+    }
+  }
+
+  /**
+   * Counts the scalars and collections that {@link #parse} would allocate, without allocating them.
+   */
+  public static int countValues(byte[] text) {
+    int count = 0;
+    try (JsonParser parser = TOKEN_READER.createParser(text)) {
+      for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+        if (token.isScalarValue() || token.isStructStart()) {
+          count++;
+        }
+      }
+      return count;
+    } catch (JacksonException e) {
+      return count; // parse stops at the same error, and reports it
     }
   }
 

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.handler;
 
 import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.RequestClassifier;
+import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.server.limit.HeapSize;
@@ -117,36 +118,50 @@ final class RequestBody {
   }
 
   private void reserve(ApiRequest request, String client, long bytes) {
-    if (bytes < UNBUDGETED_BYTES) {
-      return;
-    }
-    ClientMemoryBudget.Account account;
-    if (request.getAttribute(ACCOUNT_ATTRIBUTE) instanceof ClientMemoryBudget.Account existing) {
-      account = existing;
-    } else {
-      account = memoryBudget.open(client, Kind.REQUESTS);
-      request.setAttribute(ACCOUNT_ATTRIBUTE, account);
-    }
-    if (!account.tryReserve(bytes, RequestClassifier.classOf(request))) {
-      throw Problems.throttled("this client has too many large requests in flight");
+    if (!tryReserve(request, client, bytes)) {
+      throw throttled();
     }
   }
 
+  private boolean tryReserve(ApiRequest request, String client, long bytes) {
+    return bytes < UNBUDGETED_BYTES
+        || accountOf(request, client).tryReserve(bytes, RequestClassifier.classOf(request));
+  }
+
+  private ClientMemoryBudget.Account accountOf(ApiRequest request, String client) {
+    if (request.getAttribute(ACCOUNT_ATTRIBUTE) instanceof ClientMemoryBudget.Account existing) {
+      return existing;
+    }
+    ClientMemoryBudget.Account account = memoryBudget.open(client, Kind.REQUESTS);
+    request.setAttribute(ACCOUNT_ATTRIBUTE, account);
+    return account;
+  }
+
   /**
-   * Reserves the estimated heap usage of the parsed {@code body}: 1 MB of brackets becomes 50 MB of
+   * Reserves the estimated heap usage of the parsed {@code body}: 1 MB of brackets becomes 40 MB of
    * objects.
+   *
+   * @throws Problem 413 if the request would not fit even on an idle member
    */
   void reserveForJson(ApiRequest request, String client, byte[] body) {
     if (body.length < UNBUDGETED_BYTES) {
       return;
     }
-    int nodes = 0;
-    for (byte b : body) {
-      if (b == ',' || b == '[' || b == '{') {
-        nodes++;
-      }
+    int values = Json.countValues(body);
+    long treeBytes = values * JSON_NODE_BYTES;
+    if (tryReserve(request, client, treeBytes)) {
+      return;
     }
-    reserve(request, client, nodes * JSON_NODE_BYTES);
+    long spareBytes = memoryBudget.maxShareBytes() - accountOf(request, client).bytes();
+    int maxValues = Math.clamp(spareBytes / JSON_NODE_BYTES, 0, Integer.MAX_VALUE);
+    if (values > maxValues) {
+      throw Problem.tooLarge(
+          "the body has %d JSON values, but this member's client memory holds only %d;"
+                  .formatted(values, maxValues)
+              + " split the request, or raise -Xmx",
+          maxValues);
+    }
+    throw throttled();
   }
 
   /** Releases the request's reserved memory. Call when the request completes. */
@@ -154,6 +169,10 @@ final class RequestBody {
     if (request.getAttribute(ACCOUNT_ATTRIBUTE) instanceof ClientMemoryBudget.Account account) {
       account.close();
     }
+  }
+
+  private static Problem throttled() {
+    return Problems.throttled("this client has too many large requests in flight");
   }
 
   private static Problem tooLarge(int limit) {

@@ -1,5 +1,7 @@
 package io.quorate.protocol.http.handler;
 
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -78,20 +80,49 @@ class RequestBodyTest {
 
   @Test
   void jsonIsChargedByParsedSize() {
-    byte[] data =
-        ("{\"then\":[{\"set\":\"/a\",\"data\":\"" + "x".repeat(900_000) + "\"}]}")
-            .getBytes(java.nio.charset.StandardCharsets.US_ASCII);
-    byte[] brackets = "[],".repeat(300_000).getBytes(java.nio.charset.StandardCharsets.US_ASCII);
+    byte[] brackets = emptyArrays(30_000);
     var first = request(0, true, 0);
 
-    requestBody.reserveForJson(first, "client", data);
     requestBody.reserveForJson(first, "client", brackets);
 
-    assertThat(budget.usedBytes()).isGreaterThan(50L * brackets.length);
+    assertThat(budget.usedBytes()).isGreaterThan(30L * brackets.length);
     assertThatThrownBy(() -> requestBody.reserveForJson(request(0, true, 0), "client", brackets))
         .isInstanceOfSatisfying(Problem.class, e -> assertThat(e.status()).isEqualTo(429));
     RequestBody.release(first);
     assertThat(budget.usedBytes()).isZero();
+  }
+
+  @Test
+  void commasAndBracketsInStringsAreNotCharged() {
+    String json = "{\"data\":\"" + "0,[{\\\"".repeat(150_000) + "\"}";
+
+    requestBody.reserveForJson(request(0, true, 0), "client", json.getBytes(UTF_8));
+
+    assertThat(budget.usedBytes()).isZero();
+  }
+
+  /** In UTF-16, one byte of this character equals a quote. */
+  @Test
+  void structureIsChargedInEveryEncodingAndBeforeASyntaxError() {
+    String json = "[\"\u2200\"," + "[],".repeat(10_000);
+
+    requestBody.reserveForJson(request(0, true, 0), "client", json.getBytes(UTF_16BE));
+
+    assertThat(budget.usedBytes()).isGreaterThan(1_000_000);
+  }
+
+  @Test
+  void jsonThatNeverFitsReturns413InsteadOf429() {
+    var request = request(LIMIT, true, 0);
+    requestBody.read(request, "client", LIMIT);
+
+    assertThatThrownBy(() -> requestBody.reserveForJson(request, "client", emptyArrays(300_000)))
+        .hasMessageContaining("split the request")
+        .isInstanceOfSatisfying(Problem.class, e -> assertThat(e.status()).isEqualTo(413));
+  }
+
+  private static byte[] emptyArrays(int count) {
+    return ("[" + "[],".repeat(count - 1) + "[]]").getBytes(UTF_8);
   }
 
   private Problem readError(ApiRequest request) {
