@@ -6,18 +6,17 @@ import io.quorate.state.tree.Znode;
 import io.quorate.state.tree.ZooVector;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The lock nodes under one znode in arrival order, which form a lock, semaphore, group or barrier.
- * A view of a single state. Not thread-safe.
+ * An immutable view of a single state.
  *
- * <p>The queries that apply uses take O(log n); {@link #countAhead}, {@link #holders} and {@link
- * #lockNodes} scan the queue.
+ * <p>A query about one lock node searches the index, or counts a range of it by {@link
+ * ZooVector#count}. Only {@link #holders} and {@link #lockNodes} visit each lock node, and {@link
+ * #countAhead} does if readers are involved.
  */
 public final class WaitQueue {
   /** The format level from which writers wait for kazoo's readers and Curator's downgrades. */
@@ -51,6 +50,12 @@ public final class WaitQueue {
       return new LockNode(path, section, mode, fencingToken, Long.MIN_VALUE, "");
     }
 
+    /** Returns the key that the arrival of {@code other} has in this lane. Names break ties. */
+    LockNode positionOf(LockNode other, String name) {
+      return new LockNode(
+          other.lockPath(), section, mode, other.fencingToken(), other.sequence(), name);
+    }
+
     LockNode upperBound(ZPath path) {
       return new LockNode(path, section, mode, Long.MAX_VALUE, Long.MAX_VALUE, "");
     }
@@ -70,9 +75,6 @@ public final class WaitQueue {
   private final ZPath path;
   private final @Nullable Znode lockZnode;
   private final boolean honorsForeignReaders;
-
-  /** Caches the last permit holder per mode, so that it is found once for any number of queries. */
-  private final Map<LockNode.Mode, LockNode> lastPermitHolders = new LinkedHashMap<>(2);
 
   /**
    * Creates the view of the queue at {@code path}.
@@ -168,7 +170,7 @@ public final class WaitQueue {
       case WRITE ->
           lockNode.equals(first(LockNode.Mode.WRITE))
               && isBefore(lockNode, first(LockNode.Mode.READ));
-      case PERMIT -> holdsPermit(lockNode);
+      case PERMIT -> countBefore(lockNode) < lockNode.mode().limit();
       case MEMBER -> true;
       case PARTY -> lockNode.fencingToken() <= releasedUpTo();
     };
@@ -203,8 +205,9 @@ public final class WaitQueue {
     var holders = new ArrayList<LockNode>();
     for (Lane lane : lanes()) {
       ZooVector.Cursor<LockNode, ZPath> cursor = cursorAt(lane);
-      while (cursor.next() && matches(cursor.key(), lane)) {
-        if (isHolder(cursor.key())) {
+      boolean isSemaphore = lane.mode.kind() == LockNode.Kind.PERMIT;
+      for (int rank = 0; cursor.next() && matches(cursor.key(), lane); rank++) {
+        if (isSemaphore ? rank < lane.mode.limit() : isHolder(cursor.key())) {
           holders.add(cursor.key());
         } else if (!cursor.key().isReader()) {
           break; // only a downgrade puts a holder behind a waiter
@@ -216,32 +219,21 @@ public final class WaitQueue {
 
   /** Counts the parties that are waiting at the barrier. */
   public int countWaitingParties(LockNode.Mode mode) {
-    ZooVector.Cursor<LockNode, ZPath> cursor = index.from(lowerBound(mode, releasedUpTo() + 1));
-    int count = 0;
-    while (cursor.next() && matches(cursor.key(), mode)) {
-      count++;
-    }
-    return count;
+    return countFrom(mode, releasedUpTo() + 1);
+  }
+
+  /** Counts the lock nodes of {@code mode} with at least this fencing token. */
+  private int countFrom(LockNode.Mode mode, long fencingToken) {
+    return index.count(lowerBound(mode, fencingToken), Lane.common(mode).upperBound(path));
+  }
+
+  /** Counts the lock nodes before {@code lockNode} in its lane. */
+  private int countBefore(LockNode lockNode) {
+    return index.count(Lane.of(lockNode).lowerBound(path, Long.MIN_VALUE), lockNode);
   }
 
   private static boolean isBefore(LockNode lockNode, @Nullable LockNode other) {
     return other == null || lockNode.isBefore(other);
-  }
-
-  private boolean holdsPermit(LockNode lockNode) {
-    return lockNode.compareTo(
-            lastPermitHolders.computeIfAbsent(lockNode.mode(), this::lastPermitHolder))
-        <= 0;
-  }
-
-  /** Returns the last lock node that holds a permit of {@code mode}. */
-  private LockNode lastPermitHolder(LockNode.Mode mode) {
-    ZooVector.Cursor<LockNode, ZPath> cursor = index.from(lowerBound(mode, Long.MIN_VALUE));
-    LockNode last = lowerBound(mode, Long.MIN_VALUE);
-    for (int i = 0; i < mode.limit() && cursor.next() && matches(cursor.key(), mode); i++) {
-      last = cursor.key();
-    }
-    return last;
   }
 
   /** Whether a new lock node of {@code mode} would be granted immediately. */
@@ -253,14 +245,7 @@ public final class WaitQueue {
       case LOCK, LATCH -> first(mode) == null;
       case READ -> first(LockNode.Mode.WRITE) == null;
       case WRITE -> first(LockNode.Mode.WRITE) == null && first(LockNode.Mode.READ) == null;
-      case PERMIT -> {
-        ZooVector.Cursor<LockNode, ZPath> cursor = index.from(lowerBound(mode, Long.MIN_VALUE));
-        int taken = 0;
-        while (taken < mode.limit() && cursor.next() && matches(cursor.key(), mode)) {
-          taken++;
-        }
-        yield taken < mode.limit();
-      }
+      case PERMIT -> countFrom(mode, Long.MIN_VALUE) < mode.limit();
       case MEMBER, PARTY -> true;
     };
   }
@@ -312,22 +297,21 @@ public final class WaitQueue {
   public @Nullable LockNode candidateAfter(long fencingToken) {
     ZooVector.Cursor<LockNode, ZPath> cursor =
         index.from(lowerBound(LockNode.Mode.LATCH, fencingToken + 1));
-    return cursor.next() && matches(cursor.key(), LockNode.Mode.LATCH) ? cursor.key() : null;
+    return cursor.next() && matches(cursor.key(), Lane.common(LockNode.Mode.LATCH))
+        ? cursor.key()
+        : null;
   }
 
   /** Returns the fencing token of the party that trips the barrier; -1 if too few have arrived. */
   public long trippingToken(LockNode.Mode mode) {
-    ZooVector.Cursor<LockNode, ZPath> cursor = index.from(lowerBound(mode, releasedUpTo() + 1));
-    for (int count = 0; cursor.next() && matches(cursor.key(), mode); ) {
-      if (++count == mode.limit()) {
-        return cursor.key().fencingToken();
-      }
+    if (countWaitingParties(mode) < mode.limit()) {
+      return -1;
     }
-    return -1;
-  }
-
-  private boolean matches(LockNode lockNode, LockNode.Mode mode) {
-    return matches(lockNode, Lane.common(mode));
+    ZooVector.Cursor<LockNode, ZPath> cursor = index.from(lowerBound(mode, releasedUpTo() + 1));
+    for (int i = 0; i < mode.limit(); i++) {
+      cursor.next();
+    }
+    return cursor.key().fencingToken();
   }
 
   private boolean matches(LockNode lockNode, Lane lane) {
@@ -381,19 +365,30 @@ public final class WaitQueue {
     int ahead = 0;
     for (Lane lane : lanes()) {
       boolean isReadWrite = ordersAsReadWriteLock(lockNode.mode()) && lane.mode.isReaderOrWriter();
-      if (isReadWrite || lane.mode.isCompatibleWith(lockNode.mode())) {
-        ZooVector.Cursor<LockNode, ZPath> cursor = cursorAt(lane);
-        while (cursor.next() && matches(cursor.key(), lane)) {
-          LockNode other = cursor.key();
-          if (isReadWrite ? other.precedes(lockNode) : other.isBefore(lockNode)) {
-            ahead++;
-          } else if (!other.isReader()) {
-            break;
-          }
-        }
+      if (isReadWrite) {
+        ahead += countPreceding(lane, lockNode);
+      } else if (lane.mode.isCompatibleWith(lockNode.mode())) {
+        ahead += countBefore(lane.positionOf(lockNode, ""));
       }
     }
     return ahead;
+  }
+
+  /** Counts the readers or writers in {@code lane} that precede a reader or writer. */
+  private int countPreceding(Lane lane, LockNode lockNode) {
+    if (!lockNode.isReader() && !lane.mode.equals(LockNode.Mode.READ)) {
+      return countBefore(lane.positionOf(lockNode, lockNode.name()));
+    }
+    int count = 0;
+    ZooVector.Cursor<LockNode, ZPath> cursor = cursorAt(lane);
+    while (cursor.next() && matches(cursor.key(), lane)) {
+      if (cursor.key().precedes(lockNode)) {
+        count++;
+      } else if (!cursor.key().isReader()) {
+        break;
+      }
+    }
+    return count;
   }
 
   /**

@@ -115,6 +115,7 @@ final class LockNodeDocuments {
 
   private Lock lock(List<LockNode> lockNodes, AcquisitionTimes acquisitionTimes) {
     var granted = new HashSet<>(waitQueue.holders());
+    acquisitionTimes.prefetch(state, lockNodes.stream().filter(granted::contains).toList());
     var holders = new ArrayList<Place>();
     var waiting = new ArrayList<Place>();
     int permits = 1;
@@ -159,9 +160,13 @@ final class LockNodeDocuments {
   }
 
   List<Place> holders(AcquisitionTimes acquisitionTimes) {
-    return waitQueue.holders().stream()
-        .filter(lockNode -> mode(lockNode) != null)
-        .limit(MAX_HOLDERS)
+    List<LockNode> holders =
+        waitQueue.holders().stream()
+            .filter(lockNode -> mode(lockNode) != null)
+            .limit(MAX_HOLDERS)
+            .toList();
+    acquisitionTimes.prefetch(state, holders);
+    return holders.stream()
         .map(lockNode -> describe(lockNode, acquisitionTimes.acquiredAtMs(state, lockNode)))
         .toList();
   }
