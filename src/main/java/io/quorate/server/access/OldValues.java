@@ -62,7 +62,7 @@ final class OldValues {
     for (long from = 0; from <= state.zxid(); from = firstUnrecycled(state, from)) {
       try (History.Pin pin = history.pin(from)) {
         if (pin != null) {
-          return visitEntries(history.from(from), root, visitor);
+          return visitEntries(history.from(from, root), root, visitor);
         }
       }
     }

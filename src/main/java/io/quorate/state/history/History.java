@@ -367,7 +367,15 @@ public final class History {
 
   /** Returns a cursor over the entries from {@code zxid} on, oldest first. */
   public Entries from(long zxid) {
-    return new Entries(segmentIndexOf(zxid), zxid);
+    return from(zxid, ZPath.ROOT);
+  }
+
+  /**
+   * Like {@link #from(long)}, but skips most blocks in which nothing at or below {@code root}
+   * changes. The caller must still check the path of each change.
+   */
+  public Entries from(long zxid, ZPath root) {
+    return new Entries(segmentIndexOf(zxid), zxid, root);
   }
 
   /** Returns the index of the segment that contains, or would contain, {@code zxid}. */
@@ -389,11 +397,13 @@ public final class History {
   public final class Entries {
     private final ValueCodec.ZnodeReader znodes = new ValueCodec.ZnodeReader();
     private final long fromZxid;
+    private final ZPath root;
     private int segmentIndex;
     private int nextOffset;
     private int offset = -1;
 
-    private Entries(int segmentIndex, long fromZxid) {
+    private Entries(int segmentIndex, long fromZxid, ZPath root) {
+      this.root = root;
       this.segmentIndex = segmentIndex;
       this.nextOffset = segmentIndex == 0 ? startOffset : 0;
       this.fromZxid = fromZxid;
@@ -402,7 +412,7 @@ public final class History {
     /** Advances to the next entry, or to the first on the first call. Returns false at the end. */
     public boolean nextOffset() {
       while (segmentIndex < segmentCount()) {
-        if (nextOffset == segment(segmentIndex).end) {
+        if (nextOffset == segment(segmentIndex).end || isSkippable()) {
           segmentIndex++;
           nextOffset = 0;
         } else {
@@ -415,6 +425,13 @@ public final class History {
       }
       offset = -1;
       return false;
+    }
+
+    /** The active segment has no filter, because each append replaces it. */
+    private boolean isSkippable() {
+      return !root.isRoot()
+          && segmentIndex < sealed.length
+          && !sealed[segmentIndex].mayChange(root);
     }
 
     public long zxid() {

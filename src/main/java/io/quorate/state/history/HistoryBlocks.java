@@ -5,6 +5,7 @@ import io.quorate.state.bytes.ByteWriter;
 import io.quorate.state.bytes.MalformedException;
 import io.quorate.state.bytes.ValueCodec;
 import io.quorate.state.tree.RegionPadding;
+import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -31,6 +32,9 @@ public final class HistoryBlocks {
   /** Limit on an oversized block, which holds one entry of many small changes. */
   private static final int MAX_SERIALIZED_BYTES = 4 << 20;
 
+  /** A segment's {@link SubtreeFilter} takes 1/64 of its size. */
+  private static final int BYTES_PER_FILTER_BIT = 8;
+
   private HistoryBlocks() {}
 
   /** Returns whether an entry of this encoded size is retained as objects instead of bytes. */
@@ -47,6 +51,11 @@ public final class HistoryBlocks {
     final long firstZxid;
     final int entries;
     final int end;
+
+    /**
+     * Built by the first search, so that writes do not pay for it. Racing threads each build one.
+     */
+    private volatile @Nullable SubtreeFilter changedSubtrees;
 
     Segment(Block block, long firstZxid, int entries, int end) {
       this.block = block;
@@ -99,6 +108,25 @@ public final class HistoryBlocks {
       } finally {
         block.unpin();
       }
+    }
+
+    /**
+     * Returns false only if no entry changes {@code root} or a descendant. The history must be
+     * pinned or not yet retired.
+     */
+    boolean mayChange(ZPath root) {
+      SubtreeFilter filter = changedSubtrees;
+      if (filter == null) {
+        filter = new SubtreeFilter(Math.ceilDiv(end, BYTES_PER_FILTER_BIT));
+        var znodes = new ValueCodec.ZnodeReader();
+        for (int offset : offsets(0)) {
+          for (Change change : block.entryAt(offset, block.zxidAt(offset), znodes).changes()) {
+            filter.add(change.path());
+          }
+        }
+        changedSubtrees = filter;
+      }
+      return filter.mayContain(root);
     }
 
     List<Integer> offsets(int from) {

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class HistoryTest {
@@ -60,6 +61,32 @@ class HistoryTest {
     assertThat(state.history().retainedAfter()).isEqualTo(2);
     assertThat(new HistoricalTrees().at(2, state)).contains(state.tree());
     assertThat(new HistoricalTrees().at(1, state)).isEmpty();
+  }
+
+  @Test
+  void searchOfASubtreeSkipsOtherBlocksAndMissesNoChange() {
+    State state = State.initial(limits(9_500, 1 << 30));
+    List<ZPath> rare = List.of(ZPath.of("/é"), ZPath.of("/é/b"), ZPath.of("/é/b/c"));
+    for (int i = 0; i < 10_000; i++) {
+      boolean isRare = i % 4_000 == 600;
+      state = apply(state, put(isRare ? rare.get(i / 4_000) : path(i), new byte[1_000]));
+    }
+    History history = state.history();
+
+    for (ZPath root : List.of(ZPath.ROOT, rare.get(0), rare.get(1), rare.get(2), path(9_999))) {
+      assertThat(paths(history.from(0, root)).filter(path -> path.isWithin(root)))
+          .isNotEmpty()
+          .isEqualTo(paths(history.entries()).filter(path -> path.isWithin(root)).toList());
+    }
+    assertThat(paths(history.from(0, rare.get(2))).count()).isLessThan(history.size() / 10);
+  }
+
+  private static Stream<ZPath> paths(History.Entries entries) {
+    Stream.Builder<ZPath> paths = Stream.builder();
+    while (entries.nextOffset()) {
+      entries.value().changes().forEach(change -> paths.add(change.path()));
+    }
+    return paths.build();
   }
 
   @Test
