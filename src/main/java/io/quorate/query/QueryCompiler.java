@@ -14,7 +14,9 @@ import io.quorate.query.value.SqlType;
 import io.quorate.query.value.SqlValues;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntPredicate;
@@ -25,16 +27,20 @@ import org.jspecify.annotations.Nullable;
  * expressions into {@link CompiledExpr}s. Not thread-safe.
  */
 final class QueryCompiler {
+  /** Limit on the terms of a query: its literals, columns, operators and calls. */
+  private static final int MAX_TERMS = 20_000;
+
   /**
-   * Limit on compiled expressions. A common table expression (WITH) is compiled at each use, so
-   * nested uses multiply the count.
+   * Limit on compiled terms. The planner compiles a predicate up to 5 times, and a common table
+   * expression (WITH) at each use, so nesting multiplies the count.
    */
-  private static final int MAX_EXPRESSIONS = 20_000;
+  private static final int MAX_COMPILED_TERMS = 5 * MAX_TERMS;
 
   final QueryBudget budget;
   final Tables tables;
   private final Instant now;
-  private int expressionCount;
+  private final Set<Expr> terms = Collections.newSetFromMap(new IdentityHashMap<>());
+  private int compiledCount;
 
   QueryCompiler(Tables tables, QueryBudget budget, Instant now) {
     this.tables = tables;
@@ -62,9 +68,7 @@ final class QueryCompiler {
 
   CompiledExpr compile(Expr expr, Scope scope) {
     budget.chargeRow();
-    if (++expressionCount > MAX_EXPRESSIONS) {
-      throw QueryException.invalid("the query has more than " + MAX_EXPRESSIONS + " expressions");
-    }
+    countTerm(expr);
     Grouping grouping = scope.grouping();
     CompiledExpr grouped = grouping == null ? null : grouping.find(expr);
     if (grouped != null) {
@@ -84,6 +88,19 @@ final class QueryCompiler {
       compiled.add(compile(expr, scope));
     }
     return compiled;
+  }
+
+  private void countTerm(Expr expr) {
+    terms.add(expr);
+    if (terms.size() > MAX_TERMS) {
+      throw QueryException.invalid("the query has more than " + MAX_TERMS + " terms");
+    }
+    if (++compiledCount > MAX_COMPILED_TERMS) {
+      throw QueryException.invalid(
+          "the query expands to more than "
+              + MAX_COMPILED_TERMS
+              + " terms; nest fewer subqueries and WITH tables");
+    }
   }
 
   private CompiledExpr compileCall(Call call, Scope scope) {

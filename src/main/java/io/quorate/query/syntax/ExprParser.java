@@ -35,7 +35,10 @@ final class ExprParser {
   private final Parser parser;
   private final List<@Nullable Object> parameters;
   private int parameterIndex;
-  private int depth;
+
+  /** The levels that enclose the current token. The outermost statement is level 0. */
+  private int depth = -1;
+
   private int operatorCount;
 
   ExprParser(Parser parser, List<@Nullable Object> parameters) {
@@ -71,14 +74,16 @@ final class ExprParser {
     }
   }
 
-  Expr parseExpr() {
+  /** Parses an expression inside another one. */
+  private Expr parseNested() {
     enterNesting();
-    Expr expr = parseOr();
+    Expr expr = parseExpr();
     leaveNesting();
     return expr;
   }
 
-  private Expr parseOr() {
+  /** Parses an expression at the current level, such as that of a clause. */
+  Expr parseExpr() {
     Expr first = parseAnd();
     if (!parser.peek().is("or")) {
       return first;
@@ -173,7 +178,7 @@ final class ExprParser {
     }
     var operands = new ArrayList<>(List.of(left));
     do {
-      operands.add(parseExpr());
+      operands.add(parseNested());
     } while (parser.accept(","));
     parser.expect(")");
     return new Call("in", operands, false);
@@ -267,7 +272,7 @@ final class ExprParser {
         if (isAtSubquery()) {
           yield parseSubquery();
         }
-        Expr expr = parseExpr();
+        Expr expr = parseNested();
         parser.expect(")");
         yield expr;
       }
@@ -290,7 +295,7 @@ final class ExprParser {
         if (parser.peek(1).is("(")) {
           parser.consume();
           parser.consume();
-          Expr expr = parseExpr();
+          Expr expr = parseNested();
           parser.expect("as");
           Expr cast = Call.of("cast", expr, parseType());
           parser.expect(")");
@@ -352,7 +357,7 @@ final class ExprParser {
       }
     } else if (!parser.peek().is(")")) {
       do {
-        arguments.add(parseExpr());
+        arguments.add(parseNested());
       } while (parser.accept(","));
     } else if (function.equals("count")) {
       throw parser.expected("* or an expression");
@@ -365,21 +370,19 @@ final class ExprParser {
    * Parses CASE into a call whose arguments are condition and result pairs, then the ELSE value.
    */
   private Expr parseCase() {
-    enterNesting();
-    Expr operand = parser.peek().is("when") ? null : parseExpr();
+    Expr operand = parser.peek().is("when") ? null : parseNested();
     var arguments = new ArrayList<Expr>();
     while (parser.accept("when")) {
-      Expr condition = parseExpr();
+      Expr condition = parseNested();
       arguments.add(operand == null ? condition : Call.of("=", operand, condition));
       parser.expect("then");
-      arguments.add(parseExpr());
+      arguments.add(parseNested());
     }
     if (arguments.isEmpty()) {
       throw parser.expected("WHEN");
     }
-    arguments.add(parser.accept("else") ? parseExpr() : new Literal(null));
+    arguments.add(parser.accept("else") ? parseNested() : new Literal(null));
     parser.expect("end");
-    leaveNesting();
     return new Call("case", arguments, false);
   }
 
