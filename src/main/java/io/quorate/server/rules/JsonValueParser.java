@@ -49,7 +49,11 @@ final class JsonValueParser {
   }
 
   private JsonNode read(int depth) {
-    builder.count(depth, line());
+    if (parser.currentToken().isStructStart()) {
+      builder.countCollection(depth, line());
+    } else {
+      builder.count(depth, line());
+    }
     return switch (parser.currentToken()) {
       case START_OBJECT -> readObject(depth);
       case START_ARRAY -> readArray(depth);

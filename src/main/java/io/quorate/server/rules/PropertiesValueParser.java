@@ -128,7 +128,7 @@ final class PropertiesValueParser {
         break;
       }
       if (!parent.has(group)) {
-        builder.count(depth + 1, line);
+        builder.countCollection(depth, line);
         builder.put(parent, group, TreeBuilder.object(), line);
       }
       if (!(parent.get(group) instanceof ObjectNode child)) {

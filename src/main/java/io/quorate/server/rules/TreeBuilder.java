@@ -33,15 +33,20 @@ final class TreeBuilder {
     this.maxNodes = maxNodes;
   }
 
-  /** Counts a node at {@code depth}, which is 0 for the root. */
+  /** Counts a scalar inside {@code depth} collections. A root is neither a field nor an item. */
   void count(int depth, int line) {
     WorkMeter.tick();
-    if (depth > ValidationLimits.MAX_DEPTH) {
-      throw tooDeep(line);
-    }
-    if (++nodeCount > maxNodes) {
+    if (depth > 0 && ++nodeCount > maxNodes) {
       throw tooManyNodes(maxNodes, line);
     }
+  }
+
+  /** Like {@link #count}, for a collection, which is a further level even if it is empty. */
+  void countCollection(int depth, int line) {
+    if (depth >= ValidationLimits.MAX_DEPTH) {
+      throw tooDeep(line);
+    }
+    count(depth, line);
   }
 
   static ViolationException tooDeep(int line) {

@@ -5,7 +5,7 @@ public final class ValidationLimits {
   /** Nesting depth of a value or a schema. */
   public static final int MAX_DEPTH = 64;
 
-  /** Scalars and collections in a value, with YAML's aliases expanded. */
+  /** Fields and items in a value, with YAML's aliases expanded. */
   public static final int MAX_NODES = 100_000;
 
   /** Documents in a YAML or properties value. */
@@ -14,7 +14,7 @@ public final class ValidationLimits {
   /** Characters of a number, and the magnitude of its decimal exponent. */
   public static final int MAX_NUMBER_DIGITS = 1_000;
 
-  /** Scalars and collections in a schema. */
+  /** Fields and items in a schema. */
   public static final int MAX_SCHEMA_NODES = 20_000;
 
   /** Characters of a regular expression, with its counted repetitions expanded. */

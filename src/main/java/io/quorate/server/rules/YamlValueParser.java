@@ -101,7 +101,11 @@ final class YamlValueParser {
 
   /** Expands aliases. The limits of {@link #builder} end a cyclic or exponential expansion. */
   private JsonNode convert(Node node, int depth) {
-    builder.count(depth, line(node));
+    if (node instanceof ScalarNode) {
+      builder.count(depth, line(node));
+    } else {
+      builder.countCollection(depth, line(node));
+    }
     if (!Tag.standardTags.contains(node.getTag()) && !node.getTag().equals(Tag.MERGE)) {
       throw HINTS.error("tag", line(node), node.getStartMark().getColumn() + 1);
     }
@@ -138,7 +142,7 @@ final class YamlValueParser {
       }
     }
     for (Node source : merged) {
-      builder.count(mergeDepth + 1, line(source));
+      builder.countCollection(mergeDepth + 1, line(source));
       if (!(source instanceof MappingNode sourceMapping)) {
         throw new ViolationException(line(source), "only mappings can be merged with <<");
       }
@@ -192,6 +196,10 @@ final class YamlValueParser {
 
   /** Stops before the composer has built a graph that is too deep or too large. */
   private static final class LimitedParser extends ParserImpl {
+    /** Keys and the roots of documents are nodes too. */
+    private static final int MAX_YAML_NODES =
+        2 * ValidationLimits.MAX_NODES + ValidationLimits.MAX_DOCUMENTS;
+
     private int depth;
     private int nodes;
 
@@ -205,11 +213,10 @@ final class YamlValueParser {
       Event event = super.getEvent();
       if (event instanceof CollectionEndEvent) {
         depth--;
-      } else if (event instanceof CollectionStartEvent && depth++ > ValidationLimits.MAX_DEPTH) {
+      } else if (event instanceof CollectionStartEvent && ++depth > ValidationLimits.MAX_DEPTH) {
         throw TreeBuilder.tooDeep(event.getStartMark().getLine() + 1);
       }
-      // Keys are nodes too.
-      if (event instanceof NodeEvent && ++nodes > 2 * ValidationLimits.MAX_NODES) {
+      if (event instanceof NodeEvent && ++nodes > MAX_YAML_NODES) {
         throw TreeBuilder.tooManyNodes(
             ValidationLimits.MAX_NODES, event.getStartMark().getLine() + 1);
       }

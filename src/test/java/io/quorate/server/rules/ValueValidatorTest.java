@@ -210,10 +210,11 @@ class ValueValidatorTest {
 
   @Test
   void valuesAreLimited() {
-    int depth = ValidationLimits.MAX_DEPTH + 1;
-    int items = ValidationLimits.MAX_NODES - 1;
+    int depth = ValidationLimits.MAX_DEPTH;
+    int items = ValidationLimits.MAX_NODES;
     for (Rule.Format format : List.of(JSON, YAML)) {
       assertThat(check(format, null, "[".repeat(depth) + "]".repeat(depth))).isEmpty();
+      assertThat(check(format, null, "[".repeat(depth) + 1 + "]".repeat(depth))).isEmpty();
       assertRejected(format, "[".repeat(depth + 1) + "]".repeat(depth + 1), "64 levels");
       assertRejected(format, "[".repeat(100_000), "64 levels");
       assertRejected(format, "9".repeat(1_001), "number");
