@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.ZnodeTree;
 import java.util.Base64;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -14,11 +15,45 @@ import java.util.regex.Pattern;
  *
  * @param listingId names the state that the issuing member has pinned in {@link PagedListings}
  * @param scope see {@link #scopeOf}
- * @param after the last name on the previous page
+ * @param after the last name on the previous page; see {@link #abbreviate}
  */
 record PageToken(String listingId, long zxid, String scope, String after) {
   private static final Pattern FORMAT =
       Pattern.compile("(\\p{XDigit}+)\\.(\\p{XDigit}{1,16})\\.(\\w+)\\.([\\w-]+)");
+  private static final int MAX_NAME_CHARS = 1_024;
+  private static final Pattern ABBREVIATION = Pattern.compile("([^/]+)/([0-9]{1,9})");
+
+  /**
+   * Keeps a token short enough for a URL. A long name becomes its prefix, a slash, and the number
+   * of children between the two, which is the same on every member at the token's zxid.
+   */
+  static String abbreviate(String name, ZnodeTree tree, ZPath parent) {
+    if (name.length() <= MAX_NAME_CHARS) {
+      return name;
+    }
+    String prefix = name.substring(0, MAX_NAME_CHARS);
+    ZnodeTree.ChildCursor children = tree.childrenAfter(parent, prefix);
+    int skipped = 0;
+    while (children.next() && !children.name().equals(name)) {
+      skipped++;
+    }
+    return prefix + "/" + skipped;
+  }
+
+  /** Reverts {@link #abbreviate}. */
+  String lastName(ZnodeTree tree, ZPath parent) {
+    Matcher parts = ABBREVIATION.matcher(after);
+    if (!parts.matches()) {
+      return after;
+    }
+    ZnodeTree.ChildCursor children = tree.childrenAfter(parent, parts.group(1));
+    for (int skipped = Integer.parseInt(parts.group(2)); skipped >= 0; skipped--) {
+      if (!children.next()) {
+        throw gone();
+      }
+    }
+    return children.name();
+  }
 
   /** Returns a hash that detects a token of another path or cluster. */
   static String scopeOf(String clusterId, ZPath path) {

@@ -367,7 +367,8 @@ final class ZnodeReads {
       ReadView readView = pinned.orElseGet(() -> viewFromHistory(state, token));
       Znode node = ReadViews.require(readView, path);
       ReadViews.requireRead(readView, caller, path, node);
-      ZnodeViews.Page page = page(readView, node, token.after(), listingMask(readView, 1));
+      String after = token.lastName(readView.tree(), path);
+      ZnodeViews.Page page = page(readView, node, after, listingMask(readView, 1));
       Supplier<String> listingId =
           () -> pinned.isPresent() ? token.listingId() : listings.open(readView, path);
       return pageResponse(readView, page, nextToken(readView, page, listingId));
@@ -387,9 +388,11 @@ final class ZnodeReads {
     private @Nullable String nextToken(
         ReadView readView, ZnodeViews.Page page, Supplier<String> listingId) {
       String lastName = page.lastName();
-      return lastName == null
-          ? null
-          : new PageToken(listingId.get(), readView.zxid(), tokenScope(), lastName).format();
+      if (lastName == null) {
+        return null;
+      }
+      String after = PageToken.abbreviate(lastName, readView.tree(), path);
+      return new PageToken(listingId.get(), readView.zxid(), tokenScope(), after).format();
     }
 
     private String tokenScope() {

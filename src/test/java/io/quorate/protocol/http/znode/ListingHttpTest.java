@@ -3,6 +3,15 @@ package io.quorate.protocol.http.znode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import io.quorate.state.Command;
+import io.quorate.state.MirroredTree;
+import io.quorate.state.Precondition;
+import io.quorate.state.Submission;
+import io.quorate.state.Submission.Author;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Lifetime;
+import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -126,6 +135,41 @@ class ListingHttpTest extends ZnodeTestBase {
     for (String token : List.of(future.format(), foreign.format(), "nonsense")) {
       assertThat(http().get(target + "?view=children&page=" + token).code()).isEqualTo("GONE");
     }
+  }
+
+  /** Earlier releases accepted such names, and a mirror still copies them. */
+  @Test
+  void storedNamesThatAreTooLongForAUrlAreListedAndDeleted() {
+    String target = uniqueTarget();
+    String prefix = "n".repeat(1_100_000);
+    List<String> names = List.of("a", prefix, prefix + "a", prefix + "b", "z");
+    http().put(target, "");
+    var operations = new ArrayList<Command.Op>(List.of(put(MirroredTree.MIRROR)));
+    names.forEach(name -> operations.add(put(ZPath.of(path(target)).child(name))));
+    operations.add(new Command.Delete(MirroredTree.MIRROR, Precondition.NONE));
+    var mirror = Submission.of(Author.CLUSTER, new Command.Multi(operations));
+    server.member.coordinator().submit(mirror).join();
+
+    RawResponse page = http().get(target + "?view=children");
+    var listed = new ArrayList<>(childNames(page));
+    while (page.json().hasNonNull("next")) {
+      page = http().get(nextPageLink(page));
+      listed.addAll(childNames(page));
+    }
+
+    assertThat(listed.equals(names)).as("listed %d names", listed.size()).isTrue();
+    assertThat(http().delete(target + "?recursive=true").status()).isEqualTo(204);
+  }
+
+  private static Command.Op put(ZPath path) {
+    return new Command.Put(
+        path,
+        Bytes.EMPTY,
+        null,
+        Precondition.NONE,
+        Acl.OPEN,
+        Lifetime.PERSISTENT,
+        Command.Parents.CREATED);
   }
 
   @Test
