@@ -158,6 +158,9 @@ public final class FormatLevel {
   /** The capacity of the idempotency cache can be lowered without losing grants. */
   public static final int CONFIGURABLE_KEY_CAPACITY = 10;
 
+  /** A client cannot create a znode whose path is too long for a URL. */
+  public static final int PATH_LENGTH_LIMIT = 11;
+
   private FormatLevel() {}
 
   /** Returns the digest function that consistency checks use at {@code level}. */

@@ -297,7 +297,7 @@ final class ZooKeeperAttacks {
 
   private static void unreadEvents(AttackContext context) throws Exception {
     RawClient busy = context.session(context.randomMember());
-    String path = "/busy-" + "x".repeat(60_000);
+    String path = "/busy-" + "x".repeat(16_000);
     busy.request(1, CREATE, create(path, new byte[0], 0));
     busy.readFrame();
     for (int i = 0; i < 100 && context.isActive(); i++) {

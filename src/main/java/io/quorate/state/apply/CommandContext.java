@@ -61,6 +61,9 @@ final class CommandContext {
 
   private boolean enforcesRuleQuotas;
 
+  /** See {@link Submission#isReplicated}. */
+  private boolean isReplicated;
+
   /** Whether the command consumes a zxid even if it leaves the tree unchanged. */
   private boolean consumesZxid;
 
@@ -282,9 +285,14 @@ final class CommandContext {
    * Enables {@link #findQuotaExcess}, unless the submission adds no data or another cluster has
    * admitted it. Usage is tracked either way.
    */
-  void enforceRuleQuotasOn(Submission submission) {
-    enforcesRuleQuotas =
-        quotas != null && submission.command().mayGrow() && !submission.isReplicated();
+  void enforceLimitsOn(Submission submission) {
+    isReplicated = submission.isReplicated();
+    enforcesRuleQuotas = quotas != null && submission.command().mayGrow() && !isReplicated;
+  }
+
+  /** A mirror must copy the longer paths that its source has stored. */
+  boolean limitsPathLength() {
+    return level() >= FormatLevel.PATH_LENGTH_LIMIT && !isReplicated;
   }
 
   /** Attributes the following changes to an operation of a transaction. */

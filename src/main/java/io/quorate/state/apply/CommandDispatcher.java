@@ -44,7 +44,7 @@ final class CommandDispatcher {
   static StateMachine.CommandResult dispatch(StateDraft draft, Submission submission) {
     Command command = submission.command();
     var context = new CommandContext(draft, submission.author());
-    context.enforceRuleQuotasOn(submission);
+    context.enforceLimitsOn(submission);
     Outcome rejection = new SessionApplier(context).validateAuthor();
     if (rejection == null) {
       rejection = HiddenPaths.check(draft.policies, submission);

@@ -38,9 +38,10 @@ final class PolicyApplier {
     }
     List<Acl.Entry> grants = context.resolveAcl(set.grants());
     if (grants.isEmpty()) {
-      return Rejected.of(
-          ErrorCode.INVALIDACL,
+      return Rejections.invalidAcl(
           set.path(),
+          set.grants(),
+          context.level(),
           "the grants are empty, malformed or too long, or use the auth scheme without an"
               + " authenticated identity");
     }

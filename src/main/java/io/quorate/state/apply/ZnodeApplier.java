@@ -36,6 +36,9 @@ final class ZnodeApplier {
    */
   private static final int MAX_DEPTH = 500;
 
+  /** Half of an HTTP request's head, so that every znode has a URL that a member accepts. */
+  private static final int MAX_URL_PATH_BYTES = 16 << 10;
+
   private static final int MAX_NEW_PARENTS = 100;
   private static final ZPath ZOOKEEPER = ZPath.of("/zookeeper");
   private static final List<ZPath> UNDELETABLE =
@@ -95,7 +98,7 @@ final class ZnodeApplier {
     }
     List<Acl.Entry> acl = context.resolveAcl(create.acl());
     if (acl.isEmpty()) {
-      return Rejections.invalidAcl(requested);
+      return Rejections.invalidAcl(requested, create.acl(), context.level());
     }
     ZPath parentPath = create.parent();
     rejection = createParents(create, acl);
@@ -183,6 +186,14 @@ final class ZnodeApplier {
     }
     if (context.contains(path)) {
       return Rejected.of(ErrorCode.NODEEXISTS, path, path + " exists");
+    }
+    if (context.limitsPathLength() && path.exceedsInUrl(MAX_URL_PATH_BYTES)) {
+      return Rejected.of(
+          ErrorCode.BADARGUMENTS,
+          null,
+          "a path has at most "
+              + MAX_URL_PATH_BYTES
+              + " bytes when it is percent-encoded; store long text in the znode's data");
     }
     if (parent.isEphemeral()) {
       return Rejected.of(
@@ -420,7 +431,7 @@ final class ZnodeApplier {
     if (claims.isClaimedBy(acl, set.path(), node)) {
       List<Acl.Entry> restricted = claims.claimedAcl(acl);
       if (restricted.isEmpty()) {
-        return Rejections.invalidAcl(set.path());
+        return Rejections.invalidAcl(set.path(), acl, context.level());
       }
       node = claims.claim(set.path(), node, restricted);
       after = node.withData(data, internedType, context.zxid(), context.timeMs());
@@ -438,7 +449,7 @@ final class ZnodeApplier {
   private Outcome setAcl(Command.SetAcl set) {
     List<Acl.Entry> acl = context.resolveAcl(set.acl());
     if (acl.isEmpty()) {
-      return Rejections.invalidAcl(set.path());
+      return Rejections.invalidAcl(set.path(), set.acl(), context.level());
     }
     Znode node = context.find(set.path());
     if (node == null) {

@@ -58,6 +58,11 @@ public record Acl(List<Entry> entries) {
     return sum;
   }
 
+  /** Whether this ACL exceeds {@link #MAX_ENTRIES} or {@link #MAX_CHARS}. */
+  public boolean isTooLarge() {
+    return entries.size() > MAX_ENTRIES || chars() > MAX_CHARS;
+  }
+
   /**
    * Grants permissions to one identity.
    *

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 public final class ZPath implements Comparable<ZPath> {
   public static final ZPath ROOT = new ZPath("/");
 
+  /** A character has up to 3 bytes in UTF-8, and percent-encoding triples each. */
+  private static final int MAX_URL_BYTES_PER_CHAR = 9;
+
   private final String text;
 
   /** Computed lazily; racing threads compute equal arrays. */
@@ -113,6 +116,22 @@ public final class ZPath implements Comparable<ZPath> {
       slashes++;
     }
     return slashes;
+  }
+
+  /**
+   * Whether this path has more than {@code maxBytes} once all but its slashes and RFC 3986's
+   * unreserved characters are percent-encoded.
+   */
+  public boolean exceedsInUrl(int maxBytes) {
+    if (text.length() <= maxBytes / MAX_URL_BYTES_PER_CHAR) {
+      return false;
+    }
+    long size = 0;
+    for (byte b : text.getBytes(StandardCharsets.UTF_8)) {
+      boolean isLiteral = b > 0 && (Character.isLetterOrDigit(b) || "/-._~".indexOf(b) >= 0);
+      size += isLiteral ? 1 : "%00".length();
+    }
+    return size > maxBytes;
   }
 
   /** Returns the parent path; the root is its own parent. */

@@ -99,12 +99,12 @@ class SlowClientsTest extends RawClientTestBase {
     try (RawClient stalled = openSession();
         RawClient other = openWatcher()) {
       roundTrip(stalled, OpCode.ADD_WATCH, new Body().string("/").int32(1).bytes());
-      String name = "n".repeat(100_000); // an event carries the path
+      String name = "n".repeat(16_000); // an event carries the path
 
       await()
           .until(
               () -> {
-                for (int i = 0; i < 20 && rig.zooKeeperPort.connectionCount() == 2; i++) {
+                for (int i = 0; i < 120 && rig.zooKeeperPort.connectionCount() == 2; i++) {
                   roundTrip(other, OpCode.CREATE, createRequest("/" + name, new byte[0]));
                   roundTrip(other, OpCode.DELETE, new Body().string("/" + name).int32(-1).bytes());
                 }

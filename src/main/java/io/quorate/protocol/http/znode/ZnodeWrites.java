@@ -42,7 +42,8 @@ import tools.jackson.databind.JsonNode;
 /** Turns a PUT, POST or DELETE of a znode into a {@link Command} for {@link CommandSubmitter}. */
 @Component
 final class ZnodeWrites {
-  private static final int MAX_ACL_BYTES = 64 * 1024;
+  /** Holds the JSON of the largest ACL, also if its IDs are not ASCII. */
+  private static final int MAX_ACL_BYTES = 512 << 10;
 
   private final HttpAuthenticator httpAuthenticator;
   private final BodyReader bodyReader;
@@ -129,7 +130,7 @@ final class ZnodeWrites {
     ZPath path = target.znode();
     Precondition precondition = ConditionalHeaders.writePrecondition(request, target);
     byte[] body = bodyReader.readJson(request, MAX_ACL_BYTES);
-    JsonNode json = Json.parse(body);
+    JsonNode json = bodyReader.json(request, body);
     Acl requested =
         Json.readAcl(
             json.has("acl")

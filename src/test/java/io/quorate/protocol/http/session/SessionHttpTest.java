@@ -59,11 +59,10 @@ class SessionHttpTest extends WebServerTestBase {
   @Test
   void largeEphemeralListIsBuiltLazily() {
     TestSession session = openSession("30s");
-    String name = "long".repeat(10_000);
-    session
-        .http()
-        .with("Content-Type", "application/json")
-        .post("/txn", "{\"then\":[{\"create\":\"/%s\",\"mode\":\"ephemeral\"}]}".formatted(name));
+    String name = "long".repeat(3_500);
+    for (int i = 0; i < 3; i++) {
+      session.http().put("/znodes/" + name + i + "?mode=ephemeral", "");
+    }
     State state = server.member.coordinator().state();
 
     Response response =

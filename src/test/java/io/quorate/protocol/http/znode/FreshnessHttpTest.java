@@ -66,7 +66,8 @@ class FreshnessHttpTest extends ZnodeTestBase {
         .with("Content-Type", "application/json")
         .post(
             "/txn",
-            "{\"then\":[{\"create\":\"%s/%s\"}]}".formatted(path(target), "long".repeat(10_000)));
+            "{\"then\":[{\"create\":\"%1$sa\"},{\"create\":\"%1$sb\"},{\"create\":\"%1$sc\"}]}"
+                .formatted(path(target) + "/" + "long".repeat(3_500)));
     ClientMemoryBudget budget = server.member.server.clientMemory();
 
     try (ClientMemoryBudget.Account unread = budget.open("127.0.0.1", Kind.REQUESTS)) {
