@@ -26,6 +26,8 @@ class LimitsPageTest {
       copy, move or restore | protocol/http/znode/RestorePlan MAX_CHANGES MAX_ACL_CHARS
       path depth | state/apply/ZnodeApplier MAX_NEW_PARENTS
       path depth | state/apply/ZnodeApplier MAX_DEPTH
+      path length | state/apply/ZnodeApplier MAX_URL_PATH_BYTES
+      `POST /get` | protocol/http/znode/MultiGetController MAX_PATHS BODY_SIZE_FACTOR
       ACL | state/tree/Acl MAX_ENTRIES MAX_CHARS
       `Idempotency-Key` | state/IdempotencyCache MAX_RESULT_BYTES
       policies | state/Policies MAX_COUNT MAX_CHARS
@@ -50,6 +52,8 @@ class LimitsPageTest {
       page token lifetime | protocol/http/znode/PagedListings IDLE_TIMEOUT
       long poll | protocol/http/connection/LongPoll MAX_WAIT_SECONDS
       SQL statement | query/syntax/Parser MAX_CHARS
+      SQL statement | query/syntax/ExprParser MAX_DEPTH MAX_OPERATORS
+      SQL statement | query/QueryCompiler MAX_TERMS
       SQL statement | query/Scope MAX_TABLES
       SQL statement | protocol/http/query/QueryController MAX_PARAMETERS
       concurrent queries | protocol/http/query/QueryExecutor MAX_CONCURRENT_QUERIES

@@ -201,7 +201,13 @@ final class Batcher {
   private static void rejectOverflow(List<PendingWrite> overflow) {
     for (PendingWrite pending : overflow) {
       pending.future.completeExceptionally(
-          new NotAppliedException(Reason.OVERLOADED, "the write queue of this member is full"));
+          new NotAppliedException(
+              Reason.OVERLOADED,
+              "the write queue of this member is full: it holds "
+                  + FairWriteQueue.MAX_COUNT
+                  + " writes or "
+                  + (FairWriteQueue.MAX_BYTES >> 20)
+                  + " MB, and half of that for one session"));
     }
   }
 

@@ -25,8 +25,8 @@ import java.util.function.Predicate;
  * <p>Not thread-safe; guarded by the lock of its {@link Batcher}.
  */
 final class FairWriteQueue {
-  private static final int MAX_COUNT = 65_536;
-  private static final long MAX_BYTES = 128L << 20;
+  static final int MAX_COUNT = 65_536;
+  static final long MAX_BYTES = 128L << 20;
 
   /**
    * Bytes of each write that are exempt from {@link #MAX_BYTES}, so that large writes cannot crowd

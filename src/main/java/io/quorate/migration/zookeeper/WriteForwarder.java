@@ -119,7 +119,9 @@ final class WriteForwarder implements Upstream {
         return CompletableFuture.failedFuture(
             new NotAppliedException(
                 Reason.OVERLOADED,
-                "too many writes are pending for the source ZooKeeper ensemble"));
+                "the limit of "
+                    + MAX_PENDING_WRITES
+                    + " pending writes for the source ZooKeeper ensemble is reached"));
       }
       int cxid = memberId << MEMBER_SHIFT | cxidCounter++ & (1 << MEMBER_SHIFT) - 1;
       ForwardedRequest request = ForwardedRequest.of(submission, cxid, coordinator.state());

@@ -17,7 +17,7 @@ public final class Authenticator {
   /**
    * Limit on {@code digest} user names, because identities stay in memory with their connections.
    */
-  private static final int MAX_USER_CHARS = 1_000;
+  public static final int MAX_USER_CHARS = 1_000;
 
   private final Optional<String> superDigest;
   private final List<Identity> operators;

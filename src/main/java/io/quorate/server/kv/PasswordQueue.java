@@ -49,7 +49,13 @@ final class PasswordQueue {
     if (waiting >= MAX_WAITING
         || clientQueue != null && clientQueue.size() >= MAX_WAITING_PER_CLIENT) {
       return CompletableFuture.failedFuture(
-          new NotAppliedException(Reason.OVERLOADED, "too many logins are waiting; try again"));
+          new NotAppliedException(
+              Reason.OVERLOADED,
+              "too many logins are waiting (at most "
+                  + MAX_WAITING
+                  + " per member, "
+                  + MAX_WAITING_PER_CLIENT
+                  + " per client); try again"));
     }
     waiting++;
     CompletableFuture<T> result =

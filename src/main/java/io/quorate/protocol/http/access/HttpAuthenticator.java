@@ -182,7 +182,9 @@ public final class HttpAuthenticator {
     throw new Problem(
             401,
             "AUTHFAILED",
-            "Authorization must be \"Basic\" with user:password, or \"Bearer\" with a token")
+            "Authorization must be \"Basic\" with user:password, or \"Bearer\" with a token; a user name has at most "
+                + Authenticator.MAX_USER_CHARS
+                + " characters")
         .header("WWW-Authenticate", Problems.CHALLENGE);
   }
 }

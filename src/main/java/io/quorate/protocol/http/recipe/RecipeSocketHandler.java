@@ -314,7 +314,10 @@ final class RecipeSocketHandler implements SocketResource.MessageHandler {
     if (pendingTakes.get() > MAX_PENDING_TAKES) {
       requests.finish(request);
       throw Problem.tooLarge(
-          "too many pending \"take\" requests on this WebSocket", MAX_PENDING_TAKES);
+          "a WebSocket can have at most "
+              + MAX_PENDING_TAKES
+              + " pending \"take\" requests; open another",
+          MAX_PENDING_TAKES);
     }
     requests.execute(
         request,

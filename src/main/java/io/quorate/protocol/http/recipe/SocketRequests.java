@@ -148,8 +148,8 @@ final class SocketRequests {
   }
 
   /**
-   * Whether the outgoing backlog is at its limit, in which case leader change notifications are
-   * skipped.
+   * Whether the outgoing backlog is at its limit, in which case new requests are rejected and
+   * leader change notifications are skipped.
    */
   boolean isClientBehind() {
     return unsentMessages.get() >= MAX_REQUESTS;
@@ -171,10 +171,12 @@ final class SocketRequests {
       throw Problem.badArguments("a request requires a client-chosen \"id\"");
     }
     JsonFields.requireObject(message, "a request", allowedFields);
-    boolean isAtLimit = requestsById.size() + unsentMessages.get() >= MAX_REQUESTS;
-    if (isAtLimit) {
+    if (requestsById.size() >= MAX_REQUESTS || isClientBehind()) {
       throw Problem.tooLarge(
-          "too many held locks and pending requests on this WebSocket", MAX_REQUESTS);
+          "a WebSocket can have at most "
+              + MAX_REQUESTS
+              + " held locks and pending requests, and as many unread responses; open another",
+          MAX_REQUESTS);
     }
     var request = new Request(id);
     if (requestsById.putIfAbsent(id, request) != null) {

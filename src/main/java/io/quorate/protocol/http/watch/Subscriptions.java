@@ -113,7 +113,9 @@ final class Subscriptions {
       throw Problem.badArguments("a subscription with this id already exists");
     }
     if (active.size() + openingCount.get() >= MAX_SUBSCRIPTIONS) {
-      throw Problem.tooLarge("too many subscriptions on one socket", MAX_SUBSCRIPTIONS);
+      throw Problem.tooLarge(
+          "a WebSocket can have at most " + MAX_SUBSCRIPTIONS + " subscriptions; open another",
+          MAX_SUBSCRIPTIONS);
     }
     Detail detail = detail(message.path("include"));
     boolean isSnapshot = WatchMessages.isSnapshot(message.path("initial").asString(null));
