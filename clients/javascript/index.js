@@ -12,7 +12,8 @@ import { Registration, Service } from './src/services.js';
 import { SessionPool } from './src/session-pool.js';
 import { limitsOf, milliseconds } from './src/time.js';
 import { Watch } from './src/watch.js';
-import { Znode, Znodes } from './src/znodes.js';
+import { Znode } from './src/znode.js';
+import { Znodes } from './src/znodes.js';
 
 export { Cache, Holding, Item, Queue, QuorateError, Watch, Znode };
 

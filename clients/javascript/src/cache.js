@@ -1,9 +1,10 @@
 import { onAbort } from './abort.js';
 import { QuorateError, closedError } from './error.js';
 import { Listeners } from './listeners.js';
+import { byCodePoints } from './order.js';
 import { Stopwatch, after, backoffMs, milliseconds, sleep } from './time.js';
 import { BOOKMARKS, IDLE_TIMEOUT_MS, Watch } from './watch.js';
-import { Znode } from './znodes.js';
+import { Znode } from './znode.js';
 
 const QUORUM_PROBE_MS = 1_000;
 
@@ -32,15 +33,6 @@ class Tree {
       }
     }
   }
-}
-
-/** Compares by code point, which matches UTF-8 byte order. The default `sort` compares UTF-16 code units. */
-function byCodePoints(left, right) {
-  let index = 0;
-  while (index < left.length && left[index] === right[index]) {
-    index++;
-  }
-  return (left.codePointAt(index) ?? -1) - (right.codePointAt(index) ?? -1);
 }
 
 /**

@@ -4,24 +4,9 @@ import { ifAbsent } from './error.js';
 import { Lease } from './lease.js';
 import { Queue } from './queue.js';
 import { Stopwatch, limitsOf, milliseconds } from './time.js';
+import { Znode } from './znode.js';
 
 const PAGE = 10_000;
-
-/** The result of reading a znode. */
-export class Znode {
-  /** @param {{data: Uint8Array, version: number, etag: string}} content */
-  constructor(path, { data, version, etag }) {
-    this.path = path;
-    this.data = data;
-    this.version = version;
-    this.etag = etag;
-  }
-
-  /** The data as UTF-8. */
-  get text() {
-    return new TextDecoder().decode(this.data);
-  }
-}
 
 /**
  * Writes one of the client's ephemeral znodes, and creates it if it is missing. A mode on an existing znode would take it
