@@ -58,6 +58,11 @@ export interface Options {
    */
   reads?: 'linearizable' | 'session' | 'local';
   /**
+   * The address of the member to use, such as a nearby observer. It is added to the addresses if it is missing. After a
+   * failover, calls and watches return to it within 30 s of its recovery.
+   */
+  prefer?: string;
+  /**
    * How calls reach a member. With `websocket` they share one connection, unless a proxy refuses the upgrade, or `fetch`
    * or `credentials` is set. `http` sends each call as an HTTP request. Default: `"websocket"`.
    */
@@ -121,6 +126,8 @@ export class QuorateError extends Error {
   readonly path?: string;
   /** The zxid at which the request was rejected. Pass it as `since` to watch for later changes. */
   readonly zxid?: string;
+  /** The ID of the cluster that `zxid` belongs to. */
+  readonly cluster?: string;
   /** The complete problem details of the error response. */
   readonly problem: Readonly<Record<string, unknown>>;
 }
@@ -130,6 +137,8 @@ export interface Znode {
   readonly data: Uint8Array;
   /** The data, decoded as UTF-8. */
   readonly text: string;
+  /** `application/octet-stream` if the znode was written without one. */
+  readonly contentType: string;
   /** The data version: 0 at creation, incremented by each change. */
   readonly version: number;
   readonly etag: string;
@@ -186,6 +195,8 @@ export type Operation =
       contentType?: string;
     }
   | { set: string; data?: Data; version?: number; contentType?: string }
+  /** Replaces the data, or creates a persistent znode. */
+  | { upsert: string; data?: Data; parents?: boolean; contentType?: string }
   | { delete: string; version?: number; recursive?: boolean }
   | { check: string; version: number }
   | { get: string }
@@ -208,9 +219,12 @@ export interface TransactionResult {
   /** Whether all conditions were true, so that `then` was applied. */
   readonly succeeded: boolean;
   readonly zxid: string;
+  /** One for each operation of the branch that was applied, in order. */
   readonly results: ReadonlyArray<{
     readonly op: string;
     readonly path: string;
+    /** The znode's version after a `create`, `set` or `upsert`. */
+    readonly version?: number;
     readonly data?: Uint8Array;
     readonly text?: string;
     /** The new value of the counter, for an `add` operation. */
@@ -228,6 +242,20 @@ export interface Znodes {
   get(path: string, options?: CallOptions): Promise<Znode>;
   /** Like `get`, but resolves to undefined if the znode does not exist. */
   find(path: string, options?: CallOptions): Promise<Znode | undefined>;
+  /**
+   * Reads up to 100,000 znodes from one snapshot.
+   *
+   * @returns the existing ones by path, in the order of `paths`
+   * @throws {QuorateError} `NOAUTH` if one is unreadable
+   */
+  getAll(paths: Iterable<string> & object, options?: CallOptions): Promise<Map<string, Znode>>;
+  /**
+   * Reads all children of a znode from one snapshot, also through a failover.
+   *
+   * @returns them by name, in the order of `children`
+   * @throws {QuorateError} `NONODE` if the znode does not exist, or `NOAUTH` if a child is unreadable
+   */
+  list(path: string, options?: CallOptions): Promise<Map<string, Znode>>;
   /**
    * Reads the metadata of a znode.
    *
@@ -252,6 +280,15 @@ export interface Znodes {
    * @returns the new version
    */
   set(path: string, data: Data, options?: CallOptions & { version?: number; ephemeral?: boolean; contentType?: string }): Promise<number>;
+  /**
+   * Replaces the data with the result of `change`, unless another write came in between: `change` is then called again.
+   * It is never called again after an unknown outcome. The znode keeps its content type.
+   *
+   * @returns the new znode
+   * @throws {QuorateError} `NONODE` if the znode does not exist, `BADVERSION` if conflicts last until the timeout, or
+   *   `TIMEOUT` if `change` returns after it
+   */
+  update(path: string, change: (znode: Znode) => Data | Promise<Data>, options?: CallOptions): Promise<Znode>;
   /**
    * Creates a znode and any missing parents.
    *
@@ -307,6 +344,63 @@ export interface Service extends AsyncDisposable {
   close(): Promise<void>;
 }
 
+export interface Leader {
+  id: string;
+  data: string;
+  /** The fencing token of its leadership. */
+  fence: number;
+}
+
+export interface GroupMember {
+  readonly id: string;
+  readonly data: string;
+  /** Whether the member is a candidate for leader. */
+  readonly leads: boolean;
+  /** The name of its znode. Unlike `id`, it is unique in the group. */
+  readonly place: string;
+  /** When it joined, in milliseconds since the Unix epoch. */
+  readonly since: number;
+}
+
+/** A live list of the members of a group. An outage keeps the last list. */
+export interface Group extends AsyncDisposable {
+  /** In the order in which they joined. */
+  readonly members: readonly GroupMember[];
+  readonly leader: Leader | undefined;
+  /** False while the list cannot follow the cluster. */
+  readonly current: boolean;
+  /** Calls `listener` after each change of the members or the leader. Returns a function that removes it. */
+  onChange(listener: (members: readonly GroupMember[]) => unknown): () => void;
+  close(): Promise<void>;
+}
+
+/** One attempt of a call, before it is sent. */
+export interface Attempt {
+  readonly method: string;
+  /** The first segment of the URL's path, such as `znodes` or `locks`. It has few values, so it can label a metric. */
+  readonly route: string;
+  /** The path of the znode or recipe, or else the rest of the URL's path. */
+  readonly path: string;
+  /** The member's address, without credentials. */
+  readonly member: string;
+  /** 1 for the first attempt of a call. */
+  readonly number: number;
+  /**
+   * Adds a header, such as `traceparent`. It has an effect only until the listener returns.
+   *
+   * @throws {TypeError} for a header that the client controls, or a value that is not printable ASCII
+   */
+  setHeader(name: string, value: string): void;
+}
+
+export interface AttemptResult {
+  /** The HTTP status; undefined without a response. */
+  readonly status: number | undefined;
+  /** A `QuorateError` for an error response; otherwise why no response came, or undefined. */
+  readonly error: unknown;
+  readonly durationMs: number;
+}
+
 export interface Quorate extends Znodes, AsyncDisposable {
   watch(path: string, options?: WatchOptions): Watch;
   /** Opens a local cache of the subtree at `path`, which need not exist. Resolves when the snapshot is loaded. */
@@ -318,6 +412,8 @@ export interface Quorate extends Znodes, AsyncDisposable {
   register(service: string, instance: Pick<ServiceInstance, 'id' | 'port'> & Partial<ServiceInstance>, options?: CallOptions & { acl?: readonly AclEntry[] }): Promise<Registration>;
   /** Opens a live list of the instances of a service, which need not exist. */
   service(name: string, options?: CallOptions): Promise<Service>;
+  /** Opens a live list of the members of a group, which need not exist. A client is a member from the start of its `lead` call. */
+  group(path: string, options?: CallOptions): Promise<Group>;
   /** Acquires a distributed lock, waiting indefinitely or until `signal` is aborted. */
   lock(path: string, options?: LockOptions & { wait?: undefined; every?: undefined }): Promise<Holding>;
   /**
@@ -333,7 +429,7 @@ export interface Quorate extends Znodes, AsyncDisposable {
   /** Waits at most `wait` to become the leader. On timeout, leaves the group and resolves to undefined. */
   lead(path: string, options: LeadOptions & { wait?: Duration }): Promise<Holding | undefined>;
   /** Reads the current leader of a group; undefined if there is none. */
-  leader(path: string, options?: CallOptions): Promise<{ id: string; data: string; fence: number } | undefined>;
+  leader(path: string, options?: CallOptions): Promise<Leader | undefined>;
   /** Resolves to the `fetch` response as soon as its headers arrive. Use this for downloads and streams. */
   request(method: string, resource: string, options: RequestOptions & { stream: true }): Promise<Response>;
   /**
@@ -350,6 +446,13 @@ export interface Quorate extends Znodes, AsyncDisposable {
    * @returns a function that removes the listener
    */
   onState(listener: (state: State) => unknown): () => void;
+  /**
+   * Calls `listener` before each attempt, in the caller's asynchronous context. A function that it returns is called once
+   * when the attempt ends. Heartbeats over HTTP and other background calls are attempts; watches and streams are not.
+   *
+   * @returns a function that removes the listener
+   */
+  onCall(listener: (attempt: Attempt) => ((result: AttemptResult) => unknown) | void): () => void;
   /** The WebSocket connection, if the client was created with `socket: true`. */
   readonly connection?: Connection;
   /** The ID of the session that owns this client's ephemeral znodes; undefined while there is no session. */
@@ -466,6 +569,8 @@ export interface WatchEvent {
   readonly etag: string;
   /** Whether the event is part of the initial snapshot. */
   readonly initial?: boolean;
+  /** Undefined if the znode has none, or the event has no data. */
+  readonly contentType?: string;
   readonly data?: Uint8Array;
   readonly text?: string;
 }
@@ -505,6 +610,12 @@ export interface Cache extends Iterable<string>, AsyncDisposable {
    * @returns a function that removes the listener
    */
   onChange(listener: (event: WatchEvent) => unknown): () => void;
+  /**
+   * Resolves once the cache includes every write that was acknowledged before this call. It needs a quorum.
+   *
+   * @throws {QuorateError} `CONNECTIONLOSS` after the timeout, or `CLOSED`
+   */
+  sync(options?: CallOptions): Promise<void>;
   close(): Promise<void>;
 }
 

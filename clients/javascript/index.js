@@ -3,6 +3,7 @@ import { Cache } from './src/cache.js';
 import { Call } from './src/call.js';
 import { Connection } from './src/connection.js';
 import { QuorateError } from './src/error.js';
+import { Group, leaderOf } from './src/group.js';
 import { Holding } from './src/holding.js';
 import { Members } from './src/members.js';
 import { loadNetwork } from './src/network.js';
@@ -57,6 +58,10 @@ class Quorate extends Znodes {
     return Service.open(this.#members, name, options);
   }
 
+  group(path, options) {
+    return Group.open(this.#members, path, options);
+  }
+
   lock(path, options) {
     return lock(this.#client, path, options);
   }
@@ -67,8 +72,7 @@ class Quorate extends Znodes {
 
   async leader(path, options) {
     const response = await this.#members.send('GET', '/groups', { query: { path, view: 'leader' }, ...limitsOf(options) });
-    const { leader } = response.fields('leader');
-    return leader ? { id: leader.id, data: leader.data, fence: Number(leader.fence) } : undefined;
+    return leaderOf(response.fields('leader'));
   }
 
   get state() {
@@ -77,6 +81,10 @@ class Quorate extends Znodes {
 
   onState(listener) {
     return this.#members.state.listeners.add(listener);
+  }
+
+  onCall(listener) {
+    return this.#members.callListeners.add(listener);
   }
 
   get connection() {

@@ -7,8 +7,8 @@ import { connect } from './index.js';
 const { QUORATE_TRUSTED: ca, QUORATE_CERTIFICATE: cert, QUORATE_KEY: key, QUORATE_TOKEN_FILE: tokenFile } = process.env;
 const tls = cert && { caFile: ca, certFile: cert, keyFile: key };
 const auth = tokenFile && (() => readFileSync(tokenFile, 'utf8'));
-const { QUORATE_SESSION: session = '15s', QUORATE_READS: reads, QUORATE_TRANSPORT: transport } = process.env;
-const q = await connect(...process.argv.slice(2), { session, reads, transport, tls, auth });
+const { QUORATE_SESSION: session = '15s', QUORATE_READS: reads, QUORATE_TRANSPORT: transport, QUORATE_PREFER: prefer } = process.env;
+const q = await connect(...process.argv.slice(2), { session, reads, transport, prefer: prefer || undefined, tls, auth });
 const named = new Map();
 let state = q.state;
 let outcome = 'none';
@@ -38,10 +38,40 @@ function taken(name, item) {
   return item?.text ?? 'none';
 }
 
+/** @param {Map<string, import('./index.js').Znode>} znodes */
+function listed(znodes) {
+  return Array.from(znodes, ([key, { text }]) => `${key}=${text}`).join(' ') || 'none';
+}
+
+/** @param {import('./index.js').TransactionResult} result */
+function versions({ results }) {
+  return results.map(({ path, version }) => `${path}@${version}`).join(' ');
+}
+
+/**
+ * @param {() => Promise<unknown>} run
+ * @returns {Promise<{method: string, member: string, status?: number}[]>} its attempts on the route `znodes`
+ */
+async function traced(run) {
+  const attempts = [];
+  const remove = q.onCall(({ method, route, member, setHeader }) => {
+    setHeader('traceparent', '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01');
+    // A HEAD is a probe of the preferred member.
+    return ({ status }) => route === 'znodes' && method !== 'HEAD' && attempts.push({ method, member, status });
+  });
+  await run().finally(remove);
+  return attempts;
+}
+
 /** The commands that can run through a lock or with a signal. `client` is that lock, or `q`. */
 const scopedCommands = (client, signal) => ({
   lock: (path, name) => held(name, q.lock(path, { signal })),
-  lead: (path, name) => held(name, q.lead(path, { signal })),
+  lead: (path, name, id) => held(name, q.lead(path, { id, signal })),
+  async append(path, text, timeout) {
+    const znode = await client.update(path, (old) => old.text + text, { timeout, signal });
+    return `${znode.text} ${znode.version}`;
+  },
+  sync: (name, timeout) => named.get(name).sync({ timeout, signal }),
   add: async (path, amount, timeout) => String(await client.counter(path).add(Number(amount), { timeout })),
   put: (path, value, timeout) => client.queue(path).put(value, { timeout }),
   take: async (path, name) => taken(name, await client.queue(path).take({ signal })),
@@ -94,6 +124,22 @@ const commands = {
   async create(path, value, mode) {
     const created = await q.create(path, value, { ephemeral: mode === 'ephemeral', sequential: mode === 'sequential' });
     return mode === 'sequential' ? created : 'ok';
+  },
+  list: async (path, timeout) => listed(await q.list(path, { timeout })),
+  getall: async (...paths) => listed(await q.getAll(paths)),
+  typed: (path, value, contentType) => q.set(path, value, { contentType }),
+  type: async (path) => (await q.get(path)).contentType,
+  upsert: async (one, first, two, second) =>
+    versions(
+      await q.transaction([
+        { upsert: one, data: first, parents: true },
+        { upsert: two, data: second, parents: true },
+      ]),
+    ),
+  async either(path, ifPresent, ifAbsent, data) {
+    const branch = (upsert) => [{ upsert, data, parents: true }];
+    const result = await q.transaction({ if: [{ path, exists: true }], then: branch(ifPresent), else: branch(ifAbsent) });
+    return `${result.succeeded ? 'then' : 'else'} ${versions(result)}`;
   },
   takeover: (path, value) => q.set(path, value, { ephemeral: true }),
   register: (path, value) => q.create(path, value, { ephemeral: true, sequential: true }),
@@ -162,6 +208,18 @@ const commands = {
     list.onChange((instances) => named.set(name, instances));
   },
   instances: (name) => named.get(name).map(({ id, address, port, metadata }) => `${id}=${address}:${port}/${metadata.zone}`).join(' ') || 'none',
+  async group(path, name) {
+    const group = await q.group(path);
+    const record = (members) => {
+      const leader = members.find(({ id, leads }) => leads && id === group.leader?.id);
+      named.set(name, members.map((member) => (member === leader ? '^' : '') + member.id));
+    };
+    record(group.members);
+    group.onChange(record);
+  },
+  members: (name) => named.get(name).join(' ') || 'none',
+  traced: async (...words) => (await traced(() => play(words))).map(({ method, status }) => `${method}:${status ?? '-'}`).join(' ') || 'none',
+  member: async () => ((await traced(() => play(['get', '/']))).at(-1).member === prefer ? 'preferred' : 'other'),
   failing(name) {
     const fail = () => {
       throw new Error('this listener fails');

@@ -12,6 +12,30 @@ export function parseAddresses(texts) {
   return parsed;
 }
 
+/**
+ * Parses the addresses of a client, and adds the preferred one if it is missing.
+ *
+ * @param {string[]} texts
+ * @param {string} [prefer]
+ * @returns {{parsed: ReturnType<typeof parseAddresses>, preferredIndex?: number}}
+ */
+export function parseMembers(texts, prefer) {
+  if (prefer === undefined) {
+    return { parsed: parseAddresses(texts) };
+  }
+  if (split(prefer).length !== 1) {
+    throw new TypeError('prefer must be one member address, such as http://localhost:8080');
+  }
+  const parsed = parseAddresses([...texts, prefer]);
+  const { base, login } = parsed.at(-1);
+  const preferredIndex = parsed.findIndex((address) => address.base === base);
+  if (preferredIndex < parsed.length - 1) {
+    parsed.pop();
+    parsed[preferredIndex].login ||= login;
+  }
+  return { parsed, preferredIndex };
+}
+
 function split(text) {
   if (typeof text !== 'string') {
     throw new TypeError(`an address must be a string such as http://localhost:8080, not ${text}`);

@@ -1,4 +1,5 @@
 import { onAbort } from './abort.js';
+import { CacheProgress } from './cache-progress.js';
 import { QuorateError, closedError } from './error.js';
 import { Listeners } from './listeners.js';
 import { byCodePoints } from './order.js';
@@ -19,7 +20,8 @@ class Tree {
   children = new Map();
 
   /** @param {import('../index.js').WatchEvent} event */
-  apply({ type, path, data = new Uint8Array(), version, etag }) {
+  apply(event) {
+    const { type, path } = event;
     const cut = path.lastIndexOf('/');
     const [parent, name] = [path.slice(0, cut) || '/', path.slice(cut + 1)];
     if (type === 'deleted') {
@@ -27,7 +29,7 @@ class Tree {
       this.children.delete(path);
       this.children.get(parent)?.delete(name);
     } else if (type === 'created' || type === 'changed') {
-      this.znodes.set(path, new Znode(path, { data, version, etag: `"${etag}"` }));
+      this.znodes.set(path, Znode.of(path, event));
       if (name) {
         this.children.set(parent, (this.children.get(parent) ?? new Set()).add(name));
       }
@@ -45,6 +47,17 @@ function isResultOfRead(error) {
   return ['NONODE', 'NOAUTH'].includes(error?.code) && error.zxid !== undefined;
 }
 
+/**
+ * @param {Promise<import('./http.js').BufferedResponse>} read of a znode, which may be absent or unreadable
+ * @returns {Promise<import('./cache-progress.js').Position>}
+ */
+function positionOf(read) {
+  return read.then(
+    (response) => ({ zxid: BigInt(response.header('Quorate-Zxid')), cluster: response.headers.get('Quorate-Cluster') }),
+    (e) => (isResultOfRead(e) ? { zxid: BigInt(e.zxid), cluster: e.cluster } : Promise.reject(e)),
+  );
+}
+
 /** A local cache of an entire subtree, kept up to date by a watch until it is closed. */
 export class Cache {
   #members;
@@ -55,6 +68,10 @@ export class Cache {
   #isCurrent = false;
   #sinceProgress = new Stopwatch();
   #currentListeners;
+  #reloadListeners;
+  /** @type {Watch | undefined} */
+  #watch;
+  #progress = new CacheProgress(() => this.#watch?._requestProgress());
 
   /**
    * @param {import('../index.js').CallOptions} options apply to loading the initial snapshot
@@ -85,6 +102,7 @@ export class Cache {
     this.#members = members;
     this.#listeners = new Listeners(members.logger);
     this.#currentListeners = new Listeners(members.logger);
+    this.#reloadListeners = new Listeners(members.logger);
     this.path = path;
   }
 
@@ -116,8 +134,34 @@ export class Cache {
     return this.#currentListeners.add(listener);
   }
 
+  /**
+   * Calls `listener` when a new snapshot replaces the tree, before the listeners of `onChange` get the differences.
+   *
+   * @param {() => unknown} listener
+   */
+  _onReload(listener) {
+    this.#reloadListeners.add(listener);
+  }
+
+  /** @param {import('../index.js').CallOptions} [options] */
+  async sync({ timeout = this.#members.timeoutMs, signal } = {}) {
+    const { closed } = this.#members;
+    const timeoutMs = milliseconds(timeout);
+    const ended = new AbortController();
+    const unsubscribe = onAbort([signal, this.#closed.signal, closed], (reason) => ended.abort(reason === closed.reason ? closedError() : reason));
+    const message = `the cache of ${this.path} did not catch up in ${timeoutMs} ms: check the connection and the permissions`;
+    const cancel = after(timeoutMs, () => ended.abort(new QuorateError('CONNECTIONLOSS', message, { path: this.path })));
+    try {
+      const target = await positionOf(this.#members.reads.readLinearizably({ ...this.#statRequest, withinMs: timeoutMs, signal: ended.signal }));
+      await this.#progress.reach(target, ended.signal);
+    } finally {
+      cancel();
+      unsubscribe();
+    }
+  }
+
   async close() {
-    this.#closed.abort();
+    this.#closed.abort(new QuorateError('CLOSED', 'the cache is closed', { path: this.path }));
     this.#setCurrent(false);
   }
 
@@ -150,6 +194,7 @@ export class Cache {
         }
         logger?.warn?.(`Cache is stale; loading a new snapshot: path=${this.path}, reason=${e.message}`);
       } finally {
+        this.#progress.onWatchEnded();
         this.#setCurrent(false);
       }
       await sleep(backoffMs(failures), this.#closed.signal, closed);
@@ -173,15 +218,13 @@ export class Cache {
    * @param {() => void} completed
    */
   async #loadWithoutQuorum(options, completed) {
-    const zxid = await this.#members.reads.read(this.#statRequest).then(
-      (response) => response.header('Quorate-Zxid'),
-      (e) => (isResultOfRead(e) ? e.zxid : Promise.reject(e)),
-    );
-    await this.#read(new Watch(this.#members, this.path, { ...options, since: zxid + SNAPSHOT_START }), completed, true);
+    const { zxid } = await positionOf(this.#members.reads.read(this.#statRequest));
+    await this.#read(new Watch(this.#members, this.path, { ...options, since: `0x${zxid.toString(16)}${SNAPSHOT_START}` }), completed, true);
   }
 
   /** A provisional snapshot ends the read, and does not make the cache current. */
   async #read(watch, completed, isProvisional = false) {
+    this.#watch = watch;
     let isInSnapshot = true;
     let pending = []; // an incomplete snapshot or transaction
     for await (const event of watch) {
@@ -213,6 +256,7 @@ export class Cache {
       if (isBookmark) {
         this.#setCurrent(!event.stale);
       }
+      this.#progress.onApplied(event, watch._cluster);
     }
   }
 
@@ -245,6 +289,7 @@ export class Cache {
     const before = this.#tree.znodes;
     this.#tree = new Tree();
     this.#isComplete = true;
+    this.#reloadListeners.notify();
     for (const event of snapshot) {
       this.#tree.apply(event);
       const [known, znode] = [before.get(event.path), this.find(event.path)];

@@ -1,4 +1,5 @@
 import { abortable, onAbort } from './abort.js';
+import { announceAttempt } from './attempt.js';
 import { authFailure } from './auth.js';
 import { QuorateError, closedError, errorOf, isFromProxy, withUnknownOutcome } from './error.js';
 import { BufferedResponse, chunksOf, isHandshakeFailure, isNeverSent, queryOf, statusOf } from './http.js';
@@ -33,6 +34,9 @@ const KEY = 'Idempotency-Key';
  * @property {() => void} [onRetry] called before the request is sent again
  * @property {(response: BufferedResponse) => Promise<void>} [onLateResponse] gets the response of a cancelled or timed-out attempt, unless the caller gets it too
  * @property {boolean} [cleanup] whether to send the request even after the client or the page is closed
+ * @property {boolean} [isRead] whether the request changes nothing, although its method is `POST`
+ * @property {number} [member] the only member to try
+ * @property {boolean} [isBackground] whether a Node.js process may exit during the request
  * @property {boolean} [repeatable] whether the request is idempotent without a key
  * @property {boolean} [tokenOptional] whether a session token authorizes the request, so that only a proxy may need the bearer token
  * @property {boolean} [urgent] whether to retry before the `Retry-After` of an unavailable member, as a heartbeat must
@@ -45,6 +49,7 @@ const KEY = 'Idempotency-Key';
 /**
  * @typedef {object} Stream
  * @property {Response} response
+ * @property {number} member
  * @property {string} [authorization] the header of the request
  * @property {AbortSignal} signal aborted by `end`, by the request's signal, and when the client closes
  * @property {() => void} fail fails over to the next member
@@ -72,7 +77,7 @@ export class Call {
   /** Whether attempts may omit the bearer token, which all but the first then do. */
   #isTokenOptional;
   #isFirstAttempt = true;
-  #wasSent = false;
+  #sentCount = 0;
   /** @type {import('./call-socket.js').Exchange | undefined} undefined if the last attempt used plain HTTP */
   #exchange;
   /** @type {Promise<BufferedResponse | Stream> | undefined} that of all attempts together */
@@ -96,7 +101,7 @@ export class Call {
     this.#method = method;
     this.#resource = resource;
     this.#request = request;
-    this.#isWrite = method !== 'GET' && method !== 'HEAD';
+    this.#isWrite = method !== 'GET' && method !== 'HEAD' && !request.isRead;
     this.#isTokenOptional = request.tokenOptional && (typeof members.authorization === 'function' || members.authorization?.startsWith('Bearer '));
     this.#signals = [request.signal, request.cleanup ? undefined : members.closed];
     this.#withinMs = request.withinMs ?? members.timeoutMs + waitMs;
@@ -135,7 +140,7 @@ export class Call {
     for (let attempts = 1; ; attempts++) {
       this.#throwIfStopped();
       this.#throwIfFenced();
-      const member = members.current;
+      const member = this.#request.member ?? members.current;
       const { response, failure, delayMs = 0, needsToken } = await this.#attempt(member);
       if (response) {
         return response;
@@ -202,10 +207,10 @@ export class Call {
     }
     const socket = this.#socketFor(member, headers);
     const waitedMs = socket?.isOpening ? await this.#awaitHandshake(socket) : 0;
-    if (this.#wasSent) {
+    if (this.#sentCount++ > 0) {
       this.#request.onRetry?.();
     }
-    this.#wasSent = true;
+    const onEnd = this.#announce(member, headers);
     const earlier = this.#outcome;
     this.#outcome = this.#isWrite ? 'unknown' : earlier;
     let response;
@@ -214,6 +219,7 @@ export class Call {
     } catch (failure) {
       const isUnsent = this.#exchange ? !this.#exchange.isSent : isNeverSent(failure);
       this.#outcome = isUnsent ? earlier : this.#outcome;
+      onEnd?.(undefined, failure);
       this.#throwIfStopped();
       return { failure: failure instanceof Error ? failure : new Error(String(failure)) };
     }
@@ -221,11 +227,33 @@ export class Call {
     if (headers.Authorization && response.status < 300) {
       this.#members.tokenState.onAccepted();
     }
-    if (response.status < 300 || response.status === 304 || this.#request.accept?.includes(response.status)) {
+    const isAccepted = response.status < 300 || response.status === 304 || this.#request.accept?.includes(response.status);
+    onEnd?.(response.status, isAccepted ? undefined : errorOf(response));
+    if (isAccepted) {
       this.#members.state.responded(this.#members.addresses[member]);
       return { response };
     }
     return this.#retryWithOtherToken(member, response, earlier, headers) ?? this.#rejected(member, response, earlier);
+  }
+
+  /**
+   * Runs the listeners of `onCall`, and adds their headers unless a raw request has them already.
+   *
+   * @param {number} member
+   * @param {Record<string, string>} headers
+   * @returns {ReturnType<typeof announceAttempt>['end'] | undefined}
+   */
+  #announce(member, headers) {
+    const { callListeners, addresses } = this.#members;
+    const { stream, query } = this.#request;
+    if (callListeners.isEmpty || stream) {
+      return undefined;
+    }
+    const attempt = { method: this.#method, resource: this.#resource, query, member: addresses[member], number: this.#sentCount };
+    const { headers: added, end } = announceAttempt(callListeners, attempt);
+    Object.keys(headers).forEach((name) => delete added[name.toLowerCase()]);
+    Object.assign(headers, added);
+    return end;
   }
 
   /** @returns {import('./call-socket.js').CallSocket | undefined} undefined if the attempt needs plain HTTP */
@@ -311,7 +339,7 @@ export class Call {
       cancel?.();
       const withinMs = ms === undefined ? Infinity : Math.max(1, Math.min(ms, this.#remainingMs));
       if (withinMs < Infinity) {
-        cancel = after(withinMs, () => abort(new Error(`no response in ${Math.round(withinMs)} ms`)));
+        cancel = after(withinMs, () => abort(new Error(`no response in ${Math.round(withinMs)} ms`)), { isBackground: this.#request.isBackground });
       }
     };
     return { unsubscribe, limit };
@@ -417,11 +445,11 @@ export class Call {
     try {
       limit(attemptMs);
       const init = { method: this.#method, headers, body: this.#body, signal, keepalive: this.#request.cleanup };
-      const response = await abortable(members.fetch(url, init), signal);
+      const response = await abortable(members.fetch(url, init, this.#request.isBackground), signal);
       if (this.#request.stream && statusOf(response) < 300) {
         isStream = true;
         onAbort([signal], () => response.body?.cancel().catch(() => {})); // fails while a reader holds the lock
-        return { status: response.status, response, authorization: headers.Authorization, signal, end, fail: () => members.failOver(member) };
+        return { status: response.status, response, member, authorization: headers.Authorization, signal, end, fail: () => members.failOver(member) };
       }
       const chunks = [];
       for await (const chunk of chunksOf(response, signal)) {

@@ -54,6 +54,10 @@ class Subscription {
   /** @type {string | undefined} the socket's credentials when it subscribed, whose permissions it keeps */
   authorization;
   sinceSubscribed = new Stopwatch();
+  /** Whether the member has confirmed the latest `subscribe` frame. */
+  isAccepted = false;
+  /** Whether a `progress` frame has followed that. */
+  hasRequestedProgress = false;
   #connection;
   #origin;
   #buffer = [];
@@ -114,6 +118,10 @@ class Subscription {
     }
   }
 
+  requestProgress() {
+    this.#connection.requestProgress(this);
+  }
+
   onInterrupted() {
     if (this.takesBookmarks) {
       this.enqueue({ event: 'interrupted', pos: this.position }, 0);
@@ -121,6 +129,7 @@ class Subscription {
   }
 
   onSubscribed({ zxid, clusterId, access }) {
+    this.isAccepted = true;
     const failure = this.#origin.checkStream(clusterId, access);
     if (failure) {
       this.fail(failure);
@@ -177,6 +186,8 @@ export class Connection extends EventTarget {
   /** @type {Stopwatch | undefined} */
   #sinceSuspended;
   #subscriptions = new Map();
+  /** @type {Set<Subscription> | undefined} before a move to the preferred member, those without a recent position to resume from */
+  #unreadyToMove;
   #lastId = 0;
   #attempts = 0;
   /** The `Authorization` value that the socket sent last. */
@@ -314,7 +325,22 @@ export class Connection extends EventTarget {
     }
   }
 
-  drop({ id }) {
+  /**
+   * Requests a bookmark, which would otherwise take up to 10 s.
+   *
+   * @param {Subscription} subscription
+   */
+  requestProgress(subscription) {
+    const { id, isAccepted } = subscription;
+    if (isAccepted && this.#subscriptions.has(id)) {
+      subscription.hasRequestedProgress = true;
+      this.#send({ op: 'progress', id });
+    }
+  }
+
+  drop(subscription) {
+    const { id } = subscription;
+    this.#unreadyToMove?.delete(subscription);
     if (this.#subscriptions.delete(id)) {
       this.#send({ op: 'unsubscribe', id });
       if (this.isOptional && this.#subscriptions.size === 0) {
@@ -417,7 +443,9 @@ export class Connection extends EventTarget {
     };
     socket.onmessage = ({ data }) => {
       this.#lastFrameAtMs = Date.now();
-      this.#onFrame(JSON.parse(data), data.length);
+      const frame = JSON.parse(data);
+      this.#onFrame(frame, data.length);
+      this.#moveToPreferredMember(frame);
     };
     socket.onclose = this.#fail;
     socket.onerror = this.#fail;
@@ -453,10 +481,40 @@ export class Connection extends EventTarget {
     }
   }
 
+  /**
+   * Reconnects once each subscription has a recent position, since an older one may have left the history. The watches
+   * are not told of an interruption, so their caches stay current.
+   *
+   * @param {object} frame the last one received
+   */
+  #moveToPreferredMember(frame) {
+    if (!this.#socket || !this.#members.preference?.shouldLeave(this.#handle.member)) {
+      this.#unreadyToMove = undefined;
+      return;
+    }
+    if (!this.#unreadyToMove) {
+      this.#unreadyToMove = new Set(this.#subscriptions.values());
+      this.#unreadyToMove.forEach((each) => this.requestProgress(each));
+    }
+    const subscription = this.#subscriptions.get(frame.id);
+    if (subscription && frame.op === 'subscribed') {
+      this.#unreadyToMove.add(subscription);
+      this.requestProgress(subscription);
+    } else if (subscription && ['event', 'bookmark'].includes(frame.op)) {
+      this.#unreadyToMove[isResumable(frame) ? 'delete' : 'add'](subscription);
+    }
+    if (this.#unreadyToMove.size === 0) {
+      this.#cancel();
+      this.#open();
+    }
+  }
+
   #sendSubscribe(subscription) {
     const { id, query, position } = subscription;
     subscription.authorization = this.#authorization;
     subscription.sinceSubscribed = new Stopwatch();
+    subscription.isAccepted = false;
+    subscription.hasRequestedProgress = false;
     this.#send({ op: 'subscribe', id, ...query, ...(position && { since: position }) });
   }
 
@@ -509,6 +567,9 @@ export class Connection extends EventTarget {
         );
         break;
       case 'error':
+        if (frame.status === 400 && subscription.hasRequestedProgress) {
+          break; // A member of format level 10 rejects `progress`.
+        }
         if (frame.status === 503 || (frame.status === 429 && !this.isOptional)) {
           this.#retryRejected(subscription, frame);
         } else {
@@ -561,6 +622,7 @@ export class Connection extends EventTarget {
   }
 
   #closeSocket() {
+    this.#unreadyToMove = undefined;
     if (this.#socket) {
       this.#socket.onclose = null;
       this.#socket.onerror = null;

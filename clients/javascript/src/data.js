@@ -1,3 +1,35 @@
+const ENCODER = new TextEncoder();
+const DECODER = new TextDecoder();
+
+/** The content type of a string, as in `fetch`. */
+export const TEXT = 'text/plain;charset=UTF-8';
+
+/**
+ * @param {Uint8Array} bytes
+ * @returns {string}
+ */
+export function textOf(bytes) {
+  return DECODER.decode(bytes);
+}
+
+/**
+ * @param {import('../index.js').Data} data
+ * @returns {Uint8Array} a copy
+ */
+export function encode(data) {
+  return typeof data === 'string' ? ENCODER.encode(data) : new Uint8Array(data);
+}
+
+/** @param {string} text */
+function fromBase64(text) {
+  const chars = atob(text);
+  const bytes = new Uint8Array(chars.length);
+  for (let index = 0; index < chars.length; index++) {
+    bytes[index] = chars.charCodeAt(index); // `Uint8Array.from` is many times slower.
+  }
+  return bytes;
+}
+
 function base64(bytes) {
   let text = '';
   for (const byte of bytes) {
@@ -9,9 +41,9 @@ function base64(bytes) {
 /** Decodes the `data` or `dataBase64` field of a JSON object; undefined if it has neither. */
 export function bytesOf({ data, dataBase64 }) {
   if (dataBase64 !== undefined) {
-    return Uint8Array.from(atob(dataBase64), (char) => char.charCodeAt(0));
+    return fromBase64(dataBase64);
   }
-  return data === undefined ? undefined : new TextEncoder().encode(data);
+  return data === undefined ? undefined : ENCODER.encode(data);
 }
 
 /** Converts an operation to the JSON format of `POST /txn`. */

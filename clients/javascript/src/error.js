@@ -3,9 +3,9 @@ export class QuorateError extends Error {
   /**
    * @param {string} code ZooKeeper's error code where one exists
    * @param {string} message
-   * @param {{status?: number, outcome?: 'not-applied' | 'unknown', path?: string, zxid?: string, problem?: object, cause?: unknown}} details
+   * @param {{status?: number, outcome?: 'not-applied' | 'unknown', path?: string, zxid?: string, cluster?: string, problem?: object, cause?: unknown}} details
    */
-  constructor(code, message, { status = 0, outcome = 'not-applied', path, zxid, problem = {}, cause } = {}) {
+  constructor(code, message, { status = 0, outcome = 'not-applied', path, zxid, cluster, problem = {}, cause } = {}) {
     super(message, cause === undefined ? undefined : { cause });
     this.name = 'QuorateError';
     this.code = code;
@@ -13,6 +13,7 @@ export class QuorateError extends Error {
     this.outcome = outcome;
     this.path = path;
     this.zxid = zxid;
+    this.cluster = cluster;
     this.problem = problem;
   }
 }
@@ -27,6 +28,7 @@ export function errorOf(response) {
     outcome: problem.outcome ?? (response.status >= 500 ? 'unknown' : 'not-applied'),
     path: problem.path,
     zxid: response.headers.get('Quorate-Zxid') ?? undefined,
+    cluster: response.headers.get('Quorate-Cluster') ?? undefined,
     problem,
   });
 }

@@ -20,12 +20,48 @@ export class Listeners {
     };
   }
 
+  /** @type {boolean} */
+  get isEmpty() {
+    return this.#entries.size === 0;
+  }
+
   /** Calls the listeners in microtasks, so that a listener that triggers another event cannot reorder the two. */
   notify(value) {
     for (const { listener } of this.#entries) {
       Promise.resolve(value)
         .then(listener)
-        .catch((e) => (this.#logger ?? console).warn?.('Listener failed', e));
+        .catch((e) => this.#report(e));
     }
+  }
+
+  /**
+   * Calls the listeners before it returns.
+   *
+   * @param {unknown} value
+   * @returns {unknown[]} their results
+   */
+  notifyNow(value) {
+    return [...this.#entries].map(({ listener }) => this.run(listener, value));
+  }
+
+  /**
+   * @param {(value: any) => unknown} listener
+   * @param {unknown} value
+   * @returns {unknown} undefined if the listener throws
+   */
+  run(listener, value) {
+    try {
+      const result = listener(value);
+      Promise.resolve(result).catch((e) => this.#report(e));
+      return result;
+    } catch (e) {
+      this.#report(e);
+      return undefined;
+    }
+  }
+
+  /** @param {unknown} error */
+  #report(error) {
+    (this.#logger ?? console).warn?.('Listener failed', error);
   }
 }

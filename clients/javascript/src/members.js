@@ -1,4 +1,4 @@
-import { parseAddresses } from './address.js';
+import { parseMembers } from './address.js';
 import { TokenMonitor, TokenState, authorizationOf } from './auth.js';
 import { Call } from './call.js';
 import { CallSockets } from './call-sockets.js';
@@ -6,6 +6,8 @@ import { QuorateError } from './error.js';
 import { HeartbeatQueue } from './heartbeat-queue.js';
 import { STATUS } from './http.js';
 import { SequencedKeys } from './keys.js';
+import { Listeners } from './listeners.js';
+import { Preference } from './preference.js';
 import { ReadPolicy } from './reads.js';
 import { ConnectionState } from './state.js';
 
@@ -52,14 +54,16 @@ export class Members {
     if (!TRANSPORTS.includes(transport)) {
       throw new TypeError(`transport must be "websocket" or "http", not ${JSON.stringify(transport)}`);
     }
-    const parsed = parseAddresses(addresses);
+    const { parsed, preferredIndex } = parseMembers(addresses, options.prefer);
     this.#options = options;
     this.addresses = parsed.map(({ base }) => base);
-    /** The index of the member for the next attempt. It starts at random, to spread clients across the members. */
-    this.current = Math.floor(Math.random() * parsed.length);
+    /** The index of the member for the next attempt. By default it starts at random, to spread clients across the members. */
+    this.current = preferredIndex ?? Math.floor(Math.random() * parsed.length);
+    this.preference = preferredIndex === undefined || parsed.length === 1 ? undefined : new Preference(this, preferredIndex);
     this.timeoutMs = options.timeoutMs;
     this.reads = new ReadPolicy(this, options.reads);
     this.logger = options.logger && guarded(options.logger);
+    this.callListeners = new Listeners(this.logger);
     this.#network = new Network(options, this.logger);
     /** A WebSocket would bypass the options of `fetch`, which may determine the client's identity. */
     this.hasFetchOptions = Boolean(options.fetch || options.credentials);
@@ -109,16 +113,16 @@ export class Members {
     return this.#callSockets?.find(address) ?? (mayOpen ? this.#callSockets?.open(address, authorization) : undefined);
   }
 
-  fetch(url, init) {
+  fetch(url, init, isBackground) {
     const { fetch, credentials } = this.#options;
     const complete = { ...init, credentials, cache: 'no-store', redirect: 'manual' };
-    return fetch ? fetch(url, complete) : this.#network.fetch(url, complete);
+    return fetch ? fetch(url, complete) : this.#network.fetch(url, complete, isBackground);
   }
 
   /**
    * Opens a WebSocket to the member that responded last.
    *
-   * @returns {import('./network.js').SocketHandle & {opened: () => void, fail: (reason?: string) => void}} the caller
+   * @returns {import('./network.js').SocketHandle & {member: number, opened: () => void, fail: (reason?: string) => void}} the caller
    *   reports the result through `opened` and `fail`
    */
   openSocket(resource) {
@@ -126,6 +130,7 @@ export class Members {
     const address = this.addresses[member];
     return {
       ...this.#network.openSocket(address.replace(/^http/, 'ws') + resource),
+      member,
       opened: () => this.state.responded(address),
       fail: (reason) => this.failOver(member, reason),
     };
@@ -136,6 +141,7 @@ export class Members {
     if (this.current === member) {
       this.current = (member + 1) % this.addresses.length;
     }
+    this.preference?.onFailover(member);
     if (reason !== undefined) {
       const address = this.addresses[member];
       this.#callSockets?.onFailure(address);

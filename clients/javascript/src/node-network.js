@@ -50,11 +50,13 @@ export class NodeNetwork {
   /**
    * @param {string} url
    * @param {RequestInit} init
+   * @param {boolean} [isBackground] whether the process may exit during the request, which the global `fetch` prevents
    * @returns {Promise<Response>}
    */
-  async fetch(url, init) {
-    const usesAgent = this.#alwaysUsesAgents || this.#reachedOrigins.has(new URL(url).origin);
-    const response = await (usesAgent ? request(url, init, this.#connectionOptions(url)) : fetch(url, init));
+  async fetch(url, init, isBackground) {
+    const isReached = isBackground ? this.#reachedOrigins.size > 0 : this.#reachedOrigins.has(new URL(url).origin);
+    const usesAgent = this.#alwaysUsesAgents || isReached;
+    const response = await (usesAgent ? request(url, { ...init, isBackground }, this.#connectionOptions(url)) : fetch(url, init));
     this.#resolverOf(url).onResponse();
     return response;
   }
@@ -118,18 +120,18 @@ function moduleOf(url) {
  * Like the global `fetch`, without following redirects.
  *
  * @param {string} url
- * @param {RequestInit} init
+ * @param {RequestInit & {isBackground?: boolean}} init
  * @param {import('node:https').RequestOptions} options
  * @returns {Promise<Response>}
  */
-async function request(url, { method, headers, body, signal }, options) {
+async function request(url, { method, headers, body, signal, isBackground }, options) {
   const encoded = new Request(url, { method, headers, body });
   const bytes = encoded.body ? Buffer.from(await encoded.arrayBuffer()) : undefined;
   const allHeaders = { ...DEFAULT_HEADERS, ...Object.fromEntries(encoded.headers), ...(bytes && { 'content-length': bytes.length }) };
   const response = await new Promise((resolve, reject) => {
     moduleOf(url)
       .request(url, { ...options, method, headers: allHeaders, signal }, resolve)
-      .on('socket', (socket) => origins.set(socket, new URL(url).origin))
+      .on('socket', (socket) => origins.set(isBackground ? socket.unref() : socket, new URL(url).origin))
       .on('error', (cause) => reject(new TypeError('fetch failed', { cause })))
       .end(bytes);
   });

@@ -18,6 +18,11 @@ export class Origin {
     this.#tracksAccess = tracksAccess;
   }
 
+  /** @type {string | null | undefined} */
+  get cluster() {
+    return this.#cluster;
+  }
+
   /**
    * Checks that a new stream continues the previous ones. A proxy may remove either value.
    *

@@ -3,7 +3,7 @@ import { operationJson } from './data.js';
 import { QuorateError, closedError, notSent } from './error.js';
 import { randomKey } from './http.js';
 import { Session } from './session.js';
-import { Stopwatch, after, backoffMs, sleep } from './time.js';
+import { after, backoffMs, shareLimits, sleep } from './time.js';
 
 /**
  * @typedef {object} Ephemeral
@@ -71,6 +71,14 @@ export class Presence {
   }
 
   /**
+   * @param {string} path
+   * @returns {string} another path for a sequential ephemeral that has been re-created
+   */
+  currentPath(path) {
+    return this.#owned.get(path)?.path ?? path;
+  }
+
+  /**
    * Whether this client has created the znode again since the registration with this `recreation` did.
    *
    * @param {string} path
@@ -120,7 +128,7 @@ export class Presence {
     return this.#exclusively(affected, limits, async () => {
       for (;;) {
         // Sending the session makes the write fail instead of replacing an expired ephemeral with a persistent znode.
-        const changed = operations.map((each) => !isTakeover(each) && this.#owned.get(each.set)).filter(Boolean);
+        const changed = operations.map((each) => !isTakeover(each) && this.#owned.get(each.set ?? each.upsert)).filter(Boolean);
         const session = !owner && (creates || changed.length > 0) ? await this.#open(limits) : undefined;
         try {
           for (const ephemeral of changed) {
@@ -133,7 +141,8 @@ export class Presence {
             throw e;
           }
           session.expire();
-          if (e.outcome === 'unknown' && operations.length > 1) {
+          // If a write with an ETag was applied, its repetition would be reported as a conflict.
+          if (e.outcome === 'unknown' && (operations.length > 1 || operations[0].etag !== undefined)) {
             throw e;
           }
         }
@@ -142,9 +151,8 @@ export class Presence {
   }
 
   /** Returns a function that gives each request of one call the remaining timeout and the abort signal. */
-  #limits({ withinMs = this.#members.timeoutMs, signal } = {}) {
-    const begun = new Stopwatch();
-    return () => ({ withinMs: withinMs - begun.elapsedMs, signal });
+  #limits(limits = {}) {
+    return shareLimits(limits, this.#members.timeoutMs);
   }
 
   async #send(write, session, request, send) {
@@ -168,16 +176,16 @@ export class Presence {
     return result;
   }
 
-  #affected({ set, delete: deleted, recursive }) {
+  #affected({ set, upsert, delete: deleted, recursive }) {
     if (recursive && typeof deleted === 'string') {
       const below = `${deleted.replace(/\/$/, '')}/`;
       return [...this.#owned].filter(([path]) => `${path}/`.startsWith(below)).map(([, ephemeral]) => ephemeral);
     }
-    return [this.#owned.get(set ?? deleted)].filter(Boolean);
+    return [this.#owned.get(set ?? upsert ?? deleted)].filter(Boolean);
   }
 
   #resolve(operation) {
-    const kind = ['set', 'delete', 'check', 'get'].find((each) => this.#owned.has(operation[each]));
+    const kind = ['set', 'upsert', 'delete', 'check', 'get'].find((each) => this.#owned.has(operation[each]));
     return kind ? { ...operation, [kind]: this.#owned.get(operation[kind]).path } : operation;
   }
 

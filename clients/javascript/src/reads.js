@@ -47,7 +47,7 @@ export class ReadPolicy {
   }
 
   /**
-   * Sends `GET /znodes`.
+   * Sends `GET /znodes`, or `POST /get` for a request with a body.
    *
    * @param {import('./call.js').Request} request
    * @returns {Promise<import('./http.js').BufferedResponse>}
@@ -57,6 +57,16 @@ export class ReadPolicy {
       return this.#readInSession(request);
     }
     return this.#send(this.#level === 'local' ? { ...request, query: { ...request.query, consistency: 'local' } } : request);
+  }
+
+  /**
+   * Like `read`, whatever the level.
+   *
+   * @param {import('./call.js').Request} request
+   * @returns {Promise<import('./http.js').BufferedResponse>}
+   */
+  readLinearizably(request) {
+    return this.#send(request);
   }
 
   /** @param {import('./call.js').Request} request */
@@ -103,6 +113,6 @@ export class ReadPolicy {
 
   /** @param {import('./call.js').Request} request */
   #send(request) {
-    return this.#members.send('GET', '/znodes', request);
+    return request.json ? this.#members.send('POST', '/get', { ...request, isRead: true }) : this.#members.send('GET', '/znodes', request);
   }
 }

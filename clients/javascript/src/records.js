@@ -1,5 +1,7 @@
 // The binary records of the WebSocket `/calls`, as specified in docs/using/calls.md.
 
+import { TEXT } from './data.js';
+
 export const Kind = Object.freeze({ CALL: 1, CANCEL: 2, PING: 3, RESPONSE: 4, PART: 5, RESET: 6, PONG: 7 });
 
 /** The kind, the ID, and the lengths of head and body. */
@@ -37,7 +39,7 @@ export function contentOf(method, target, headers, data = NO_BODY) {
     head += `\n${name}: ${headers[name]}`;
   }
   if (typeof data === 'string' && headers['Content-Type'] === undefined) {
-    head += '\nContent-Type: text/plain;charset=UTF-8'; // as `fetch` does
+    head += `\nContent-Type: ${TEXT}`;
   }
   const body = typeof data === 'string' ? ENCODER.encode(data) : data;
   return head.length <= MAX_HEAD_BYTES && body.length <= MAX_BODY_BYTES ? { head, body } : undefined;

@@ -2,7 +2,8 @@ import { Cache } from './cache.js';
 import { QuorateError } from './error.js';
 import { hostAddress } from './host.js';
 import { randomKey } from './http.js';
-import { Listeners } from './listeners.js';
+import { LiveList } from './live-list.js';
+import { byCodePoints } from './order.js';
 import { Ownership } from './ownership.js';
 import { Stopwatch, backoffMs, limitsOf, sleep } from './time.js';
 
@@ -264,18 +265,11 @@ function parseData(text) {
   }
 }
 
-/** A live list of the enabled instances of a service. */
-export class Service {
-  #members;
-  #resource;
-  /** Only signals changes: the member interprets the znodes, which have several formats. */
-  #znodes;
-  #listeners;
-  #closed = new AbortController();
-  #isOutdated = false;
-  #isRefreshing = false;
-  #failures = 0;
+/** @type {import('./live-list.js').Format<ServiceInstance>} */
+const INSTANCES = { field: 'instances', entryOf: instanceOf, keyOf: ({ id }) => id, compareKeys: byCodePoints };
 
+/** A live list of the enabled instances of a service. */
+export class Service extends LiveList {
   /**
    * @param {Members} members
    * @param {string} name
@@ -283,71 +277,13 @@ export class Service {
    * @returns {Promise<Service>}
    */
   static async open(members, name, options) {
-    const resource = resourceOf(name);
-    const { path, instances } = (await members.send('GET', resource, limitsOf(options))).fields('path', 'instances');
-    return new Service(members, resource, await Cache.open(members, path, options), instances.map(instanceOf));
+    const service = new Service(members, resourceOf(name), INSTANCES);
+    await service._open(options);
+    return service;
   }
 
-  /**
-   * @param {Members} members
-   * @param {string} resource
-   * @param {Cache} znodes
-   * @param {ServiceInstance[]} instances
-   */
-  constructor(members, resource, znodes, instances) {
-    this.#members = members;
-    this.#resource = resource;
-    this.#znodes = znodes;
-    this.#listeners = new Listeners(members.logger);
-    this.instances = instances;
-    znodes.onChange(() => this.#refresh());
-    this.#refresh(); // for changes before the cache was loaded
-  }
-
-  get current() {
-    return this.#znodes.current && this.#failures === 0;
-  }
-
-  /** @param {(instances: ServiceInstance[]) => unknown} listener */
-  onChange(listener) {
-    return this.#listeners.add(listener);
-  }
-
-  async close() {
-    this.#closed.abort();
-    await this.#znodes.close();
-  }
-
-  async [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
-    await this.close();
-  }
-
-  async #refresh() {
-    this.#isOutdated = true;
-    if (this.#isRefreshing) {
-      return;
-    }
-    this.#isRefreshing = true;
-    const [{ closed, logger }, { signal }] = [this.#members, this.#closed];
-    while (this.#isOutdated || this.#failures > 0) {
-      this.#isOutdated = false;
-      try {
-        const latest = (await this.#members.send('GET', this.#resource, { signal })).fields('instances').instances.map(instanceOf);
-        this.#failures = 0;
-        if (JSON.stringify(latest) !== JSON.stringify(this.instances)) {
-          this.instances = latest;
-          this.#listeners.notify(latest);
-        }
-      } catch (e) {
-        if (signal.aborted || closed.aborted) {
-          return;
-        }
-        if (this.#failures === 0) {
-          logger?.warn?.(`Cannot list instances; retrying: resource=${this.#resource}, reason=${e.message}`);
-        }
-        await sleep(backoffMs(this.#failures++), signal, closed);
-      }
-    }
-    this.#isRefreshing = false;
+  /** @type {readonly ServiceInstance[]} */
+  get instances() {
+    return this._entries;
   }
 }

@@ -85,6 +85,21 @@ export function after(ms, callback, options) {
 
 /** Resolves after `ms`, or as soon as one of `signals` is aborted. */
 export function sleep(ms, ...signals) {
+  return pause(ms, signals);
+}
+
+/**
+ * Like `sleep`, but keeps no Node.js process alive.
+ *
+ * @param {number} ms
+ * @param {...AbortSignal} signals
+ * @returns {Promise<void>}
+ */
+export function sleepInBackground(ms, ...signals) {
+  return pause(ms, signals, { isBackground: true });
+}
+
+function pause(ms, signals, options) {
   return new Promise((resolve) => {
     let unsubscribe = () => {};
     const end = () => {
@@ -92,7 +107,7 @@ export function sleep(ms, ...signals) {
       unsubscribe();
       resolve();
     };
-    const cancel = after(ms, end);
+    const cancel = after(ms, end, options);
     unsubscribe = onAbort(signals, end);
   });
 }
@@ -124,6 +139,18 @@ export function retryAfterMs(header) {
  */
 export function limitsOf({ timeout, signal } = {}) {
   return { withinMs: timeout === undefined ? undefined : milliseconds(timeout), signal };
+}
+
+/**
+ * Starts the timeout of a call that sends several requests.
+ *
+ * @param {{withinMs?: number, signal?: AbortSignal}} limits
+ * @param {number} defaultMs
+ * @returns {() => {withinMs: number, signal?: AbortSignal}} gives each request the remaining time and the signal
+ */
+export function shareLimits({ withinMs, signal }, defaultMs) {
+  const begun = new Stopwatch();
+  return () => ({ withinMs: (withinMs ?? defaultMs) - begun.elapsedMs, signal });
 }
 
 const UNITS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };

@@ -1,7 +1,7 @@
 import { onAbort } from './abort.js';
 import { TOKEN_CHECK_INTERVAL_MS } from './auth.js';
 import { isResumable, within } from './connection.js';
-import { bytesOf } from './data.js';
+import { bytesOf, textOf } from './data.js';
 import { QuorateError, closedError } from './error.js';
 import { chunksOf } from './http.js';
 import { Origin } from './origin.js';
@@ -10,7 +10,7 @@ import { Stopwatch, after, backoffMs, sleep } from './time.js';
 /** A member sends a bookmark every 10 s, so a stream that is idle for this long is considered dead. */
 export const IDLE_TIMEOUT_MS = 25_000;
 
-/** A cache stays current for this long while its stream is opened again with a new token. */
+/** A cache stays current for this long while its stream is opened again by choice. */
 const RENEWAL_TIMEOUT_MS = 5_000;
 
 /** Internal option: the watch also yields `{type: 'bookmark', position, stale}` and `{type: 'interrupted'}`. */
@@ -51,7 +51,7 @@ async function* messages({ response, signal, end }) {
 
 function eventOf({ event, pos, data, dataBase64, ...rest }) {
   const bytes = bytesOf({ data, dataBase64 });
-  return { type: event, position: pos, ...rest, ...(bytes && { data: bytes, text: new TextDecoder().decode(bytes) }) };
+  return { type: event, position: pos, ...rest, ...(bytes && { data: bytes, text: textOf(bytes) }) };
 }
 
 /**
@@ -66,6 +66,8 @@ export class Watch {
   #yieldsBookmarks;
   /** The subscription on the client's shared WebSocket; undefined unless the client requires a WebSocket. */
   #subscription;
+  /** @type {(() => void) | undefined} requests a bookmark on the current stream */
+  #requestProgress;
   #closed = new AbortController();
   #events = this.#run();
 
@@ -111,6 +113,17 @@ export class Watch {
   /** The position of the last event. Pass it as `since` to resume in a new watch. */
   get position() {
     return this.#position ?? this.#subscription?.position;
+  }
+
+  /** @type {string | null | undefined} the ID of the cluster that the position belongs to */
+  get _cluster() {
+    return this.#origin.cluster;
+  }
+
+  /** Requests a bookmark for a cache. The request may be lost. */
+  _requestProgress() {
+    this.#subscription?.requestProgress();
+    this.#requestProgress?.();
   }
 
   async *#run() {
@@ -164,6 +177,7 @@ export class Watch {
   /** Yields the events of a subscription on an optional connection, until it breaks. */
   async *#follow(subscription) {
     const unsubscribe = onAbort([this.#closed.signal], () => subscription.end());
+    this.#requestProgress = () => subscription.requestProgress();
     try {
       yield* this.#shared(() => within(IDLE_TIMEOUT_MS, this.#closed.signal, subscription.next()));
     } catch (e) {
@@ -191,7 +205,7 @@ export class Watch {
   }
 
   /**
-   * Returns true if it closed the stream because the client has a new token, whose permissions may differ.
+   * Returns true if it closed the stream by choice: for a new token, for the preferred member, or to get a bookmark.
    *
    * @param {import('./call.js').Stream} stream
    */
@@ -202,6 +216,7 @@ export class Watch {
     }
     const { headers } = stream.response;
     const sinceOpened = new Stopwatch();
+    let isEndedForBookmark = false;
     let failure = this.#origin.checkStream(headers.get('Quorate-Cluster'), headers.get('Quorate-Access'));
     try {
       for await (const message of failure ? [] : messages(stream)) {
@@ -213,6 +228,13 @@ export class Watch {
         }
         this.#position = message.id ?? this.#position;
         this.#members.reads.observe(this.#position);
+        if (message.event === 'bookmark' && isResumable(frame) && !event.stale) {
+          // A resumed stream sends a bookmark once it has caught up, and is not ended before that.
+          this.#requestProgress = () => {
+            isEndedForBookmark = true;
+            stream.end();
+          };
+        }
         if (message.event !== 'lagging' && (message.event !== 'bookmark' || this.#yieldsBookmarks)) {
           yield event;
         }
@@ -220,22 +242,34 @@ export class Watch {
           break;
         }
         // A stream makes progress even if the `auth` function returns a new token for each call.
-        if (isResumable(frame) && sinceOpened.elapsedMs >= TOKEN_CHECK_INTERVAL_MS && this.#members.tokenMonitor?.isSuperseded(stream.authorization)) {
+        if (isResumable(frame) && sinceOpened.elapsedMs >= TOKEN_CHECK_INTERVAL_MS && this.#isOutdated(stream)) {
           return true;
         }
       }
     } catch (e) {
-      this.#members.logger?.debug?.(`Watch interrupted: path=${this.#query.path}, reason=${e?.message}`);
+      if (!isEndedForBookmark) {
+        this.#members.logger?.debug?.(`Watch interrupted: path=${this.#query.path}, reason=${e?.message}`);
+      }
     } finally {
+      this.#requestProgress = undefined;
       stream.end();
     }
     if (failure) {
       throw failure;
     }
+    if (isEndedForBookmark) {
+      return true;
+    }
     if (!this.#closed.signal.aborted) {
       stream.fail();
     }
     return false;
+  }
+
+  /** @param {import('./call.js').Stream} stream */
+  #isOutdated({ authorization, member }) {
+    const { tokenMonitor, preference } = this.#members;
+    return tokenMonitor?.isSuperseded(authorization) || preference?.shouldLeave(member);
   }
 
   async *#shared(next) {

@@ -1,12 +1,36 @@
 import { Counter } from './counter.js';
-import { bytesOf, operationJson, requireData } from './data.js';
-import { ifAbsent } from './error.js';
+import { TEXT, bytesOf, encode, operationJson, requireData, textOf } from './data.js';
+import { QuorateError, ifAbsent } from './error.js';
 import { Lease } from './lease.js';
+import { PAGE_SIZE, getAll, list } from './listing.js';
 import { Queue } from './queue.js';
-import { Stopwatch, limitsOf, milliseconds } from './time.js';
-import { Znode } from './znode.js';
+import { Stopwatch, limitsOf, milliseconds, shareLimits, sleep } from './time.js';
+import { UNTYPED, Znode } from './znode.js';
 
-const PAGE = 10_000;
+const MAX_CONFLICT_BACKOFF_MS = 200;
+
+/** `update` repeats nothing in this last fraction of its timeout, since a write that times out has an unknown outcome. */
+const UPDATE_RESERVE_FRACTION = 0.1;
+
+/**
+ * @param {string} path
+ * @param {import('./http.js').BufferedResponse} response that of a read or a write
+ * @param {Uint8Array} data
+ * @param {string | null} [contentType]
+ */
+function znodeOf(path, response, data, contentType) {
+  return new Znode(path, { data, contentType, version: Number(response.header('Quorate-Version')), etag: response.headers.get('ETag') });
+}
+
+/**
+ * Names the content type that a write of `data` stores, so that a re-created ephemeral znode gets the same.
+ *
+ * @param {import('../index.js').Data} data
+ * @param {string} [contentType]
+ */
+function storedType(data, contentType) {
+  return contentType || (typeof data === 'string' ? TEXT : undefined);
+}
 
 /**
  * Writes one of the client's ephemeral znodes, and creates it if it is missing. A mode on an existing znode would take it
@@ -44,7 +68,16 @@ export class Znodes {
 
   async get(path, options) {
     const response = await this.#read({ path }, options);
-    return new Znode(path, { data: response.bytes, version: Number(response.header('Quorate-Version')), etag: response.headers.get('ETag') });
+    return znodeOf(path, response, response.bytes, response.headers.get('Content-Type'));
+  }
+
+  async getAll(paths, options) {
+    return getAll((request) => this.#sendRead(request), paths, limitsOf(options));
+  }
+
+  async list(path, options) {
+    const { timeoutMs, closed } = this.#members;
+    return list((request) => this.#sendRead(request), path, shareLimits(limitsOf(options), timeoutMs), closed);
   }
 
   async find(path, options) {
@@ -74,7 +107,7 @@ export class Znodes {
     do {
       const left = timeout === undefined ? undefined : Math.max(0, milliseconds(timeout) - begun.elapsedMs);
       try {
-        const page = (await this.#read({ path, view: 'children', limit: PAGE, ...from }, { timeout: left, signal })).fields('children');
+        const page = (await this.#read({ path, view: 'children', limit: PAGE_SIZE, ...from }, { timeout: left, signal })).fields('children');
         names.push(...page.children);
         from = page.next ? { page: page.next } : undefined;
       } catch (e) {
@@ -89,7 +122,7 @@ export class Znodes {
 
   async set(path, data, { version, ephemeral = false, contentType, ...options } = {}) {
     requireData(data);
-    const operation = { set: path, data, contentType, mode: ephemeral ? 'ephemeral' : undefined };
+    const operation = { set: path, data, contentType: storedType(data, contentType), mode: ephemeral ? 'ephemeral' : undefined };
     const result = await this.#write({ then: [operation] }, options, async (resolve, request, session) => {
       const begun = new Stopwatch();
       const { withinMs, signal, headers } = request;
@@ -102,6 +135,51 @@ export class Znodes {
       return { version: Number(response.header('Quorate-Version')) };
     });
     return result.version;
+  }
+
+  async update(path, change, options) {
+    const limits = shareLimits(limitsOf(options), this.#members.timeoutMs);
+    const reserveMs = limits().withinMs * UPDATE_RESERVE_FRACTION;
+    for (let conflicts = 0; ; conflicts++) {
+      const currentPath = this.#presence.currentPath(path);
+      const response = await this.#members.reads.readLinearizably({ query: { path: currentPath }, ...limits() });
+      const znode = znodeOf(currentPath, response, response.bytes, response.headers.get('Content-Type'));
+      const expected = { path: currentPath, contentType: znode.contentType, etag: response.header('ETag') };
+      const value = await change(znode);
+      requireData(value);
+      try {
+        return await this.#replace(expected, encode(value), limits());
+      } catch (e) {
+        const { withinMs, signal } = limits();
+        const pauseMs = Math.random() * Math.min(MAX_CONFLICT_BACKOFF_MS, 2 ** (conflicts + 2));
+        const isConflict = e?.code === 'BADVERSION' && e.outcome === 'not-applied';
+        if (!isConflict || withinMs - pauseMs < reserveMs) {
+          throw e;
+        }
+        await sleep(pauseMs, signal, this.#members.closed);
+      }
+    }
+  }
+
+  /**
+   * Replaces the data if the znode still has its ETag. Unlike a version, that changes if the znode is deleted and created again.
+   *
+   * @param {{path: string, contentType: string, etag: string}} znode
+   * @param {Uint8Array} data
+   * @param {{withinMs: number, signal?: AbortSignal}} limits
+   * @returns {Promise<Znode>}
+   */
+  async #replace({ path, contentType, etag }, data, { withinMs, signal }) {
+    if (withinMs <= 0) {
+      throw new QuorateError('TIMEOUT', `the update of ${path} timed out before its write; nothing was applied: raise the timeout`, { path });
+    }
+    const operation = { set: path, data, contentType: contentType === UNTYPED ? undefined : contentType, etag };
+    const { znode } = await this.#write({ then: [operation] }, { timeout: withinMs, signal }, async (resolve, request) => {
+      const conditional = { ...request, headers: { ...request.headers, 'If-Match': etag } };
+      const response = await this.#send('PUT', '/znodes', conditional, operation.contentType, { query: { path: resolve(operation).set }, body: data });
+      return { znode: znodeOf(path, response, data, contentType) };
+    });
+    return znode;
   }
 
   async setAcl(path, acl, { version, ...options } = {}) {
@@ -126,7 +204,7 @@ export class Znodes {
       ttl: ttl === undefined ? undefined : `${milliseconds(ttl)}ms`,
       acl: acl && JSON.stringify(acl),
     };
-    const operation = { create: path, data, mode, sequential, contentType, acl };
+    const operation = { create: path, data, mode, sequential, contentType: storedType(data, contentType), acl };
     const { results } = await this.#write({ then: [operation] }, options, async (_, request) => ({
       results: [(await this.#send('POST', '/znodes', request, contentType, { query, body: data })).fields('path')],
     }));
@@ -155,9 +233,12 @@ export class Znodes {
       }
       const document = (await this.#send('POST', '/txn', request, undefined, { json })).fields('results');
       for (const result of document.results) {
+        if (result.stat) {
+          result.version = result.stat.version;
+        }
         const data = bytesOf(result);
         if (data) {
-          Object.assign(result, { data, text: new TextDecoder().decode(data) });
+          Object.assign(result, { data, text: textOf(data) });
           delete result.dataBase64;
         }
       }
@@ -174,8 +255,13 @@ export class Znodes {
   }
 
   #read(query, options) {
-    const request = { query, ...limitsOf(options) };
-    return this.#fence ? this.#members.send('GET', '/znodes', request) : this.#members.reads.read(request);
+    return this.#sendRead({ query, ...limitsOf(options) });
+  }
+
+  /** @param {import('./call.js').Request} request */
+  #sendRead(request) {
+    const { reads } = this.#members;
+    return this.#fence ? reads.readLinearizably(request) : reads.read(request);
   }
 
   #write(branches, options, send) {

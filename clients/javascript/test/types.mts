@@ -20,6 +20,15 @@ await q.lock(`/a/${item?.name}`, { wait: '50ms', timeout: '1s', signal: item?.lo
 const streamed = { stream: true, timeout: '1m' } as const;
 await (await q.request('GET', '/backup', streamed)).arrayBuffer();
 
+await q.update('/a', async ({ text, contentType }) => text + contentType);
+// @ts-expect-error the function must return the new value
+await q.update('/a', () => {});
+(await q.getAll(new Set(['/a']))).get('/a')?.version.toFixed();
+// @ts-expect-error one path instead of a list
+await q.getAll('/a');
+q.onCall(({ setHeader }) => setHeader('a', 'b'));
+q.onCall(() => ({ durationMs }) => durationMs.toFixed());
+
 export function isAbsent(error: unknown): boolean {
   return error instanceof QuorateError && error.code === 'NONODE';
 }

@@ -328,3 +328,86 @@ withMembers('the process exits after close', async ({ path }) => {
 
   assert.equal(status, 0);
 });
+
+withMembers('list, getAll and a cache return what get returns', async ({ q, other, path }) => {
+  const values = { binary: [Uint8Array.of(0xff, 0)], empty: [''], json: ['{}', 'application/json'], 'ü +%': ['\ufeffü'] };
+  for (const [name, [data, contentType]] of Object.entries(values)) {
+    await q.set(`${path}/${name}`, data, { contentType });
+  }
+  const paths = Object.keys(values).map((name) => `${path}/${name}`);
+  const expected = await Promise.all(paths.map((each) => other.get(each)));
+
+  const cache = await other.cache(path);
+
+  assert.deepEqual([...(await other.list(path)).values()], expected);
+  assert.deepEqual([...(await other.getAll([...paths, `${path}/absent`])).values()], expected);
+  assert.deepEqual(paths.map((each) => cache.find(each)), expected);
+  assert.equal((await other.getAll([])).size, 0);
+  await assert.rejects(other.list(`${path}/absent`), { code: 'NONODE' });
+});
+
+withMembers('concurrent updates lose nothing, and keep the content type', async ({ q, other, path }) => {
+  await q.set(path, '0', { contentType: 'application/json' });
+
+  const updated = await Promise.all(Array.from({ length: 10 }, (_, index) => (index % 2 ? q : other).update(path, ({ text }) => `${Number(text) + 1}`)));
+
+  assert.deepEqual(updated.find(({ text }) => text === '10'), await q.get(path));
+  assert.equal(updated[0].contentType, 'application/json');
+});
+
+withMembers('update notices a znode that was re-created with the same version', async ({ q, other, path }) => {
+  await q.set(path, 'first');
+
+  const updated = await q.update(path, async ({ text }) => {
+    if (text === 'first') {
+      await other.transaction([{ delete: path }, { create: path, data: 'second' }]);
+    }
+    return `${text}!`;
+  });
+
+  assert.equal(updated.text, 'second!');
+});
+
+withMembers('an ephemeral znode is re-created with its content type and its last update or upsert', async ({ q, other, path, expireAndRecover }) => {
+  const sequential = await q.create(`${path}/s/n-`, 'a', { ephemeral: true, sequential: true, contentType: 'text/csv' });
+  await q.create(`${path}/text`, 'a', { ephemeral: true });
+  await q.create(`${path}/upserted`, 'a', { ephemeral: true });
+  await q.update(sequential, ({ text }) => `${text}b`);
+  await q.transaction([{ upsert: `${path}/upserted`, data: 'b', contentType: 'text/html' }]);
+
+  await expireAndRecover();
+
+  const znodes = [await q.update(sequential, ({ text }) => `${text}c`), await other.get(`${path}/text`), await other.get(`${path}/upserted`)];
+  assert.deepEqual(znodes.map(({ text, contentType }) => `${text} ${contentType}`), ['abc text/csv', 'a text/plain;charset=UTF-8', 'b text/html']);
+});
+
+withMembers('sync shows earlier writes, over server-sent events and a WebSocket', async ({ q, other, path }) => {
+  const caches = [await q.cache(`${path}/cached`), await other.cache(`${path}/cached`)];
+  const states = [];
+  caches.forEach((cache) => cache.onCurrent((isCurrent) => states.push(isCurrent)));
+
+  for (let round = 0; round < 30; round++) {
+    await other.set(`${path}/cached`, `${round}`);
+    await other.set(`${path}/elsewhere`, ''); // Only a bookmark shows that the cache has passed this write.
+    await Promise.all([...caches, ...caches].map((cache) => cache.sync()));
+
+    assert.deepEqual(caches.map((cache) => cache.find(`${path}/cached`).text), [`${round}`, `${round}`]);
+  }
+  assert.deepEqual(states, []);
+});
+
+withMembers('a group follows its members and its leader', async ({ q, other, path }) => {
+  const group = await q.group(`${path}/a +%ü`);
+  const state = () => `${group.members.map(({ id }) => id)} ${group.leader?.id}`;
+  assert.equal(state(), ' undefined');
+
+  const first = await other.lead(`${path}/a +%ü`, { id: 'z', data: 'address' });
+  const second = other.lead(`${path}/a +%ü`, { id: 'a' });
+  await eventually(() => state() === 'z,a z');
+  assert.deepEqual(group.leader, { id: 'z', data: 'address', fence: first.fence });
+
+  await first.release();
+  await eventually(() => state() === 'a a');
+  await (await second).release();
+  await eventually(() => state() === ' undefined');
+});

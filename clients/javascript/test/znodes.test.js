@@ -1,0 +1,108 @@
+// Tests of `list`, `getAll` and `update` under failures. with-members.test.js covers their results.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SESSION, client, json, stoppedClock } from './support/fake.js';
+
+const child = (name, data) => ({ name, data, version: 0, etag: '0x1' });
+const page = (children, next) => json(200, { path: '/f', children, next });
+const znode = (etag = '"0x1"') => new Response('a', { headers: { 'Quorate-Version': '0', ETag: etag } });
+const conflict = (headers = { 'Quorate-Zxid': '0x2' }) => json(412, { code: 'BADVERSION' }, headers);
+const reset = () => Promise.reject(new Error('reset'));
+
+/** Connects to members that send these responses in order. */
+async function scripted(t, responses, options) {
+  const connected = await client((_, count) => responses[count - 1](), options);
+  t.after(() => connected.q.close());
+  return connected;
+}
+
+test('a listing continues on another member, and starts again if its snapshot is gone', async (t) => {
+  const { q, requests } = await scripted(t, [
+    () => page([child('deleted', 'old')], 'first'),
+    reset,
+    () => json(410, { code: 'GONE' }),
+    () => page([child('__proto__', 'new')], 'second'),
+    () => page([child('b', 'new')]),
+  ]);
+
+  const znodes = await q.list('/f');
+
+  assert.deepEqual(Array.from(znodes, ([name, { path, text }]) => [name, path, text]), [['__proto__', '/f/__proto__', 'new'], ['b', '/f/b', 'new']]);
+  assert.deepEqual(requests.map(({ query }) => query.get('page')), [null, 'first', 'first', null, 'second']);
+});
+
+test('a listing with an unreadable child fails, and names it', async (t) => {
+  const { q } = await scripted(t, [() => page([child('a'), { name: 'b', code: 'NOAUTH' }])]);
+
+  await assert.rejects(q.list('/f'), { code: 'NOAUTH', path: '/f/b' });
+});
+
+test('getAll is a read', async (t) => {
+  const { q, requests } = await client(reset, { reads: 'session' });
+  t.after(() => q.close());
+
+  await assert.rejects(q.getAll(['/a'], { timeout: 50 }), { code: 'CONNECTIONLOSS', outcome: 'not-applied' });
+  await assert.rejects(q.getAll('/a'), /paths must be an array/);
+
+  assert.deepEqual([requests[0].query.get('consistency'), requests[0].headers['Idempotency-Key']], ['session', undefined]);
+});
+
+test('update reads linearizably, and repeats its function after a conflict', async (t) => {
+  const { q, requests } = await scripted(t, [znode, conflict, () => znode('"0x2"'), () => znode('"0x3"')], { reads: 'local' });
+
+  const updated = await q.update('/a', ({ etag }) => etag);
+
+  assert.deepEqual([updated.text, updated.etag], ['"0x2"', '"0x3"']);
+  assert.deepEqual(requests.map(({ headers }) => headers['If-Match']), [undefined, '"0x1"', undefined, '"0x2"']);
+});
+
+test('update does not repeat its function after an unknown outcome', async (t) => {
+  const { q } = await scripted(t, [znode, reset, () => conflict({})]);
+  const change = t.mock.fn(() => 'b');
+
+  await assert.rejects(q.update('/a', change), { outcome: 'unknown' });
+
+  assert.equal(change.mock.callCount(), 1);
+});
+
+test('update of an ephemeral znode is not repeated in a new session after an unknown outcome', async (t) => {
+  let puts = 0;
+  const { q } = await client(({ method, path }) => {
+    if (method === 'PUT') {
+      return [reset, () => json(404, { code: 'SESSIONEXPIRED' }), conflict, znode][puts++]();
+    }
+    return method === 'GET' ? znode() : json(201, path === '/sessions' ? SESSION : { path: '/a', results: [{ path: '/a' }] });
+  });
+  t.after(() => q.close());
+  await q.create('/a', 'a', { ephemeral: true });
+  const change = t.mock.fn(() => 'b');
+
+  await assert.rejects(q.update('/a', change), { code: 'SESSIONEXPIRED', outcome: 'unknown' });
+
+  assert.equal(change.mock.callCount(), 1);
+});
+
+test('update ends at its timeout with a not-applied error', async (t) => {
+  const clock = stoppedClock(t);
+  const { q, requests } = await client(({ method }) => (method === 'GET' ? znode() : conflict()));
+  t.after(() => q.close());
+  const taking = (ms) => () => {
+    clock.nowMs += ms;
+    return 'b';
+  };
+
+  await assert.rejects(q.update('/a', taking(19_000)), { code: 'BADVERSION', outcome: 'not-applied' });
+  await assert.rejects(q.update('/a', taking(61_000)), { code: 'TIMEOUT', outcome: 'not-applied' });
+
+  assert.equal(requests.filter(({ method }) => method === 'PUT').length, 3);
+});
+
+test('update writes nothing if its function throws or returns no value', async (t) => {
+  const { q, requests } = await client(() => znode());
+  t.after(() => q.close());
+
+  await assert.rejects(q.update('/a', () => Promise.reject(new RangeError('mine'))), RangeError);
+  await assert.rejects(q.update('/a', () => {}), /data must be a string or a Uint8Array/);
+
+  assert.deepEqual(requests.map(({ method }) => method), ['GET', 'GET']);
+});
