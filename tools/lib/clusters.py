@@ -38,9 +38,13 @@ def usage(process: subprocess.Popen[str]) -> tuple[float, int]:
 
 def zookeeper_classpath(curator_version: str = "") -> str:
     """With a version of Curator, the class path includes its recipes."""
-    script = 'QUORATE_HOME=$PWD; quorate_mvn() { ./mvnw "$@"; }; . tools/lib/zookeeper.sh; quorate_zookeeper "$0" "$1"'
-    command = ["bash", "-c", script, ZOOKEEPER_VERSION, curator_version]
-    return subprocess.check_output(command, cwd=HOME, text=True).strip()
+    return peer_classpath("quorate_zookeeper", ZOOKEEPER_VERSION, curator_version)
+
+
+def peer_classpath(*call: str) -> str:
+    """Calls a function of zookeeper.sh."""
+    script = 'QUORATE_HOME=$PWD; quorate_mvn() { ./mvnw "$@"; }; . tools/lib/zookeeper.sh; "$0" "$@"'
+    return subprocess.check_output(["bash", "-c", script, *call], cwd=HOME, text=True).strip()
 
 
 def wait_for(condition: Callable[[], object], what: str) -> None:

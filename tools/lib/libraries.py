@@ -1,4 +1,4 @@
-"""Quorate's client libraries, beside Curator and kazoo on a ZooKeeper ensemble.
+"""Quorate's client libraries, beside Curator and kazoo on ZooKeeper, or with `--peer etcd` beside etcd's clients.
 
 Both clusters use mTLS. A library and its peer take turns, window by window. Prints each round to standard error, and a
 Markdown table to standard output. Any failed call ends the run with status 1. By default it takes about 13 minutes.
@@ -7,7 +7,9 @@ Markdown table to standard output. Any failed call ends the run with status 1. B
 from __future__ import annotations
 
 import argparse
+import base64
 import contextlib
+import json
 import math
 import os
 import select
@@ -16,6 +18,7 @@ import signal
 import statistics
 import subprocess
 import sys
+import urllib.request
 from pathlib import Path
 from typing import NamedTuple
 
@@ -26,6 +29,7 @@ from clusters import (
     Cluster,
     Member,
     add_cluster_options,
+    peer_classpath,
     stop,
     usage,
     wait_for,
@@ -34,14 +38,24 @@ from clusters import (
 
 CURATOR_VERSION = "5.9.0"
 KAZOO_VERSION = "2.11.0"
+JETCD_VERSION = "0.8.6"
+PYETCD_VERSION = "0.0.7"
+ETCD3_VERSION = "1.1.2"
+LISTED_ENTRIES = 20_000  # the applications check this
 SOURCES = HOME / "src/bench"
+JAVA_PACKAGE = SOURCES / "java/io/quorate/bench/libraries"
 BUILD = HOME / "target/libraries"
 RESPONSE_TIMEOUT_S = 120  # beyond the window
 
-# Each of Quorate's libraries, followed by its peer on ZooKeeper.
-PAIRS = {"java": ["Java", "Curator"], "python": ["Python", "kazoo"], "javascript": ["JavaScript"]}
-ZOOKEEPER_LIBRARIES = {"Curator", "kazoo"}
-LABELS = {"session": "`session` get", "linearizable": "linearizable get", "set": "set", "lock": "lock and release"}
+LIBRARIES = {"java": "Java", "python": "Python", "javascript": "JavaScript"}
+LABELS = {
+    "session": "`session` get",
+    "linearizable": "linearizable get",
+    "set": "set",
+    "lock": "lock and release",
+    "list": "`list`",
+    "getAll": "`getAll`",
+}
 
 
 class Workload(NamedTuple):
@@ -52,11 +66,30 @@ class Workload(NamedTuple):
         return f"{LABELS[self.call]}, {self.concurrency} in flight"
 
 
-WORKLOADS = [
-    *(Workload(call, concurrency) for call in ("session", "linearizable", "set") for concurrency in (1, 16)),
-    Workload("set", 128),
-    Workload("lock", 1),
-]
+class Peer(NamedTuple):
+    libraries: dict[str, str]  # by language
+    workloads: list[Workload]
+    method: str
+
+
+PEERS = {
+    "zookeeper": Peer(
+        {"java": "Curator", "python": "kazoo"},
+        [
+            *(Workload(call, concurrency) for call in ("session", "linearizable", "set") for concurrency in (1, 16)),
+            Workload("set", 128),
+            Workload("lock", 1),
+        ],
+        f"ZooKeeper {ZOOKEEPER_VERSION}, Curator {CURATOR_VERSION}, kazoo {KAZOO_VERSION}."
+        " On ZooKeeper, a `session` get is a plain get, and a linearizable one is a sync followed by a get.",
+    ),
+    "etcd": Peer(
+        {"java": "jetcd", "python": "pyetcd", "javascript": "etcd3"},
+        [Workload("list", 1), Workload("getAll", 1)],
+        f"jetcd {JETCD_VERSION}, etcd-sdk-python {PYETCD_VERSION}, etcd3 {ETCD3_VERSION}."
+        f" Each call puts {LISTED_ENTRIES:,} values of 100 bytes in a map. On etcd, both are a range.",
+    ),
+}
 
 
 class Window(NamedTuple):
@@ -77,11 +110,13 @@ class Application:
     and at least once. It then prints `CALLS SECONDS P99_MS`. If a call fails, it prints the error and exits.
     """
 
-    def __init__(self, library: str, command: list[str], member: Member, cleanup: contextlib.ExitStack) -> None:
+    def __init__(
+        self, library: str, command: list[str], member: Member, threads: int, cleanup: contextlib.ExitStack
+    ) -> None:
         self.library, self.member, cluster = library, member, member.cluster
-        address = cluster.address("http" if cluster.system == "quorate" else "zookeeper", member.n)
+        address = cluster.address("http" if cluster.system == "quorate" else cluster.system, member.n)
         credentials = "" if cluster.options.plaintext else str(cluster.folder / "app")
-        paths = [f"/{library}-{n}" for n in range(max(workload.concurrency for workload in WORKLOADS))]
+        paths = [f"/{library}-{n}" for n in range(threads)]
         self.process = subprocess.Popen(
             [*command, address, credentials, *paths], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
         )
@@ -105,35 +140,51 @@ class Application:
 def build_application(library: str) -> list[str]:
     """Returns the command that starts it."""
     if library == "Java":
-        return compile_java("QuorateApplication", [], sorted((HOME / "clients/java/src/main/java").rglob("*.java")))
+        return compile_java(
+            JAVA_PACKAGE / "QuorateApplication.java", [], sorted((HOME / "clients/java/src/main/java").rglob("*.java"))
+        )
     if library == "Curator":
         # Without a configuration, Logback would write debug messages to standard output.
         jars = [jar for jar in zookeeper_classpath(CURATOR_VERSION).split(":") if "logback" not in Path(jar).name]
-        return compile_java("CuratorApplication", jars, [])
+        return compile_java(JAVA_PACKAGE / "CuratorApplication.java", jars, [])
+    if library == "jetcd":
+        classpath = peer_classpath("quorate_peer", f"jetcd-{JETCD_VERSION}", f"io.etcd:jetcd-core:{JETCD_VERSION}")
+        return compile_java(SOURCES / "jetcd/JetcdApplication.java", classpath.split(":"), [])
     if library == "Python":
         dependencies = subprocess.check_output([HOME / "tools/lib/python-dependencies", sys.executable], text=True)
         return python_command("quorate", HOME / "clients/python/src", Path(dependencies.strip()))
     if library == "kazoo":
-        packages = BUILD / f"kazoo-{KAZOO_VERSION}"
-        if not packages.exists():
-            pip = [sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check"]
-            subprocess.run([*pip, "--target", str(packages), f"kazoo=={KAZOO_VERSION}"], stdout=sys.stderr, check=True)
-        return python_command("kazoo", packages)
+        return python_command("kazoo", install_python(f"kazoo=={KAZOO_VERSION}"))
+    if library == "pyetcd":
+        return python_command("pyetcd", install_python(f"etcd-sdk-python=={PYETCD_VERSION}"))
     if not (shutil.which("node") and shutil.which("npm")):
         sys.exit("The JavaScript library requires Node.js and npm: install them, or pass --libraries java python.")
+    application = ["node", str(SOURCES / "javascript/application.mjs")]
+    if library == "etcd3":
+        install = ["npm", "install", "--silent", "--prefix", str(BUILD / "etcd3"), f"etcd3@{ETCD3_VERSION}"]
+        subprocess.run(install, stdout=sys.stderr, check=True)
+        return ["env", f"NODE_PATH={BUILD / 'etcd3/node_modules'}", *application, "etcd3"]
     subprocess.run([HOME / "tools/lib/install-javascript"], check=True)
-    return ["node", str(SOURCES / "javascript/application.mjs")]
+    return [*application, "quorate"]
 
 
-def compile_java(main_class: str, jars: list[str], library_sources: list[Path]) -> list[str]:
-    classes, package = BUILD / main_class, SOURCES / "java/io/quorate/bench/libraries"
+def install_python(requirement: str) -> Path:
+    packages = BUILD / requirement.replace("==", "-")
+    if not packages.exists():
+        pip = [sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check"]
+        subprocess.run([*pip, "--target", str(packages), requirement], stdout=sys.stderr, check=True)
+    return packages
+
+
+def compile_java(main: Path, jars: list[str], library_sources: list[Path]) -> list[str]:
+    classes = BUILD / main.stem
     shutil.rmtree(classes, ignore_errors=True)
     classpath = ":".join([str(classes), *jars])
-    sources = [package / f"{main_class}.java", package / "WindowRunner.java", *library_sources]
+    sources = [main, JAVA_PACKAGE / "WindowRunner.java", *library_sources]
     subprocess.run([JAVA + "c", "-proc:none", "-nowarn", "-d", classes, "-cp", classpath, *sources], check=True)
     # The JVM's own warnings go to standard output by default.
     options = ["-Xlog:disable", "-Xlog:all=warning:stderr", "--enable-native-access=ALL-UNNAMED"]
-    return [JAVA, *options, "-cp", classpath, f"io.quorate.bench.libraries.{main_class}"]
+    return [JAVA, *options, "-cp", classpath, f"io.quorate.bench.libraries.{main.stem}"]
 
 
 def python_command(library: str, *packages: Path) -> list[str]:
@@ -141,8 +192,23 @@ def python_command(library: str, *packages: Path) -> list[str]:
     return ["env", f"PYTHONPATH={path}", sys.executable, str(SOURCES / "python/application.py"), library]
 
 
-def system_of(library: str) -> str:
-    return "zookeeper" if library in ZOOKEEPER_LIBRARIES else "quorate"
+def store_listed_entries(cluster: Cluster) -> None:
+    """Stores /listed/0, /listed/1 and so on, as znodes or as keys."""
+
+    def encoded(text: str) -> str:
+        return base64.b64encode(text.encode()).decode()
+
+    for first in range(0, LISTED_ENTRIES, 100):
+        values = {f"/listed/{n}": f"{n:x}".ljust(100, "v") for n in range(first, first + 100)}
+        body: object
+        if cluster.system == "etcd":
+            url = cluster.address("etcd", 1) + "/v3/kv/txn"
+            body = {"success": [{"request_put": {"key": encoded(k), "value": encoded(v)}} for k, v in values.items()]}
+        else:
+            url = cluster.address("http", 1) + "/txn"
+            body = {"then": [{"upsert": path, "data": data, "parents": True} for path, data in values.items()]}
+        request = urllib.request.Request(cluster.scheme + url, json.dumps(body).encode())
+        urllib.request.urlopen(request, timeout=30, context=cluster.tls_context("app")).close()
 
 
 def find_member(cluster: Cluster, role: str) -> Member:
@@ -153,13 +219,13 @@ def find_member(cluster: Cluster, role: str) -> Member:
 
 
 def run_rounds(
-    label: str, count: int, applications: list[Application], window_s: float
+    label: str, count: int, applications: list[Application], workloads: list[Workload], window_s: float
 ) -> dict[Workload, list[Round]]:
     """The applications swap their order in each round, so that neither always follows the other's load."""
-    rounds: dict[Workload, list[Round]] = {workload: [] for workload in WORKLOADS}
+    rounds: dict[Workload, list[Round]] = {workload: [] for workload in workloads}
     for n in range(count):
         order = applications[::-1] if n % 2 else applications
-        for workload in WORKLOADS:
+        for workload in workloads:
             windows = {application.library: application.measure(workload, window_s) for application in order}
             rounds[workload].append({application.library: windows[application.library] for application in applications})
             figures = (f"{name} {w.rate:,.0f}/s at {w.cpu_us:,.0f} µs" for name, w in rounds[workload][-1].items())
@@ -194,35 +260,44 @@ def print_report(rows: list[str], notes: list[str], options: argparse.Namespace)
         "| --- | --- | ---: | ---: | ---: | ---: | ---: |",
         *rows,
         "",
-        f"{cluster}, {'plaintext' if options.plaintext else 'mTLS'}, {len(os.sched_getaffinity(0))} cores."
-        f" ZooKeeper {ZOOKEEPER_VERSION}, Curator {CURATOR_VERSION}, kazoo {KAZOO_VERSION}.",
+        f"{cluster}, {'plaintext' if options.plaintext else 'mTLS'}, {len(os.sched_getaffinity(0))} cores.",
         f"Medians of {options.rounds} paired rounds of {options.window:g} s; memory is the maximum."
         " A ratio above 1 favours Quorate.",
-        "On ZooKeeper, a `session` get is a plain get, and a linearizable one is a sync followed by a get.",
+        PEERS[options.peer].method,
         *notes,
         sep="\n",
     )
 
 
 def run(options: argparse.Namespace, cleanup: contextlib.ExitStack) -> None:
-    pairs = [pair for language, pair in PAIRS.items() if language in options.libraries]
-    commands = {library: build_application(library) for pair in pairs for library in pair}
-    systems = sorted({system_of(library) for library in commands})
-    clusters = {system: Cluster(system, options.members, options, cleanup) for system in systems}
+    peer = PEERS[options.peer]
+    workloads = peer.workloads
+    threads = max(workload.concurrency for workload in workloads)
+    pairs = [
+        [libraries[language] for libraries in (LIBRARIES, peer.libraries) if language in libraries]
+        for language in LIBRARIES
+        if language in options.libraries
+    ]
+    systems = {name: "quorate" if name in LIBRARIES.values() else options.peer for pair in pairs for name in pair}
+    commands = {library: build_application(library) for library in systems}
+    clusters = {system: Cluster(system, options.members, options, cleanup) for system in sorted(set(systems.values()))}
+    if options.peer == "etcd":
+        for cluster in clusters.values():
+            store_listed_entries(cluster)
     rows: list[str] = []
     notes: list[str] = []
     for pair in pairs:
         # The first pair warms up the clusters too.
         warm_up_s = options.warm_up if pair is pairs[0] else 0
-        warm_up_rounds = max(1, math.ceil(warm_up_s / (len(WORKLOADS) * options.window)))
+        warm_up_rounds = max(1, math.ceil(warm_up_s / (len(workloads) * options.window)))
         with contextlib.ExitStack() as running:
             applications = [
-                Application(name, commands[name], find_member(clusters[system_of(name)], options.role), running)
+                Application(name, commands[name], find_member(clusters[systems[name]], options.role), threads, running)
                 for name in pair
             ]
-            run_rounds("warm-up", warm_up_rounds, applications, options.window)
-            rounds = run_rounds("round", options.rounds, applications, options.window)
-        pair_rows = [table_row(workload, rounds[workload]) for workload in WORKLOADS]
+            run_rounds("warm-up", warm_up_rounds, applications, workloads, options.window)
+            rounds = run_rounds("round", options.rounds, applications, workloads, options.window)
+        pair_rows = [table_row(workload, rounds[workload]) for workload in workloads]
         print(*pair_rows, sep="\n", file=sys.stderr, flush=True)
         rows += pair_rows
         notes += [
@@ -235,7 +310,8 @@ def run(options: argparse.Namespace, cleanup: contextlib.ExitStack) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="tools/bench libraries", description=__doc__)
-    parser.add_argument("--libraries", nargs="+", choices=PAIRS, default=list(PAIRS), help="default: all")
+    parser.add_argument("--libraries", nargs="+", choices=LIBRARIES, default=list(LIBRARIES), help="default: all")
+    parser.add_argument("--peer", choices=PEERS, default="zookeeper", help="default: zookeeper; etcd compares listings")
     parser.add_argument("--window", type=float, default=3, help="seconds per library and workload; default: 3")
     parser.add_argument("--rounds", type=int, default=3, help="default: 3")
     parser.add_argument("--warm-up", type=float, default=135, help="seconds of load per cluster; default: 135")

@@ -1,8 +1,13 @@
 # Sourced after classpath.sh by the scripts in tools/ that start servers of Apache ZooKeeper.
 
-quorate_zookeeper() { # VERSION [CURATOR_VERSION]: prints its class path; Maven fetches it once
+quorate_zookeeper() { # VERSION [CURATOR_VERSION]: prints its class path
+  quorate_peer "$1${2:+-curator-$2}" "org.apache.zookeeper:zookeeper:$1" io.dropwizard.metrics:metrics-core:4.2.33 \
+    org.xerial.snappy:snappy-java:1.1.10.8 ${2:+"org.apache.curator:curator-recipes:$2"}
+}
+
+quorate_peer() { # NAME GROUP:ARTIFACT:VERSION...: prints their class path; Maven fetches it once
   local peers=$QUORATE_HOME/target/peers
-  local list=$peers/$1${2:+-curator-$2}.classpath
+  local list=$peers/$1.classpath
   if [ ! -s "$list" ]; then
     mkdir -p "$peers"
     cat >"$peers/pom.xml" <<POM
@@ -13,29 +18,14 @@ quorate_zookeeper() { # VERSION [CURATOR_VERSION]: prints its class path; Maven 
   <version>1</version>
   <packaging>pom</packaging>
   <dependencies>
-    <dependency>
-      <groupId>org.apache.zookeeper</groupId>
-      <artifactId>zookeeper</artifactId>
-      <version>$1</version>
-    </dependency>
-    <dependency>
-      <groupId>io.dropwizard.metrics</groupId>
-      <artifactId>metrics-core</artifactId>
-      <version>4.2.33</version>
-    </dependency>
-    <dependency>
-      <groupId>org.xerial.snappy</groupId>
-      <artifactId>snappy-java</artifactId>
-      <version>1.1.10.8</version>
-    </dependency>
-    ${2:+<dependency><groupId>org.apache.curator</groupId><artifactId>curator-recipes</artifactId><version>$2</version></dependency>}
+    $(tr ':' '\n' <<<"${*:2}" | xargs printf '<dependency><groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version></dependency>')
   </dependencies>
 </project>
 POM
     quorate_mvn -q -B -ntp -f "$peers/pom.xml" \
       org.apache.maven.plugins:maven-dependency-plugin:build-classpath \
       "-Dmdep.outputFile=$list" >&2 || {
-      echo "Maven could not fetch ZooKeeper $1" >&2
+      echo "Maven could not fetch $2" >&2
       return 1
     }
   fi

@@ -1,4 +1,4 @@
-"""Calls Quorate's Python library or kazoo, which the first argument selects. Only `session` reads set an option.
+"""Calls Quorate's Python library, kazoo or pyetcd, as the first argument says. Only `session` reads set an option.
 
 tools/lib/libraries.py defines the other arguments and the protocol.
 """
@@ -9,10 +9,11 @@ import contextlib
 import functools
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sized
 from concurrent.futures import ThreadPoolExecutor
 
 VALUE = bytes(100)
+LISTED = [f"/listed/{n}" for n in range(20_000)]
 TLS_FILES = ("authority.crt", "client.crt", "client.key")
 
 Call = Callable[[str], object]
@@ -36,6 +37,8 @@ def quorate_calls(address: str, credentials: str, paths: list[str]) -> Iterator[
             "linearizable": q.get,
             "set": lambda path: q.set(path, VALUE),
             "lock": lock_and_release,
+            "list": lambda _: require_complete(q.list("/listed")),
+            "getAll": lambda _: require_complete(q.get_all(LISTED)),
         }
 
 
@@ -68,6 +71,24 @@ def kazoo_calls(address: str, credentials: str, paths: list[str]) -> Iterator[di
         kazoo.stop()
 
 
+@contextlib.contextmanager
+def pyetcd_calls(address: str, credentials: str, _paths: list[str]) -> Iterator[dict[str, Call]]:
+    import pyetcd  # type: ignore
+
+    def read_range(_path: str) -> None:
+        require_complete({meta.key.decode(): (value, meta) for value, meta in etcd.get_prefix("/listed/")})
+
+    host, port = address.split(":")
+    ca, cert, key = (f"{credentials}/{name}" if credentials else None for name in TLS_FILES)
+    with pyetcd.client(host, int(port), ca_cert=ca, cert_cert=cert, cert_key=key) as etcd:
+        yield {"list": read_range, "getAll": read_range}
+
+
+def require_complete(listing: Sized) -> None:
+    if len(listing) != len(LISTED):
+        raise RuntimeError(f"incomplete listing: entries={len(listing)}")
+
+
 def repeat(call: Call, end: float, path: str) -> list[float]:
     """Returns the latency of each call, in seconds."""
     latencies: list[float] = []
@@ -82,7 +103,7 @@ def repeat(call: Call, end: float, path: str) -> list[float]:
 
 def main() -> None:
     library, address, credentials, *paths = sys.argv[1:]
-    connect = {"quorate": quorate_calls, "kazoo": kazoo_calls}[library]
+    connect = {"quorate": quorate_calls, "kazoo": kazoo_calls, "pyetcd": pyetcd_calls}[library]
     with connect(address, credentials, paths) as calls, ThreadPoolExecutor(len(paths)) as threads:
         for line in sys.stdin:
             name, concurrency, length = line.split()

@@ -16,6 +16,7 @@ import java.util.stream.LongStream;
 /** Runs the measurement windows that standard input requests, and prints the result of each. */
 final class WindowRunner {
   static final int VALUE_BYTES = 100;
+  static final int LISTED_ENTRIES = 20_000;
 
   /** A library call on the znode of one thread. */
   interface Call {
@@ -23,6 +24,12 @@ final class WindowRunner {
   }
 
   private WindowRunner() {}
+
+  static void requireComplete(Map<String, ?> listing) {
+    if (listing.size() != LISTED_ENTRIES) {
+      throw new IllegalStateException("incomplete listing: entries=" + listing.size());
+    }
+  }
 
   /** Returns at the end of the input, and throws if a call fails. */
   static void serve(Map<String, Call> callsByName, List<String> paths) throws Exception {
