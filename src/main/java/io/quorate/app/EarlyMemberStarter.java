@@ -1,6 +1,7 @@
 package io.quorate.app;
 
 import io.quorate.app.jvm.NativeCrypto;
+import io.quorate.app.jvm.ReconnectStormMonitor;
 import io.quorate.config.ConfigValues;
 import io.quorate.config.MemberConfiguration;
 import java.util.List;
@@ -87,7 +88,9 @@ final class EarlyMemberStarter
     // StartupBanner signals that HTTP is up.
     member.member().server().sessions().deferExpiryUntilHttpOpens();
     opened.complete(member);
-    return member.start();
+    member.start();
+    ReconnectStormMonitor.start(member.member().server());
+    return member;
   }
 
   private RunningMember open(ConfigValues values, boolean hasConfigDirectory) {

@@ -1,4 +1,4 @@
-/** Returns the unused memory of the JVM to the operating system. */
+/** Adapts the JVM to a member: its memory, its JIT compiler and its cryptography. */
 @NullMarked
 package io.quorate.app.jvm;
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Both pass 6 integers or pointers in registers, so one method handle serves all functions. It
  * is built by reflection, because {@code java.lang.foreign} is a preview API in Java 21.
  */
-final class Libc {
+public final class Libc {
   static final long SIG_IGN = 1;
   static final int MAX_SIGNAL = 64;
 
@@ -40,7 +40,7 @@ final class Libc {
   private Libc() {}
 
   /** Calls a function that returns an {@code int}. */
-  static int call(String function, long... arguments) {
+  public static int call(String function, long... arguments) {
     return (int) callForPointer(function, arguments);
   }
 

@@ -1,0 +1,58 @@
+package io.quorate.app.jvm;
+
+import io.quorate.cli.process.Libc;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Lowers the scheduling priority of HotSpot's C2 threads on Linux, where each thread has its own
+ * nice value. C2 then gets the CPU time that other threads leave. While its queue is long, HotSpot
+ * compiles with C1 and without profiling, which is much cheaper.
+ *
+ * <p>An unprivileged process cannot raise a priority again, so it lasts as long as the thread.
+ */
+final class CompilerPriority {
+  private static final Path THREADS = Path.of("/proc/self/task");
+
+  /** Linux truncates the names of threads to 15 characters. */
+  private static final String C2_THREAD_NAME = "C2 CompilerThre";
+
+  private static final int PRIO_PROCESS = 0;
+  private static final int NICE = 19;
+
+  private CompilerPriority() {}
+
+  /**
+   * Affects only the C2 threads that exist now.
+   *
+   * @return false if there is none, or the operating system denies the change
+   * @throws IOException if there is no {@code /proc}
+   */
+  static boolean lower() throws IOException {
+    boolean isLowered = false;
+    for (Path thread : c2Threads()) {
+      long threadId = Long.parseLong(thread.getFileName().toString());
+      isLowered |= Libc.call("setpriority", PRIO_PROCESS, threadId, NICE) == 0;
+    }
+    return isLowered;
+  }
+
+  private static List<Path> c2Threads() throws IOException {
+    try (Stream<Path> threads = Files.list(THREADS)) {
+      return threads.filter(CompilerPriority::isC2Thread).toList();
+    }
+  }
+
+  private static boolean isC2Thread(Path thread) {
+    try {
+      return Files.readString(thread.resolve("comm"), StandardCharsets.ISO_8859_1)
+          .startsWith(C2_THREAD_NAME);
+    } catch (IOException exited) {
+      return false;
+    }
+  }
+}
