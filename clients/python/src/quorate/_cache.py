@@ -2,24 +2,21 @@
 
 from __future__ import annotations
 
-import functools
 import itertools
 import os
 import threading
 from collections.abc import Awaitable, Generator, Iterator
-from typing import Any, Callable, Generic, Optional, TypeVar
+from typing import Any, Callable, Optional
 
 from . import _clock
 from ._errors import NoNodeError, QuorateError, UnavailableError, closed_error
 from ._events import IDLE_TIMEOUT_SECONDS, Event, EventStream, Observer
+from ._listeners import LISTENER_IDLE_SECONDS, Listeners
 from ._members import Members, backoff, target
 from ._messages import Request, Response
-from ._runtime import Dispatch, Signal, Worker, dispatch_to_current_loop, log, require_blocking, run, sleep, spawn
+from ._runtime import Signal, Worker, dispatch_to_current_loop, log, require_blocking, run, sleep, spawn
 from ._znodes import Znode
 
-T = TypeVar("T")
-
-LISTENER_IDLE_SECONDS = 1.0
 LOCK_WAIT_SECONDS = 0.01
 QUORUM_PROBE_SECONDS = 1.0
 
@@ -27,24 +24,6 @@ QUORUM_PROBE_SECONDS = 1.0
 _lock = threading.RLock()
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(before=_lock.acquire, after_in_parent=_lock.release, after_in_child=_lock.release)
-
-
-class _Listeners(Generic[T]):
-    def __init__(self) -> None:
-        self._entries: dict[object, tuple[Callable[[T], object], Dispatch]] = {}
-
-    def add(self, listener: Callable[[T], object], dispatch: Dispatch) -> Callable[[], None]:
-        key = object()
-        self._entries[key] = (listener, dispatch)
-
-        def remove() -> None:
-            self._entries.pop(key, None)
-
-        return remove
-
-    def notify(self, value: T) -> None:
-        for listener, dispatch in list(self._entries.values()):
-            dispatch(functools.partial(listener, value))
 
 
 class _Tree:
@@ -84,8 +63,8 @@ class _Replica(Observer):
         self.tree = _Tree()
         self.is_current = False
         self.progressed_at = _clock.now()
-        self.change_listeners: _Listeners[Event] = _Listeners()
-        self.current_listeners: _Listeners[bool] = _Listeners()
+        self.change_listeners: Listeners[Event] = Listeners()
+        self.current_listeners: Listeners[bool] = Listeners()
         self.stream = EventStream(members, path, "*", True, "")
         self._members = members
         self._path = path

@@ -9,11 +9,12 @@ import urllib.parse
 from collections.abc import Iterable
 from typing import Any, Callable, NamedTuple, Optional
 
-from ._cache import LISTENER_IDLE_SECONDS, AsyncCache, _Listeners
+from ._cache import AsyncCache
 from ._ephemerals import Ephemerals, Operation
 from ._errors import NoNodeError, QuorateError
 from ._events import Event
 from ._host import host_address
+from ._listeners import LISTENER_IDLE_SECONDS, Listeners
 from ._locks import send_fenced
 from ._members import JSON, Call, Members, backoff, query
 from ._messages import Headers, Request, Response
@@ -271,7 +272,7 @@ class AsyncService:
     def __init__(self, members: Members, request: Request, response: Response, znodes: AsyncCache) -> None:
         self.instances = tuple(map(_instance, response.field("instances")))
         self._znodes = znodes  # only signals changes: the member interprets the znodes, which have several formats
-        self._listeners: _Listeners[tuple[ServiceInstance, ...]] = _Listeners()
+        self._listeners: Listeners[tuple[ServiceInstance, ...]] = Listeners()
         self._changed, self._closed = Signal(), Signal()
         self._failures = 0
         znodes._on_change_in_background(lambda _: self._changed.set())
