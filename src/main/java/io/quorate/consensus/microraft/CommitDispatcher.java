@@ -50,6 +50,9 @@ final class CommitDispatcher implements StateMachine, InternalCommitAware {
      */
     void onTermStarted(int term);
 
+    /** The committed entry at {@code index} is about to be delivered. */
+    void onDelivering(long index);
+
     /** The applied index advanced to {@code index}. */
     void onApplied(long index);
 
@@ -92,6 +95,7 @@ final class CommitDispatcher implements StateMachine, InternalCommitAware {
     if (context.isTerminated()) {
       throw new IllegalStateException("this member has failed");
     }
+    listener.onDelivering(index);
     try {
       apply(index, (LogOperation) operation);
     } catch (Throwable t) {

@@ -272,8 +272,8 @@ public final class MicroRaftReplicator implements Replicator {
 
   @Override
   public CompletionStage<Long> readIndex() {
-    // Single-voter fast path: no other member can have committed anything, so the applied index is
-    // the read index.
+    // Single-voter fast path: no other member can have committed anything, so the index of the
+    // last delivered entry is the read index.
     long singleVoterIndex = member.singleVoterReadIndex();
     return singleVoterIndex >= 0
         ? CompletableFuture.completedFuture(singleVoterIndex)

@@ -627,9 +627,18 @@ final class RaftMember extends Participant {
       leaderTracker.onTermStarted(term);
     }
 
+    /**
+     * The applier may send the entry's watch events before this thread continues. A read that
+     * follows such an event must already wait for the entry.
+     */
+    @Override
+    public void onDelivering(long index) {
+      leaderTracker.advanceReadIndex(index);
+    }
+
     @Override
     public void onApplied(long index) {
-      leaderTracker.onApplied(index);
+      leaderTracker.advanceReadIndex(index);
       feeds.onCommit();
     }
 

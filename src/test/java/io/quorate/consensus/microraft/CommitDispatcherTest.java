@@ -36,6 +36,9 @@ class CommitDispatcherTest {
             public void onTermStarted(int term) {}
 
             @Override
+            public void onDelivering(long index) {}
+
+            @Override
             public void onApplied(long index) {
               events.add("applied " + index);
             }

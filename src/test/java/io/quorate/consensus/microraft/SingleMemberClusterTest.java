@@ -56,6 +56,28 @@ class SingleMemberClusterTest {
     assertThat(replicator.membership().clusterId()).isNotEmpty();
   }
 
+  /** Otherwise a read that follows an entry's watch event could miss that entry. */
+  @Test
+  void readIndexIncludesEntryBeforeConsumerReceivesIt() throws Exception {
+    var started = new CompletableFuture<MicroRaftReplicator>();
+    var readDuringDelivery = new CompletableFuture<Long>();
+    MicroRaftReplicator replicator =
+        start(
+            new RecordingLogConsumer() {
+              @Override
+              public synchronized void onCommitted(long index, long stampMs, ByteBuffer entry) {
+                started.join().readIndex().thenAccept(readDuringDelivery::complete);
+                super.onCommitted(index, stampMs, entry);
+              }
+            });
+    started.complete(replicator);
+
+    var committed = (ProposalResult.Committed) propose(replicator, "a");
+
+    assertThat(readDuringDelivery.get(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS))
+        .isEqualTo(committed.index());
+  }
+
   @Test
   void restartReplaysEachEntryOnce() throws Exception {
     List<String> expected = new ArrayList<>();

@@ -41,8 +41,8 @@ public final class LeaderTracker {
   }
 
   /**
-   * Returns the applied index while this member is the leader and the only voter, or else a
-   * negative value.
+   * Returns the read index while this member is the leader and the only voter, or else a negative
+   * value.
    */
   long singleVoterReadIndex() {
     return singleVoterReadIndex;
@@ -98,7 +98,8 @@ public final class LeaderTracker {
     soleVoterTerm = isSoleVoterLeader && startedTerm == term ? startedTerm : 0;
   }
 
-  public void onApplied(long index) {
+  /** Has an effect only on a single voter. The entry at {@code index} must be committed. */
+  public void advanceReadIndex(long index) {
     if (soleVoterTerm != 0) {
       singleVoterReadIndex = index;
     }

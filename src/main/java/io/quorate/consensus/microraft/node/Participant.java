@@ -68,8 +68,8 @@ public abstract class Participant implements RaftContext {
   }
 
   /**
-   * Returns the applied index while this member is the leader and the only voter, or else a
-   * negative value.
+   * Returns the read index while this member is the leader and the only voter, or else a negative
+   * value.
    */
   public long singleVoterReadIndex() {
     return leaderTracker.singleVoterReadIndex();

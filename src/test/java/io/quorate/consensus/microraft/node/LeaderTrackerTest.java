@@ -51,15 +51,15 @@ class LeaderTrackerTest {
   @Test
   void singleVoterUsesAppliedIndexAsReadIndexAfterTermStarts() {
     tracker.onReport(report(4, SELF, SELF));
-    tracker.onApplied(7);
+    tracker.advanceReadIndex(7);
     assertThat(tracker.singleVoterReadIndex()).isNegative();
 
     tracker.onTermStarted(4);
-    tracker.onApplied(8);
+    tracker.advanceReadIndex(8);
     assertThat(tracker.singleVoterReadIndex()).isEqualTo(8);
 
     tracker.onReport(report(4, SELF, SELF, OTHER));
-    tracker.onApplied(9);
+    tracker.advanceReadIndex(9);
     assertThat(tracker.singleVoterReadIndex()).isNegative();
   }
 
@@ -67,7 +67,7 @@ class LeaderTrackerTest {
   void startOfEarlierTermDoesNotEnableSingleVoterReadIndex() {
     tracker.onReport(report(5, SELF, SELF));
     tracker.onTermStarted(4);
-    tracker.onApplied(8);
+    tracker.advanceReadIndex(8);
 
     assertThat(tracker.singleVoterReadIndex()).isNegative();
   }
