@@ -81,7 +81,7 @@ class FakeMember:
                     self.wfile.write(part)
                     self.wfile.flush()
 
-            do_GET = do_PUT = do_POST = do_DELETE = handle_any
+            do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = handle_any
 
         class Server(ThreadingHTTPServer):
             def handle_error(self, request: object, client_address: object) -> None:

@@ -9,7 +9,7 @@ import quorate
 from members import MEMBERS
 from readme import README
 
-WRITTEN = ("/shop", "/report", "/report-text", "/reporters", "/mail", "/sent", "/visits", "/servers", "/nightly")
+WRITTEN = "/shop /flags /report /report-text /reporters /mail /sent /visits /servers /nightly".split()
 
 
 class ReadmeTest(unittest.TestCase):

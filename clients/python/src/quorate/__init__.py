@@ -8,7 +8,10 @@
 
 from __future__ import annotations
 
+from typing import Optional
+
 from ._async import AsyncClient
+from ._attempts import Attempt, AttemptResult
 from ._auth import AsyncCredentials, Credentials
 from ._cache import AsyncCache, Cache
 from ._client import Client
@@ -28,6 +31,7 @@ from ._errors import (
     UnknownOutcomeError,
 )
 from ._events import Event
+from ._groups import AsyncGroup, Group, GroupMember
 from ._locks import AsyncHold, Hold, Leader, Leadership, Lock, WaitTimeoutError
 from ._messages import Response
 from ._queues import AsyncItem, AsyncQueue, Item, Queue
@@ -35,7 +39,7 @@ from ._reads import Reads
 from ._services import AsyncRegistration, AsyncService, Registration, Service, ServiceInstance
 from ._state import State
 from ._tls import Tls, TlsFiles
-from ._transactions import AsyncTransaction, Transaction
+from ._transactions import AsyncTransaction, OperationResult, Transaction, TransactionResult
 from ._watches import AsyncWatch, Watch
 from ._znodes import AclEntry, Permission, Stat, Znode
 
@@ -44,6 +48,7 @@ __all__ = [
     "AsyncCache",
     "AsyncClient",
     "AsyncCounter",
+    "AsyncGroup",
     "AsyncHold",
     "AsyncItem",
     "AsyncQueue",
@@ -51,6 +56,8 @@ __all__ = [
     "AsyncService",
     "AsyncTransaction",
     "AsyncWatch",
+    "Attempt",
+    "AttemptResult",
     "BadVersionError",
     "Cache",
     "Client",
@@ -58,6 +65,8 @@ __all__ = [
     "Counter",
     "ErrorCode",
     "Event",
+    "Group",
+    "GroupMember",
     "HistoryError",
     "Hold",
     "Item",
@@ -68,6 +77,7 @@ __all__ = [
     "NoNodeError",
     "NodeExistsError",
     "NotAllowedError",
+    "OperationResult",
     "Permission",
     "Queue",
     "QuorateError",
@@ -80,6 +90,7 @@ __all__ = [
     "State",
     "TlsFiles",
     "Transaction",
+    "TransactionResult",
     "Transport",
     "UnavailableError",
     "UnknownOutcomeError",
@@ -99,6 +110,7 @@ def connect(
     timeout: float = 30,
     reads: Reads = "linearizable",
     transport: Transport = "websocket",
+    prefer: Optional[str] = None,
 ) -> Client:
     """Creates a client for the cluster whose members are at ``addresses``, such as ``http://a:8080``.
 
@@ -113,9 +125,12 @@ def connect(
 
     With ``transport="http"``, each call is a plain HTTP request. By default, all calls share one WebSocket.
 
+    ``prefer`` is the address of the member to use, such as a nearby observer. After a failover, the client returns to
+    it within 30 s of its recovery.
+
     The client connects lazily, so an application may start before its cluster.
     """
-    return Client(addresses, auth, tls, session, timeout, reads, transport)
+    return Client(addresses, auth, tls, session, timeout, reads, transport, prefer)
 
 
 async def connect_async(
@@ -126,9 +141,10 @@ async def connect_async(
     timeout: float = 30,
     reads: Reads = "linearizable",
     transport: Transport = "websocket",
+    prefer: Optional[str] = None,
 ) -> AsyncClient:
     """Like `connect`, for asyncio. ``auth`` may also be a coroutine function."""
-    return AsyncClient(Client(addresses, auth, tls, session, timeout, reads, transport))
+    return AsyncClient(Client(addresses, auth, tls, session, timeout, reads, transport, prefer))
 
 
 for _name in __all__:

@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import builtins
 import contextlib
 import json as jsonlib
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Callable, Optional, Protocol, Union
 
 from ._acquisitions import LeadershipAcquisition, LockAcquisition
+from ._attempts import CallListener
 from ._cache import AsyncCache
 from ._counters import AsyncCounter
 from ._ephemerals import Ephemerals, Operation
 from ._errors import NodeExistsError, NoNodeError
+from ._groups import AsyncGroup, parse_leader
+from ._listings import PAGE, get_all, list_children
 from ._lock_sessions import LockSessions
 from ._locks import AsyncHold, Leader, is_holder, send_fenced
 from ._members import JSON, Members, duration, target
@@ -22,10 +26,20 @@ from ._runtime import Deadline, dispatch_to_current_loop
 from ._services import AsyncRegistration, AsyncService, ServiceInstance
 from ._state import State
 from ._transactions import AsyncTransaction, create_operation
+from ._updates import Update, UpdateFunction
 from ._watches import AsyncWatch
-from ._znodes import STAT_FIELDS, AclEntry, Data, Stat, Znode, acl_json, as_base64, as_bytes
-
-PAGE = 10_000
+from ._znodes import (
+    STAT_FIELDS,
+    AclEntry,
+    Data,
+    Stat,
+    Znode,
+    acl_json,
+    as_bytes,
+    content_type_headers,
+    value_fields,
+    znode_of,
+)
 
 
 class ClientResources(Protocol):
@@ -53,8 +67,7 @@ class AsyncClient:
     # Znodes
 
     async def get(self, path: str, *, timeout: Optional[float] = None) -> Znode:
-        response = await self._read(path, timeout)
-        return Znode(path, response.body, int(response.header("Quorate-Version")))
+        return znode_of(path, await self._read(path, timeout))
 
     async def find(self, path: str, *, timeout: Optional[float] = None) -> Optional[Znode]:
         try:
@@ -73,18 +86,25 @@ class AsyncClient:
             return False
         return True
 
-    async def children(self, path: str, *, timeout: Optional[float] = None) -> list[str]:
+    async def children(self, path: str, *, timeout: Optional[float] = None) -> builtins.list[str]:
         names: list[str] = []
         deadline = Deadline(timeout)
         while True:
             left = None if timeout is None else deadline.left
             page = await self._read(path, left, view="children", limit=PAGE, after=names[-1] if names else None)
-            found = page.field("children")
-            names += found
-            if not found or "next" not in page.json():
+            fields = page.json("children")
+            names += fields["children"]
+            if not fields["children"] or "next" not in fields:
                 return names
 
-    async def acl(self, path: str, *, timeout: Optional[float] = None) -> list[AclEntry]:
+    async def list(self, path: str, *, timeout: Optional[float] = None) -> dict[str, Znode]:
+        deadline = Deadline(self._members.timeout if timeout is None else timeout)
+        return await list_children(self._send_read, path, deadline, self._members.closed)
+
+    async def get_all(self, paths: Iterable[str], *, timeout: Optional[float] = None) -> dict[str, Znode]:
+        return await get_all(self._send_read, paths, timeout)
+
+    async def acl(self, path: str, *, timeout: Optional[float] = None) -> builtins.list[AclEntry]:
         entries = (await self._read(path, timeout, view="acl")).field("acl")
         return [AclEntry(entry["scheme"], entry["id"], entry["perms"]) for entry in entries]
 
@@ -107,17 +127,18 @@ class AsyncClient:
         *,
         version: Optional[int] = None,
         ephemeral: bool = False,
+        content_type: Optional[str] = None,
         timeout: Optional[float] = None,
     ) -> int:
         body = as_bytes(data)
-        operation = {"set": path, "dataBase64": as_base64(body), "mode": "ephemeral" if ephemeral else None}
+        operation = {"set": path, **value_fields(body, content_type), "mode": "ephemeral" if ephemeral else None}
 
         async def send(operations: list[Operation], session: Headers, left: float) -> Response:
-            deadline = Deadline(left)
+            deadline, headers = Deadline(left), [*content_type_headers(content_type), *session]
 
             async def put(mode: Optional[str], *condition: tuple[str, str]) -> Response:
                 resource = target("/znodes", operations[0]["set"], version=version, parents=version is None, mode=mode)
-                return await self._write(Request("PUT", resource, body, [*session, *condition]), deadline.left)
+                return await self._write(Request("PUT", resource, body, [*headers, *condition]), deadline.left)
 
             if ephemeral:
                 return await put("ephemeral")
@@ -132,6 +153,10 @@ class AsyncClient:
         response = await self._ephemerals.write([operation], timeout, send)
         return int(response.header("Quorate-Version"))
 
+    async def update(self, path: str, function: UpdateFunction, *, timeout: Optional[float] = None) -> Znode:
+        """See `Client.update`. ``function`` may also be a coroutine function."""
+        return await Update(self._members, self._ephemerals, path, timeout).run(function)
+
     async def create(
         self,
         path: str,
@@ -141,9 +166,10 @@ class AsyncClient:
         sequential: bool = False,
         ttl: Optional[float] = None,
         acl: Optional[Iterable[AclEntry]] = None,
+        content_type: Optional[str] = None,
         timeout: Optional[float] = None,
     ) -> str:
-        operation = create_operation(path, data, ephemeral, sequential, acl)
+        operation = create_operation(path, value_fields(data, content_type), ephemeral, sequential, acl)
         parent, _, name = path.rpartition("/")
         resource = target(
             "/znodes",
@@ -157,7 +183,8 @@ class AsyncClient:
         )
 
         async def send(operations: list[Operation], session: Headers, left: float) -> Response:
-            return await self._write(Request("POST", resource, as_bytes(data), session), left)
+            headers = [*content_type_headers(content_type), *session]
+            return await self._write(Request("POST", resource, as_bytes(data), headers), left)
 
         return str((await self._ephemerals.write([operation], timeout, send)).field("path"))
 
@@ -206,7 +233,7 @@ class AsyncClient:
         return await AsyncRegistration(self._members, self._ephemerals, service, instance, acl)._open(timeout)
 
     async def service(self, name: str, *, timeout: Optional[float] = None) -> AsyncService:
-        return await AsyncService._open(self._members, name, timeout)
+        return await AsyncService(self._members, name)._open(None, timeout)
 
     # Recipes
 
@@ -238,8 +265,10 @@ class AsyncClient:
 
     async def leader(self, path: str, *, timeout: Optional[float] = None) -> Optional[Leader]:
         request = Request("GET", target("/groups", path, view="leader"))
-        leader = (await self._members.call(request, timeout)).field("leader")
-        return None if leader is None else Leader(leader["id"], leader.get("data") or "", int(leader["fence"], 16))
+        return parse_leader((await self._members.call(request, timeout)).field("leader"))
+
+    async def group(self, path: str, *, timeout: Optional[float] = None) -> AsyncGroup:
+        return await AsyncGroup(self._members, str(path))._open(str(path), timeout)
 
     def queue(self, path: str) -> AsyncQueue:
         return AsyncQueue(self._members, path)
@@ -270,7 +299,7 @@ class AsyncClient:
         request = Request(method.upper(), resource, as_bytes(body), fields, is_raw=True)
         if json is not None:
             request = request._replace(body=jsonlib.dumps(json).encode(), headers=[*request.headers, JSON])
-        if request.method in ("GET", "HEAD"):
+        if not request.is_write:
             return await self._members.call(request, timeout)
         return await self._write(request, timeout)
 
@@ -282,6 +311,9 @@ class AsyncClient:
         """Calls ``listener`` in the event loop on each state change. Returns a function that removes the listener."""
         return self._members.state.listen(listener, dispatch_to_current_loop())
 
+    def on_call(self, listener: CallListener) -> Callable[[], None]:
+        return self._members.call_listeners.add(listener)
+
     async def close(self) -> None:
         await self._members.close()
 
@@ -292,22 +324,32 @@ class AsyncClient:
         await self.close()
 
     async def _read(self, path: str, timeout: Optional[float], **options: Union[None, str, int]) -> Response:
-        resource = target("/znodes", path, **options)
+        return await self._send_read(Request("GET", target("/znodes", path, **options)), timeout)
+
+    async def _send_read(self, request: Request, timeout: Optional[float]) -> Response:
         if self._members.reads.allows_stale_reads and not is_holder(self._members):
-            return await self._members.read(resource, timeout)
-        return await self._members.call(Request("GET", resource), timeout)
+            return await self._members.read(request, timeout)
+        return await self._members.call(request, timeout)
 
     async def _write(self, request: Request, timeout: Optional[float], *expect: int) -> Response:
         return await send_fenced(self._members, request, timeout, *expect)
 
     async def _commit(
-        self, operations: list[Operation], timeout: Optional[float], conditions: Sequence[dict[str, Any]] = ()
+        self,
+        operations: builtins.list[Operation],
+        timeout: Optional[float],
+        conditions: Sequence[dict[str, Any]] = (),
+        else_from: Optional[int] = None,
     ) -> dict[str, Any]:
         async def send(resolved: list[Operation], session: Headers, left: float) -> Response:
-            body = jsonlib.dumps({"if": conditions, "then": resolved} if conditions else {"then": resolved}).encode()
+            document: dict[str, object] = {"if": conditions} if conditions else {}
+            document["then"] = resolved[:else_from]
+            if else_from is not None:
+                document["else"] = resolved[else_from:]
+            body = jsonlib.dumps(document).encode()
             response = await self._write(Request("POST", "/txn", body, [JSON, *session]), left)
             response.field("results")
             return response
 
-        response = await self._ephemerals.write(operations, timeout, send)
+        response = await self._ephemerals.write(operations, timeout, send, else_from)
         return response.json()

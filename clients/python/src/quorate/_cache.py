@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import os
 import threading
@@ -10,11 +11,24 @@ from typing import Any, Callable, Optional
 
 from . import _clock
 from ._errors import NoNodeError, QuorateError, UnavailableError, closed_error
-from ._events import IDLE_TIMEOUT_SECONDS, Event, EventStream, Observer
+from ._events import IDLE_TIMEOUT_SECONDS, Event, EventStream, Observer, zxid_of
 from ._listeners import LISTENER_IDLE_SECONDS, Listeners
-from ._members import Members, backoff, target
+from ._members import Call, Members, backoff, target
 from ._messages import Request, Response
-from ._runtime import Signal, Worker, dispatch_to_current_loop, log, require_blocking, run, sleep, spawn
+from ._runtime import (
+    Deadline,
+    Interrupted,
+    Signal,
+    Worker,
+    dispatch_to_current_loop,
+    is_any_set,
+    log,
+    require_blocking,
+    run,
+    sleep,
+    spawn,
+)
+from ._sync import Position, SyncWaiters
 from ._znodes import Znode
 
 LOCK_WAIT_SECONDS = 0.01
@@ -41,19 +55,20 @@ class _Tree:
             self.children.pop(event.path, None)
             self.znodes.pop(event.path, None)
         elif event.kind in ("created", "changed"):
-            self.znodes[event.path] = Znode(event.path, event.data, event.version)
+            self.znodes[event.path] = Znode(event.path, event.data, event.version, event.content_type)
             if name:
                 self.children.setdefault(parent, set()).add(name)
 
 
-async def _zxid_of(read: Awaitable[Response]) -> str:
-    """Returns the zxid of a read, also if its znode is absent or unreadable."""
+async def _position_of(read: Awaitable[Response]) -> Position:
+    """Returns the state that a read has seen, also if its znode is absent or unreadable."""
     try:
-        return (await read).header("Quorate-Zxid")
+        response = await read
     except QuorateError as e:
-        if e.code in ("NONODE", "NOAUTH") and e._zxid:
-            return e._zxid
-        raise
+        if e.code not in ("NONODE", "NOAUTH") or "quorate-zxid" not in e._headers:
+            raise
+        response = Response(e.status, e._headers)
+    return Position(response.headers.get("quorate-cluster"), zxid_of(response.header("Quorate-Zxid")))
 
 
 class _Replica(Observer):
@@ -63,6 +78,9 @@ class _Replica(Observer):
         self.tree = _Tree()
         self.is_current = False
         self.progressed_at = _clock.now()
+        self.zxid = 0  # of the state in `tree`
+        self.has_reloaded = False
+        self.on_reloaded: Callable[[int], None] = lambda zxid: None  # precedes the events of the differences
         self.change_listeners: Listeners[Event] = Listeners()
         self.current_listeners: Listeners[bool] = Listeners()
         self.stream = EventStream(members, path, "*", True, "")
@@ -74,6 +92,10 @@ class _Replica(Observer):
         self._failure: Optional[QuorateError] = None
         self._pending: list[Event] = []  # an incomplete snapshot or transaction
         self._is_loaded = False
+        self._is_reloading = False
+        self._stat = Request("GET", target("/znodes", path, view="stat"))
+        self._syncs = SyncWaiters(self.stream.request_progress)
+        self._process = os.getpid()
         self._finished = spawn(self._follow())
 
     async def wait_until_complete(self) -> None:
@@ -86,6 +108,22 @@ class _Replica(Observer):
             detail = f"timed out loading the snapshot of {self._path}: raise the timeout"
             late = UnavailableError(detail, "CONNECTIONLOSS")
             raise self._failure or (closed_error() if self._members.closed.is_set else late)
+
+    async def sync(self, timeout: Optional[float]) -> None:
+        members = self._members
+        deadline = Deadline(members.timeout if timeout is None else timeout)
+        if self._process != os.getpid():
+            raise UnavailableError("this cache belongs to the parent process: connect again after a fork", "CLOSED")
+        stop = (self.stream.closed, self._finished)
+        with contextlib.suppress(Interrupted):
+            position = await _position_of(Call(members, self._stat, deadline.left, stop=stop).send())
+            if await self._syncs.wait(position, deadline, members.closed, *stop):
+                return
+        if members.closed.is_set:
+            raise closed_error()
+        if is_any_set(stop):
+            raise UnavailableError(f"the cache of {self._path} is closed", "CLOSED")
+        raise UnavailableError(f"the cache of {self._path} did not catch up before the timeout", "CONNECTIONLOSS")
 
     async def _follow(self) -> None:
         for failures in itertools.count():
@@ -102,11 +140,11 @@ class _Replica(Observer):
             await sleep(backoff(failures), self.stream.closed, self._members.closed)
 
     async def _start_provisionally_without_quorum(self) -> None:
-        stat = target("/znodes", self._path, view="stat")
         try:
-            await _zxid_of(self._members.call(Request("GET", stat), min(QUORUM_PROBE_SECONDS, self._timeout / 4)))
+            await _position_of(self._members.call(self._stat, min(QUORUM_PROBE_SECONDS, self._timeout / 4)))
         except QuorateError:
-            self.stream.start_provisionally(await _zxid_of(self._members.read(stat, self._timeout)))
+            position = await _position_of(self._members.read(self._stat, self._timeout))
+            self.stream.start_provisionally(hex(position.zxid))
 
     async def _on_event(self, event: Event) -> None:
         self._pending.append(event)
@@ -123,11 +161,20 @@ class _Replica(Observer):
                 self.tree.apply(event)
         finally:
             _lock.release()
-        self.progressed_at = _clock.now()
+        self.progressed_at, self.zxid = _clock.now(), zxid_of(self.stream.position)
+        if not self.stream.is_provisional:
+            self._syncs.on_applied(Position(self.stream.cluster, self.zxid))
+        if self._is_reloading:
+            self._is_reloading, self.has_reloaded = False, True
+            self.on_reloaded(self.zxid)
         if self._is_loaded:
             for event in events:
                 self.change_listeners.notify(event._replace(initial=False))
         self._is_loaded = True
+
+    def on_reload(self) -> None:
+        self._is_reloading = True
+        self._syncs.on_applied(None)
 
     def on_current(self, is_current: bool) -> None:
         if is_current != self.is_current:
@@ -138,12 +185,12 @@ class _Replica(Observer):
 
     async def confirm_empty(self) -> bool:
         """Raises `NotAllowedError` if the subtree is hidden rather than absent."""
-        resource = target("/znodes", self._path)
+        request = Request("GET", target("/znodes", self._path))
         try:
             if self.stream.is_provisional:
-                await self._members.read(resource, self._timeout)
+                await self._members.read(request, self._timeout)
             else:
-                await self._members.call(Request("GET", resource), self._timeout)
+                await self._members.call(request, self._timeout)
         except NoNodeError:
             return True
         return False
@@ -203,6 +250,9 @@ class AsyncCache(_CacheView):
         """Like `on_change`, for each change of `current`."""
         return self._replica.current_listeners.add(listener, dispatch_to_current_loop())
 
+    async def sync(self, *, timeout: Optional[float] = None) -> None:
+        await self._replica.sync(timeout)
+
     async def close(self) -> None:
         self._replica.stream.closed.set()
 
@@ -245,6 +295,13 @@ class Cache(_CacheView):
         """Like `on_change`, for each change of `current`."""
         require_blocking(listener)
         return self._replica.current_listeners.add(listener, self._worker.submit)
+
+    def sync(self, *, timeout: Optional[float] = None) -> None:
+        """Returns once the cache includes every write that was acknowledged before this call. Needs a quorum.
+
+        The listeners of those writes may not have been called yet.
+        """
+        run(self._replica.sync(timeout))
 
     def close(self) -> None:
         self._replica.stream.closed.set()

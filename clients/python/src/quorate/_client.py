@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import builtins
 from collections.abc import Iterable, Mapping
 from typing import Any, Callable, Optional, Union
 
 from ._async import AsyncClient
+from ._attempts import CallListener
 from ._auth import AsyncCredentials
 from ._cache import Cache
 from ._counters import Counter
 from ._endpoint import Transport
 from ._ephemerals import Ephemerals
+from ._groups import Group
 from ._lock_sessions import LockSessions
 from ._locks import Leader, Leadership, Lock
 from ._members import Members
@@ -42,8 +45,9 @@ class Client:
         timeout: float,
         reads: Reads = "linearizable",
         transport: Transport = "websocket",
+        prefer: Optional[str] = None,
     ) -> None:
-        self._members = Members(addresses, auth, tls, timeout, reads, transport)
+        self._members = Members(addresses, auth, tls, timeout, reads, transport, prefer)
         self._ephemerals = Ephemerals(self._members, session)
         self._lock_sessions = LockSessions()
         self._session_timeout = session
@@ -67,11 +71,22 @@ class Client:
     def exists(self, path: str, *, timeout: Optional[float] = None) -> bool:
         return run(self._async.exists(path, timeout=timeout))
 
-    def children(self, path: str, *, timeout: Optional[float] = None) -> list[str]:
+    def children(self, path: str, *, timeout: Optional[float] = None) -> builtins.list[str]:
         """Lists the names of the children, sorted by their UTF-8 bytes."""
         return run(self._async.children(path, timeout=timeout))
 
-    def acl(self, path: str, *, timeout: Optional[float] = None) -> list[AclEntry]:
+    def list(self, path: str, *, timeout: Optional[float] = None) -> dict[str, Znode]:
+        """Reads all children from one snapshot. Returns them by name, sorted like `children`.
+
+        Raises `NoNodeError` if ``path`` does not exist, and `NotAllowedError` if a child is unreadable.
+        """
+        return run(self._async.list(path, timeout=timeout))
+
+    def get_all(self, paths: Iterable[str], *, timeout: Optional[float] = None) -> dict[str, Znode]:
+        """Reads up to 100,000 znodes from one snapshot. Returns those that exist by path, in the order of ``paths``."""
+        return run(self._async.get_all(paths, timeout=timeout))
+
+    def acl(self, path: str, *, timeout: Optional[float] = None) -> builtins.list[AclEntry]:
         return run(self._async.acl(path, timeout=timeout))
 
     def set_acl(
@@ -87,6 +102,7 @@ class Client:
         *,
         version: Optional[int] = None,
         ephemeral: bool = False,
+        content_type: Optional[str] = None,
         timeout: Optional[float] = None,
     ) -> int:
         """Replaces the data of a znode, or creates the znode and any missing parents. Returns the new version.
@@ -95,8 +111,20 @@ class Client:
 
         With ``ephemeral``, the znode becomes this client's ephemeral znode, whether or not it exists: a restarted
         service takes it over from its previous session. Without ``ephemeral``, an existing znode keeps its lifetime.
+
+        ``content_type``, such as ``application/json``, is stored with the data. A write without one removes the old.
         """
-        return run(self._async.set(path, data, version=version, ephemeral=ephemeral, timeout=timeout))
+        set_ = self._async.set
+        return run(set_(path, data, version=version, ephemeral=ephemeral, content_type=content_type, timeout=timeout))
+
+    def update(self, path: str, function: Callable[[Znode], Data], *, timeout: Optional[float] = None) -> Znode:
+        """Replaces the data with ``function(znode)``, atomically, and returns the new znode. Keeps the content type.
+
+        If another client changes the znode meanwhile, or deletes and re-creates it, ``function`` is called again, until
+        the timeout. Raises `NoNodeError` if the znode does not exist. If ``function`` raises, nothing is written.
+        """
+        require_blocking(function)
+        return run(self._async.update(path, function, timeout=timeout))
 
     def create(
         self,
@@ -107,6 +135,7 @@ class Client:
         sequential: bool = False,
         ttl: Optional[float] = None,
         acl: Optional[Iterable[AclEntry]] = None,
+        content_type: Optional[str] = None,
         timeout: Optional[float] = None,
     ) -> str:
         """Creates a znode and any missing parents, and returns its path. Raises `NodeExistsError` if it exists.
@@ -115,8 +144,17 @@ class Client:
         expiry. A ``sequential`` znode has a sequence number appended to its name. A znode with a ``ttl`` is deleted
         that many seconds after its last change.
         """
-        create = self._async.create
-        return run(create(path, data, ephemeral=ephemeral, sequential=sequential, ttl=ttl, acl=acl, timeout=timeout))
+        creating = self._async.create(
+            path,
+            data,
+            ephemeral=ephemeral,
+            sequential=sequential,
+            ttl=ttl,
+            acl=acl,
+            content_type=content_type,
+            timeout=timeout,
+        )
+        return run(creating)
 
     def delete(
         self, path: str, *, version: Optional[int] = None, recursive: bool = False, timeout: Optional[float] = None
@@ -127,11 +165,12 @@ class Client:
     def transaction(self, *, check: bool = True, timeout: Optional[float] = None) -> Transaction:
         """Starts an atomic transaction, which commits at the end of its ``with`` block.
 
-        If a condition is false, the block raises `ConditionFailedError`. With ``check=False``, test ``succeeded``.
+        If a condition is false, the block raises `ConditionFailedError`. With an else branch or ``check=False``, test
+        ``succeeded`` instead.
         """
         return Transaction(self._async._commit, timeout, check)
 
-    def commit(self, operations: list[dict[str, Any]], needs_session: bool = False) -> dict[str, Any]:
+    def commit(self, operations: builtins.list[dict[str, Any]], needs_session: bool = False) -> dict[str, Any]:
         """Atomically applies operations in the JSON format of ``POST /txn``, opening a session if they need one."""
         return run(self._async._commit(operations, None))
 
@@ -238,6 +277,10 @@ class Client:
         """Returns the current leader of a group, or ``None``."""
         return run(self._async.leader(path, timeout=timeout))
 
+    def group(self, path: str, *, timeout: Optional[float] = None) -> Group:
+        """Opens a live list of the members of a group, which need not exist. They join with `lead`."""
+        return Group(run(self._async.group(path, timeout=timeout)))
+
     def queue(self, path: str) -> Queue:
         return Queue(self._async.queue(path))
 
@@ -270,6 +313,15 @@ class Client:
         """Calls ``listener`` on each state change, in order, on another thread. Returns a function that removes it."""
         require_blocking(listener)
         return self._members.state.listen(listener, self._state_worker.submit)
+
+    def on_call(self, listener: CallListener) -> Callable[[], None]:
+        """Calls ``listener`` before each attempt of a request. Returns a function that removes it.
+
+        The listener gets an `Attempt`, and may add headers to it. It may return a function, which gets the
+        `AttemptResult` exactly once. Both run in the caller's context, and in the I/O thread for background requests
+        and writes of ephemeral znodes, so they must not block. Their exceptions are logged. Watches are not reported.
+        """
+        return self._async.on_call(listener)
 
     def close(self) -> None:
         """Releases locks, returns workers' items, deletes ephemeral znodes, and stops watches and in-flight calls."""

@@ -23,7 +23,10 @@ Operation = dict[str, Any]
 # Sends operations, given the session headers (if any are needed) and a timeout.
 Send = Callable[[list[Operation], Headers, float], Awaitable[Response]]
 
-_DELETED = b'{"results": [{"op": "delete"}]}'
+
+def _written_path(operation: Operation) -> str:
+    """Returns the path whose data or ACL the operation replaces, if any."""
+    return str(operation.get("set") or operation.get("upsert") or "")
 
 
 def _is_takeover(operation: Operation) -> bool:
@@ -50,6 +53,12 @@ class _Ephemeral:
         self.mutex = Mutex()  # serializes the application's writes and re-creation
         self.unconfirmed: Optional[tuple[Session, Request]] = None  # a re-creation to retry with the same key
 
+    def on_written(self, operation: Operation) -> None:
+        """Keeps what the next re-creation needs. As on a member, a value without a content type removes the old one."""
+        if "dataBase64" in operation:
+            self.operation.pop("contentType", None)
+        self.operation.update(item for item in operation.items() if item[0] in ("dataBase64", "contentType", "acl"))
+
 
 class Ephemerals:
     """Intercepts every write of a client to track the ephemeral znodes it owns and their data. Thread-safe."""
@@ -63,14 +72,19 @@ class Ephemerals:
         self._opening = Mutex()
         self._owned: dict[str, _Ephemeral] = {}  # keyed by both original and current path
 
-    async def write(self, operations: list[Operation], timeout: Optional[float], send: Send) -> Response:
-        """Sends ``operations``, with the current paths of sequential ephemerals, and records their effect."""
+    async def write(
+        self, operations: list[Operation], timeout: Optional[float], send: Send, else_from: Optional[int] = None
+    ) -> Response:
+        """Sends ``operations``, with the current paths of sequential ephemerals, and records their effect.
+
+        The operations from the index ``else_from`` on are the else branch of a transaction.
+        """
         if self._process != os.getpid():  # After a fork, the ephemerals belong to the parent process.
             self._process, self._opening, self._owned, self.session = os.getpid(), Mutex(), {}, None
         creates = False
         affected: set[_Ephemeral] = set()
         for each in operations:
-            if not each.get("set", "/") or not each.get("delete", "/"):
+            if not (each.get("set", "/") and each.get("upsert", "/") and each.get("delete", "/")):
                 # An empty path usually comes from an unset variable, and a member would treat it as the root.
                 raise QuorateError("the path is empty: it must begin with a slash", "BADARGUMENTS")
             creates = creates or each.get("mode") == "ephemeral"
@@ -78,22 +92,30 @@ class Ephemerals:
         deadline = Deadline(self._members.timeout if timeout is None else timeout)
         if not creates and not affected:
             return await send(operations, (), deadline.left)
+        then_count = len(operations) if else_from is None else else_from
         # A signal handler that deletes an ephemeral would wait in vain for a mutex of the thread that it interrupts.
-        return await in_loop(self._write_owned(operations, affected, creates, deadline, send))
+        return await in_loop(self._write_owned(operations, then_count, affected, creates, deadline, send))
 
     async def _write_owned(
-        self, operations: list[Operation], affected: set[_Ephemeral], creates: bool, deadline: Deadline, send: Send
+        self,
+        operations: list[Operation],
+        then_count: int,
+        affected: set[_Ephemeral],
+        creates: bool,
+        deadline: Deadline,
+        send: Send,
     ) -> Response:
         async with self._locked(affected, deadline):
             while True:
                 # The session header keeps the write from replacing an expired ephemeral with a persistent znode.
-                updated = [each.get("set", "") for each in operations if not _is_takeover(each)]
+                updated = [_written_path(each) for each in operations if not _is_takeover(each)]
                 changed = [self._owned[path] for path in updated if path in self._owned]
                 session = await self._session(deadline) if creates or changed else None
                 try:
                     for ephemeral in changed:
                         await self._recreate(ephemeral, deadline)
-                    return await self._send([self._resolve(each) for each in operations], session, deadline, send)
+                    resolved = [self._resolve(each) for each in operations]
+                    return await self._send(resolved, then_count, session, deadline, send)
                 except QuorateError as e:
                     if e.code != "SESSIONEXPIRED" or session is None:
                         raise
@@ -118,7 +140,7 @@ class Ephemerals:
             spawn(self._recreate_all())
 
     async def _send(
-        self, operations: list[Operation], session: Optional[Session], deadline: Deadline, send: Send
+        self, operations: list[Operation], then_count: int, session: Optional[Session], deadline: Deadline, send: Send
     ) -> Response:
         try:
             response = await send(operations, [session.header] if session else [], deadline.left)
@@ -126,26 +148,28 @@ class Ephemerals:
             gone = self._owned.get(operations[0].get("delete", "")) if len(operations) == 1 else None
             if e.code == "NONODE" and gone is not None and gone.session.is_lost:
                 self._record(operations, None, None)
-                return Response(200, {}, _DELETED)  # The session expired just before the delete.
+                # The session expired just before the delete.
+                deleted = {"succeeded": then_count == 1, "results": [{"op": "delete", "path": gone.path}]}
+                return Response(200, {}, json.dumps(deleted).encode())
             if e.outcome == "unknown" or (e.code == "NONODE" and len(operations) == 1 and "delete" in operations[0]):
                 self._record(operations, None, None)
             raise
         except BaseException:  # cancelled, with an unknown outcome
             self._record(operations, None, None)
             raise
-        if not response.body or response.json().get("succeeded", True):  # skipped if a condition was false
-            self._record(operations, session, response)
+        succeeded = not response.body or response.json().get("succeeded", True)
+        self._record(operations[:then_count] if succeeded else operations[then_count:], session, response)
         return response
 
     def _affected(self, operation: Operation) -> list[_Ephemeral]:
         if operation.get("recursive"):
             below = operation["delete"].rstrip("/") + "/"
             return [one for path, one in list(self._owned.items()) if (path + "/").startswith(below)]
-        ephemeral = self._owned.get(operation.get("set") or operation.get("delete") or "")
+        ephemeral = self._owned.get(_written_path(operation) or operation.get("delete") or "")
         return [] if ephemeral is None else [ephemeral]
 
     def _resolve(self, operation: Operation) -> Operation:
-        for kind in ("set", "delete", "check"):
+        for kind in ("set", "upsert", "delete", "check"):
             ephemeral = self._owned.get(operation.get(kind, ""))
             if ephemeral is not None:
                 return {**operation, kind: ephemeral.path}
@@ -164,7 +188,7 @@ class Ephemerals:
                 if "delete" in operation:
                     self._forget(ephemeral)
                 else:
-                    ephemeral.operation.update(item for item in operation.items() if item[0] in ("dataBase64", "acl"))
+                    ephemeral.on_written(operation)
 
     def _take_over(self, path: str, session: Session) -> None:
         creation = {"create": path, "mode": "ephemeral"}

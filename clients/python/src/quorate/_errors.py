@@ -85,7 +85,7 @@ class QuorateError(Exception):
         self.code: str = ErrorCode.__members__.get(code, code)
         self.status = status
         self._fields: dict[str, Any] = {}  # of the member's problem document
-        self._zxid = ""  # of the state that a member's error describes
+        self._headers: dict[str, str] = {}  # of the member's response
 
 
 class NoNodeError(QuorateError):

@@ -15,7 +15,8 @@ from ._errors import HistoryError, QuorateError, UnavailableError
 from ._members import Call, Members, Stream, backoff, target
 from ._messages import Request, Response
 from ._plain_http import StreamExchange
-from ._runtime import Deadline, Interrupted, Signal, log, sleep
+from ._runtime import Deadline, Interrupted, Signal, is_any_set, log, sleep
+from ._znodes import DEFAULT_CONTENT_TYPE
 
 # A member sends a bookmark every 10 s, so a stream that is idle for this long is considered dead.
 IDLE_TIMEOUT_SECONDS = 20.0
@@ -40,10 +41,15 @@ class Event(NamedTuple):
     version: int
     position: str
     initial: bool
+    content_type: str = DEFAULT_CONTENT_TYPE
 
     @property
     def text(self) -> str:
         return self.data.decode()
+
+
+def zxid_of(position: str) -> int:
+    return int(position.partition(".")[0], 16)
 
 
 class Observer:
@@ -51,6 +57,9 @@ class Observer:
 
     async def on_consistent(self) -> None:
         """The events so far add up to a state that the cluster had."""
+
+    def on_reload(self) -> None:
+        """A new snapshot will replace the events so far."""
 
     def on_current(self, is_current: bool) -> None:
         """The stream has caught up with the cluster, or no longer follows it."""
@@ -68,8 +77,12 @@ class _StaleMember(_Restart):
     """The member no longer follows the cluster."""
 
 
-class _NewToken(Exception):
-    """The client has a new token, whose permissions may differ from those of the stream."""
+class _AccessChanged(_Restart):
+    """The client may now read other znodes. The member is not at fault."""
+
+
+class _Renew(Exception):
+    """A healthy stream is replaced: for a new token, for the preferred member, or to get a bookmark."""
 
 
 class EventStream:
@@ -91,8 +104,25 @@ class EventStream:
         self._origin: dict[str, str] = {}  # the headers of the stream that `position` is from
         self._authorization = ""  # of the current stream
         self._opened_at = 0.0
+        self._stream: Optional[Stream] = None  # while it is being read
+        self._member = 0  # the index of its member
+        self._has_caught_up = False  # whether it has delivered a bookmark after its snapshot and history
+        self._resume = Signal()  # ends it, if it carries server-sent events
         self._known: dict[str, int] = {}  # a hash of each delivered znode
         self._seen: Optional[set[str]] = None  # the paths seen so far in the current snapshot
+
+    @property
+    def cluster(self) -> Optional[str]:
+        """The ID of the cluster that `position` belongs to, if it is known."""
+        return self._origin.get("quorate-cluster")
+
+    def request_progress(self) -> None:
+        """Requests a bookmark, without a guarantee. A stream that is still catching up sends one anyway."""
+        if isinstance(self._stream, StreamExchange):
+            if self._has_caught_up and self._seen is None:
+                self._resume.set()
+        elif self._stream is not None:
+            self._stream.request_progress()
 
     def start_provisionally(self, zxid: str) -> None:
         """Starts with the snapshot at ``zxid``, which needs no quorum. The linearizable one after it is never older."""
@@ -112,23 +142,24 @@ class EventStream:
         with contextlib.suppress(Interrupted):
             while True:
                 head, member, connection = renewed or await self._open(math.inf if self.opened.is_set else first.left)
-                before, reason, renewed = self.position, "the stream ended", None
+                before, reason, renewed, has_failed = self.position, "the stream ended", None, True
                 try:
                     with contextlib.closing(connection):
-                        await self._read(connection, head)
-                except _NewToken:
+                        await self._read(connection, head, member)
+                except _Renew:
                     with contextlib.suppress(QuorateError):  # The next attempt outlasts or reports it.
                         renewed = await self._open(RENEWAL_TIMEOUT_SECONDS)
                     continue
                 except (OSError, ValueError, _Restart) as e:
-                    reason = str(e)
+                    reason, has_failed = str(e), not isinstance(e, _AccessChanged)
                 finally:
                     if renewed is None or not self.position:
                         self._observer.on_current(False)
                 log.debug("Watch interrupted: path=%s, reason=%s", self._path, reason)
                 if not self.opened.is_set and first.left == 0:
                     raise UnavailableError(f"cannot open an event stream: {reason}", "CONNECTIONLOSS")
-                self._members.fail_over(member)
+                if has_failed:
+                    self._members.fail_over(member)
                 failures = failures + 1 if self.position == before else 0
                 await sleep(backoff(failures), self.closed, self._members.closed)
 
@@ -150,8 +181,12 @@ class EventStream:
         except HistoryError:
             if not since or not self._snapshot:
                 raise
-        self.position = ""
+        self._reload()
         return await self._open(timeout)
+
+    def _reload(self) -> None:
+        self.position = ""
+        self._observer.on_reload()
 
     def _continues(self, head: Response) -> bool:
         """Whether a new stream can continue the previous one. A proxy may remove either header."""
@@ -162,20 +197,27 @@ class EventStream:
         self._origin.update(origin)
         return True
 
-    async def _read(self, stream: Stream, head: Response) -> None:
+    async def _read(self, stream: Stream, head: Response, member: int) -> None:
         stop = (self.closed, self._members.closed)
-        if isinstance(stream, StreamExchange):
-            try:
-                await self._read_sse(stream.chunks(IDLE_TIMEOUT_SECONDS, *stop))
-            except _StaleMember:
-                if stream.retire_connections is not None:
-                    stream.retire_connections()
+        self._stream, self._member, self._has_caught_up, self._resume = stream, member, False, Signal()
+        try:
+            if isinstance(stream, StreamExchange):
+                await self._read_sse(stream.chunks(IDLE_TIMEOUT_SECONDS, self._resume, *stop))
+            else:
+                self._on_start(head.header("Quorate-Zxid"))
+                async for frame in stream.messages(IDLE_TIMEOUT_SECONDS, *stop):
+                    await self._on_message(frame.get("event", "bookmark"), frame)
+                    self._check_renewal(frame)
+        except _StaleMember:
+            if isinstance(stream, StreamExchange) and stream.retire_connections is not None:
+                stream.retire_connections()
+            raise
+        except Interrupted:
+            if is_any_set(stop):
                 raise
-        else:
-            self._on_start(head.header("Quorate-Zxid"))
-            async for frame in stream.messages(IDLE_TIMEOUT_SECONDS, *stop):
-                await self._on_message(frame.get("event", "bookmark"), frame)
-                self._check_token(frame)
+            raise _Renew from None
+        finally:
+            self._stream = None
 
     def _on_start(self, zxid: str) -> None:
         if not self.position and not self._snapshot:
@@ -192,7 +234,7 @@ class EventStream:
             elif name == b"data" and kind != "lagging":  # The stream ends after "lagging"; the watch fails over.
                 message = json.loads(value)
                 await self._on_message(kind, message)
-                self._check_token(message)
+                self._check_renewal(message)
             elif not name and value.startswith(b"0x"):
                 self._on_start(value.decode())
 
@@ -200,8 +242,8 @@ class EventStream:
         position = str(message["pos"])
         self._members.reads.observe(position)
         if self._snapshot and message.get("reload"):
-            self.position = ""
-            raise _Restart("the read access has changed")
+            self._reload()
+            raise _AccessChanged("the read access has changed")
         if self._seen is not None and not message.get("initial") and "." not in position:
             await self._end_snapshot(self._seen, position)
         event = None if kind == "bookmark" else self._event(kind, message, position)
@@ -212,20 +254,22 @@ class EventStream:
             return
         await self._observer.on_consistent()
         if self.is_provisional:
-            self.position = ""
+            self._reload()
             raise _Restart("the snapshot may be stale")
         if kind == "bookmark":
+            self._has_caught_up = True
             self._observer.on_current(not message.get("stale"))
         if message.get("stale"):
             raise _StaleMember("the member is not caught up")
 
-    def _check_token(self, message: dict[str, Any]) -> None:
+    def _check_renewal(self, message: dict[str, Any]) -> None:
         """Follows a message, so that a stream makes progress even if each call returns a new token."""
         if message.get("initial") or ("path" not in message and "." in self.position):
             return  # A position within a snapshot may have left the history.
         is_check_due = _clock.now() - self._opened_at >= TOKEN_CHECK_SECONDS
-        if is_check_due and self._members.authorization.is_superseded(self._authorization):
-            raise _NewToken
+        has_new_token = is_check_due and self._members.authorization.is_superseded(self._authorization)
+        if has_new_token or self._members.has_returned_from(self._member):
+            raise _Renew
 
     def _event(self, kind: str, message: dict[str, Any], position: str) -> Optional[Event]:
         """Returns ``None`` for a znode that is unchanged since the previous snapshot."""
@@ -244,7 +288,8 @@ class EventStream:
                 return None
             if initial and before is not None:
                 kind, initial = "changed", False
-        return Event(kind, path, data, int(message["version"]), position, initial)
+        content_type = message.get("contentType", DEFAULT_CONTENT_TYPE)
+        return Event(kind, path, data, int(message["version"]), position, initial, content_type)
 
     async def _end_snapshot(self, seen: set[str], position: str) -> None:
         """Delivers the deletions that happened between two snapshots."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import math
 import os
@@ -14,6 +15,7 @@ from collections.abc import Collection, Sequence
 from typing import Callable, Optional, Union, get_args
 
 from . import _clock
+from ._attempts import AttemptReport, CallListeners
 from ._auth import AsyncCredentials, Authorization
 from ._endpoint import Endpoint, Transport
 from ._errors import Problem, QuorateError, bad_response, closed_error, error
@@ -22,8 +24,9 @@ from ._keys import Key, Keys
 from ._late_responses import LateResponses, Undo
 from ._messages import Request, Response
 from ._plain_http import StreamExchange
+from ._preference import Preference
 from ._reads import ReadPolicy, Reads
-from ._runtime import Deadline, Interrupted, Signal, is_any_set, sleep
+from ._runtime import Deadline, Interrupted, Signal, is_any_set, log, sleep
 from ._sockets import Frame, Sockets, Subscription
 from ._state import ConnectionState
 from ._tls import Tls, TlsFiles
@@ -88,6 +91,15 @@ def _address(text: str) -> tuple[str, str]:
     return f"{parts.scheme}://{host}{prefix}", urllib.parse.unquote(login)
 
 
+def _add_preferred(logins: dict[str, str], prefer: str) -> int:
+    """Adds the address to ``logins`` if it is missing, and returns its index."""
+    if "," in prefer.rpartition("@")[2] or prefer.count("://") > 1:
+        raise ValueError("prefer must be the address of one member, not a list")
+    address, login = _address(prefer.strip())
+    logins[address] = logins.get(address) or login
+    return list(logins).index(address)
+
+
 class Members:
     """The members of one cluster. Thread-safe, and usable from any event loop."""
 
@@ -99,13 +111,15 @@ class Members:
         timeout: float,
         reads: Reads,
         transport: Transport,
+        prefer: Optional[str],
     ) -> None:
         if transport not in get_args(Transport):
             raise ValueError(f"transport must be 'websocket' or 'http', not {transport!r}")
         self.transport = transport
         self.reads = ReadPolicy(reads)
         named = [one.strip() for text in addresses for one in text.split(",") if one.strip()]
-        known = dict(_address(one) for one in named or ["http://localhost:8080"])
+        known = dict(_address(one) for one in named or ([] if prefer else ["http://localhost:8080"]))
+        self._preferred = None if prefer is None else _add_preferred(known, prefer)  # an index
         self.addresses = list(known)
         self.endpoints = [Endpoint(address, tls) for address in known]
         self.reloads_tls = isinstance(tls, TlsFiles)
@@ -115,15 +129,17 @@ class Members:
         self.timeout = timeout
         self.state = ConnectionState(self.addresses)
         self.closed = Signal()
-        self.current = 0  # the index of the member for the next attempt
+        self.call_listeners = CallListeners()
+        self.current = self._preferred or 0  # the index of the member for the next attempt
+        self._preference = Preference(self._probe_preferred, self._return_to_preferred, self.closed)
         self._cleanups: dict[object, tuple[int, Callable[[], Signal]]] = {}
 
     async def call(self, request: Request, timeout: Optional[float], *, expect: Collection[int] = ()) -> Response:
         return await Call(self, request, timeout, expect=expect).send()
 
-    async def read(self, resource: str, timeout: Optional[float]) -> Response:
+    async def read(self, request: Request, timeout: Optional[float]) -> Response:
         """Sends a read of the application, which follows the option ``reads``."""
-        return await self.reads.read(self.call, resource, self.timeout if timeout is None else timeout)
+        return await self.reads.read(self.call, request, self.timeout if timeout is None else timeout)
 
     def timeout_of_wait(self, wait: Deadline) -> float:
         """Returns the timeout of a request in a wait. An unlimited wait survives outages, but not a wrong address."""
@@ -135,6 +151,25 @@ class Members:
         """Fails over from the member at ``index`` to the next one."""
         if self.current == index:
             self.current = (index + 1) % len(self.endpoints)
+        if index == self._preferred and len(self.endpoints) > 1:
+            self._preference.on_failure()
+
+    def has_returned_from(self, index: int) -> bool:
+        """Whether calls use the preferred member again, so that a stream should leave the member at ``index``."""
+        return index != self.current and self.current == self._preferred and self._preference.is_available
+
+    async def _probe_preferred(self) -> bool:
+        """Returns whether the member serves linearizable reads, even if it denies this one."""
+        request = Request("HEAD", "/znodes/", is_raw=True)
+        probe = Call(self, request, 2 * ATTEMPT_SECONDS, is_single_attempt=True, member=self._preferred)
+        try:
+            return "quorate-zxid" in (await probe.send()).headers
+        except QuorateError as e:
+            return "quorate-problem" in e._headers and e.status < 500 and e.status != 429
+
+    def _return_to_preferred(self) -> None:
+        self.current = self._preferred or 0
+        log.info("Returned to the preferred member: member=%s", self.addresses[self.current])
 
     def on_close(self, cleanup: Callable[[], Signal]) -> Callable[[], object]:
         """Registers a ``cleanup`` whose signal `close` waits for. Returns a function that unregisters it."""
@@ -199,6 +234,7 @@ class Call:
         stop: Sequence[Signal] = (),
         check: Callable[[], object] = lambda: None,
         undo: Optional[Undo] = None,
+        member: Optional[int] = None,
     ) -> None:
         """``expect`` lists the success statuses that a member sends, and ``wait`` is the long-poll duration.
 
@@ -208,7 +244,8 @@ class Call:
         ``check`` runs before each attempt, and ends the call by raising a `QuorateError`. A heartbeat waits
         neither behind calls nor for the ``Retry-After`` of an unavailable member. A single-attempt call fails instead
         of retrying. If the wait is shared, each attempt waits only for the rest of it. ``undo`` runs in the background,
-        for a response that the caller does not get because the call was interrupted or timed out.
+        for a response that the caller does not get because the call was interrupted or timed out. ``member`` is the
+        index of the only member to try.
         """
         seconds = members.timeout if timeout is None else timeout
         self.sent_at = 0.0  # when the last attempt began
@@ -217,6 +254,8 @@ class Call:
         self._expect = expect
         self._check = check
         self._undo = undo
+        self._member = member
+        self._reported_attempts = 0
         self._set_wait(wait)
         self._wait_deadline = Deadline(wait) if is_wait_shared else None
         self._timeout = max(Deadline(seconds).left, MIN_ATTEMPT_SECONDS) + self._wait
@@ -225,7 +264,7 @@ class Call:
         share = seconds / 2 if len(members.endpoints) > 1 else seconds
         self._attempt_seconds = max(MIN_ATTEMPT_SECONDS, min(attempt_seconds, share))
         self._signals = tuple(stop) if is_cleanup else (*stop, members.closed)
-        self._is_write = request.method not in ("GET", "HEAD")
+        self._is_write = request.is_write
         self._needs_key = self._is_write and not is_idempotent and not _has_key(request)
         self._key: Optional[Key] = None
         self._has_replaced_key = False
@@ -299,7 +338,7 @@ class Call:
                 self._check()
             except QuorateError as e:
                 raise error(str(e), e.code, may_be_applied=self._may_be_applied) from None
-            index = members.current
+            index = members.current if self._member is None else self._member
             address = members.addresses[index]
             self._retry_after = 0.0
             try:
@@ -338,9 +377,10 @@ class Call:
         request = await self._with_headers()
         earlier = self._may_be_applied
         response = None if self._watch is None else await self._subscribe(index, request, self._watch)
-        response = response or await self._exchange(index, request)
+        is_reported = self._members.call_listeners.entries and self._watch is None
+        response = response or await (self._reported_exchange if is_reported else self._exchange)(index, request)
         self._members.reads.observe(response.headers.get("quorate-zxid", ""))
-        if response.status >= 300 and response.status != 304:
+        if _is_error(response):
             return await self._rejected(index, response, earlier)
         if self._expect and response.status not in self._expect:
             raise bad_response(request.method, response.status, f"has status {response.status}")
@@ -358,6 +398,32 @@ class Call:
         if stream is not None:
             self._stream = (index, stream)
         return response
+
+    async def _reported_exchange(self, index: int, request: Request) -> Response:
+        report = AttemptReport(self._members.call_listeners)
+        self._reported_attempts += 1
+        try:
+            request = report.begin(request, self._members.addresses[index], self._reported_attempts)
+            response = await self._exchange(index, request)
+        except BaseException as e:
+            report.end(None, self._public_error(e))
+            raise
+        report.end(response.status, self._error_in(response))
+        return response
+
+    def _public_error(self, failure: BaseException) -> BaseException:
+        if isinstance(failure, _Retry):
+            return self._final_error(f"the member {failure}", None, False)
+        if isinstance(failure, Interrupted) and self._members.closed.is_set:
+            return closed_error(may_be_applied=self._may_be_applied)
+        return asyncio.CancelledError() if isinstance(failure, Interrupted) else failure
+
+    def _error_in(self, response: Response) -> Optional[QuorateError]:
+        if not _is_error(response):
+            return None
+        problem = _problem_of(response)
+        detail = f"the member responded with {response.status} {problem.code}"  # Its detail could quote a value.
+        return error(detail, problem.code, response.status, may_be_applied=self._is_write and problem.may_be_applied)
 
     async def _exchange(self, index: int, request: Request) -> Response:
         endpoint = self._members.endpoints[index]
@@ -472,9 +538,7 @@ class Call:
     async def _rejected(self, index: int, response: Response, earlier: bool) -> Response:
         """Handles an error response. ``earlier`` is whether a previous attempt may have been applied."""
         state, address = self._members.state, self._members.addresses[index]
-        problem = Problem(response.status, response.body, response.headers.get("quorate-problem", ""))
-        status = response.status
-        problem.may_be_applied |= _may_reject_resent_write(response)
+        problem, status = _problem_of(response), response.status
         self._may_be_applied = earlier or (self._is_write and problem.may_be_applied)
         self._is_answered = problem.is_from_member and not problem.may_be_applied
         reason = f"responded with {status}: {problem.detail}"
@@ -518,8 +582,18 @@ class Call:
         detail = problem.detail if problem.is_from_member else f"{address} {reason}"
         failure = error(detail, problem.code, status, may_be_applied=self._may_be_applied)
         failure._fields = problem.fields
-        failure._zxid = response.headers.get("quorate-zxid", "")
+        failure._headers = response.headers
         raise failure
+
+
+def _is_error(response: Response) -> bool:
+    return response.status >= 300 and response.status != 304
+
+
+def _problem_of(response: Response) -> Problem:
+    problem = Problem(response.status, response.body, response.headers.get("quorate-problem", ""))
+    problem.may_be_applied |= _may_reject_resent_write(response)
+    return problem
 
 
 def _has_key(request: Request) -> bool:

@@ -20,6 +20,14 @@ class Request(NamedTuple):
     headers: Headers = ()
     is_raw: bool = False
 
+    @property
+    def is_write(self) -> bool:
+        return self.method not in ("GET", "HEAD") and self.target.partition("?")[0] != "/get"
+
+    def with_parameter(self, parameter: str) -> Request:
+        """``parameter`` is an encoded ``name=value``."""
+        return self._replace(target=self.target + ("&" if "?" in self.target else "?") + parameter)
+
 
 class Response(NamedTuple):
     """An HTTP response. Header names are lower case. ``method`` is the method of the request."""
@@ -29,21 +37,22 @@ class Response(NamedTuple):
     body: bytes = b""
     method: str = "GET"
 
-    def json(self) -> dict[str, Any]:
+    def json(self, *required: str) -> dict[str, Any]:
+        """Parses the body. Raises ``BADRESPONSE`` unless it is an object with the ``required`` fields."""
         try:
             document = json.loads(self.body)
         except ValueError:
             document = None
         if not isinstance(document, dict):
             raise bad_response(self.method, self.status, "is not a JSON object")
+        for name in required:
+            if name not in document:
+                raise bad_response(self.method, self.status, f"has no field {name}")
         return document
 
     def field(self, name: str) -> Any:
         """Returns a field of the JSON body. Raises ``BADRESPONSE`` if it is missing."""
-        document = self.json()
-        if name not in document:
-            raise bad_response(self.method, self.status, f"has no field {name}")
-        return document[name]
+        return self.json(name)[name]
 
     def header(self, name: str) -> str:
         """Returns a header value. Raises ``BADRESPONSE`` if it is missing."""

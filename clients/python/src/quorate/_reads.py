@@ -52,22 +52,22 @@ class ReadPolicy:
             for highest in (*self._replacements.copy(), self._min_zxid):
                 highest.add(int(match[0], 16))
 
-    async def read(self, send: Send, target: str, timeout: float) -> Response:
-        """Sends a ``GET`` for ``target``, which already has a query string."""
-        if self._level != "session":
-            parameter = "&consistency=local" if self._level == "local" else ""
-            return await send(Request("GET", target + parameter), timeout)
+    async def read(self, send: Send, request: Request, timeout: float) -> Response:
+        if self._level == "linearizable":
+            return await send(request, timeout)
+        if self._level == "local":
+            return await send(request.with_parameter("consistency=local"), timeout)
         deadline = Deadline(timeout)
-        headers = [("Quorate-Min-Zxid", hex(self._min_zxid.value))]
-        request = Request("GET", target + "&consistency=session", headers=headers)
+        headers = [*request.headers, ("Quorate-Min-Zxid", hex(self._min_zxid.value))]
+        in_session = request.with_parameter("consistency=session")._replace(headers=headers)
         try:
-            return await send(request, min(timeout / 2, MAX_SESSION_READ_SECONDS))
+            return await send(in_session, min(timeout / 2, MAX_SESSION_READ_SECONDS))
         except QuorateError as e:
             if e.code != "CONNECTIONLOSS":
                 raise
-        return await self._read_and_replace_min_zxid(send, target, deadline.left)
+        return await self._read_and_replace_min_zxid(send, request, deadline.left)
 
-    async def _read_and_replace_min_zxid(self, send: Send, target: str, timeout: float) -> Response:
+    async def _read_and_replace_min_zxid(self, send: Send, request: Request, timeout: float) -> Response:
         """Reads linearizably, because a replaced cluster may never reach the zxid.
 
         That read includes all that the client has seen of the present cluster, so only later zxids are still needed.
@@ -75,7 +75,7 @@ class ReadPolicy:
         replacement = _HighestZxid()
         self._replacements.add(replacement)
         try:
-            response = await send(Request("GET", target), timeout)
+            response = await send(request, timeout)
         except NoNodeError:
             self._min_zxid = replacement
             raise

@@ -5,7 +5,8 @@ heartbeats, lease renewals and watch streams run in one background loop per proc
 own loop keeps its locks. `Client` runs the same coroutines on the calling thread without an event loop: there, `sleep`
 blocks instead of suspending. Code that `Client` reaches must therefore not use `race`, or asyncio directly.
 
-Application code could block the background loop, so it runs on a `Worker` or on a dedicated thread instead.
+Application code could block the background loop, so it runs on a `Worker` or on a dedicated thread instead. Only an
+``on_call`` listener runs wherever its request does.
 
 A signal handler can interrupt an application thread anywhere, and then wait for the background loop or a `Worker`.
 These must therefore never block on a lock that an application thread can hold, including the lock inside a
@@ -161,10 +162,14 @@ async def sleep(seconds: Optional[float], *signals: Signal) -> None:
         await alarm
 
 
-def _block(seconds: Optional[float], signals: tuple[Signal, ...]) -> None:
+def is_background_thread() -> bool:
     background = _backgrounds.get(os.getpid())
-    if background is not None and background.thread_id == threading.get_ident():  # It would wait for itself.
-        raise RuntimeError("a finalizer or a log handler cannot make a blocking call in the client's I/O thread")
+    return background is not None and background.thread_id == threading.get_ident()
+
+
+def _block(seconds: Optional[float], signals: tuple[Signal, ...]) -> None:
+    if is_background_thread():  # It would wait for itself.
+        raise RuntimeError("a finalizer, log handler or on_call listener cannot block in the client's I/O thread")
     alarm = threading.Lock()  # Unlike an Event, it can be set by a signal handler that interrupts the wait.
     alarm.acquire()
 

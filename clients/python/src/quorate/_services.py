@@ -7,30 +7,19 @@ import json
 import os
 import urllib.parse
 from collections.abc import Iterable
-from typing import Any, Callable, NamedTuple, Optional
+from typing import Any, NamedTuple, Optional
 
 from ._cache import AsyncCache
 from ._ephemerals import Ephemerals, Operation
 from ._errors import NoNodeError, QuorateError
-from ._events import Event
+from ._events import Event, zxid_of
 from ._host import host_address
-from ._listeners import LISTENER_IDLE_SECONDS, Listeners
+from ._live_lists import AsyncLiveList, LiveList
 from ._locks import send_fenced
-from ._members import JSON, Call, Members, backoff, query
+from ._members import JSON, Members, backoff, query
 from ._messages import Headers, Request, Response
 from ._ownership import Ownership
-from ._runtime import (
-    Deadline,
-    Interrupted,
-    Signal,
-    Worker,
-    dispatch_to_current_loop,
-    log,
-    require_blocking,
-    run,
-    sleep,
-    spawn,
-)
+from ._runtime import Deadline, Signal, log, run, sleep, spawn
 from ._znodes import AclEntry, acl_json
 
 # With less time left, a retry would replace the member's error with a timeout.
@@ -194,7 +183,7 @@ class AsyncRegistration:
                     return
 
     def _on_event(self, cache: AsyncCache, event: Event) -> None:
-        zxid, was_replaced = int(event.position.partition(".")[0], 16), self._ownership.is_replaced
+        zxid, was_replaced = zxid_of(event.position), self._ownership.is_replaced
         if self._is_superseded:
             spawn(cache.close())
         elif event.kind == "created":
@@ -260,90 +249,32 @@ class Registration:
         self.close()
 
 
-class AsyncService:
+class _ServiceFormat:
+    entries_field = "instances"
+    name_field = "id"
+
+    def parse(self, fields: dict[str, Any]) -> ServiceInstance:
+        return _instance(fields)
+
+    def sort_key(self, name: str) -> str:
+        return name
+
+
+class AsyncService(AsyncLiveList[ServiceInstance]):
     """The asyncio version of `Service`."""
 
-    @classmethod
-    async def _open(cls, members: Members, name: str, timeout: Optional[float]) -> AsyncService:
-        request = Request("GET", _resource(name))
-        response = await members.call(request, timeout)
-        return cls(members, request, response, await AsyncCache(members, response.field("path"), timeout))
-
-    def __init__(self, members: Members, request: Request, response: Response, znodes: AsyncCache) -> None:
-        self.instances = tuple(map(_instance, response.field("instances")))
-        self._znodes = znodes  # only signals changes: the member interprets the znodes, which have several formats
-        self._listeners: Listeners[tuple[ServiceInstance, ...]] = Listeners()
-        self._changed, self._closed = Signal(), Signal()
-        self._failures = 0
-        znodes._on_change_in_background(lambda _: self._changed.set())
-        spawn(self._follow(members, request))
+    def __init__(self, members: Members, name: str) -> None:
+        super().__init__(members, _resource(name), _ServiceFormat())
 
     @property
-    def current(self) -> bool:
-        return self._znodes.current and self._failures == 0
-
-    def on_change(self, listener: Callable[[tuple[ServiceInstance, ...]], object]) -> Callable[[], None]:
-        """Calls ``listener`` in the event loop with each new list. Returns a function that removes the listener."""
-        return self._listeners.add(listener, dispatch_to_current_loop())
-
-    async def close(self) -> None:
-        self._closed.set()
-        await self._znodes.close()
-
-    async def __aenter__(self) -> AsyncService:
-        return self
-
-    async def __aexit__(self, *exc_info: object) -> None:
-        await self.close()
-
-    async def _follow(self, members: Members, request: Request) -> None:
-        while True:
-            self._changed = Signal()
-            try:
-                response = await Call(members, request, stop=[self._closed]).send()
-                latest = tuple(map(_instance, response.field("instances")))
-            except (QuorateError, Interrupted) as e:
-                if self._closed.is_set or members.closed.is_set:
-                    return
-                if self._failures == 0:
-                    log.warning("Cannot list instances; retrying: resource=%s, reason=%s", request.target, e)
-                self._failures += 1
-                await sleep(backoff(self._failures), self._closed, members.closed)
-                continue
-            self._failures = 0
-            if latest != self.instances:
-                self.instances = latest
-                self._listeners.notify(latest)
-            await sleep(None, self._changed, self._closed, members.closed)
+    def instances(self) -> tuple[ServiceInstance, ...]:
+        return self._entries
 
 
-class Service:
+class Service(LiveList[ServiceInstance]):
     """A live list of the instances of a service, until it is closed. An outage keeps the last list. Thread-safe."""
-
-    def __init__(self, service: AsyncService) -> None:
-        self._async = service
-        self._worker = Worker("quorate-service", LISTENER_IDLE_SECONDS)
 
     @property
     def instances(self) -> tuple[ServiceInstance, ...]:
         """The enabled instances, sorted by ID."""
-        return self._async.instances
-
-    @property
-    def current(self) -> bool:
-        """False while the list cannot follow the cluster."""
-        return self._async.current
-
-    def on_change(self, listener: Callable[[tuple[ServiceInstance, ...]], object]) -> Callable[[], None]:
-        """Calls ``listener`` with each new list, in order, on another thread. Returns a function that removes it."""
-        require_blocking(listener)
-        return self._async._listeners.add(listener, self._worker.submit)
-
-    def close(self) -> None:
-        run(self._async.close())
-
-    def __enter__(self) -> Service:
-        return self
-
-    def __exit__(self, *exc_info: object) -> None:
-        self.close()
+        return self._async._entries

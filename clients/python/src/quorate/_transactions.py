@@ -3,32 +3,52 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Iterable
-from typing import Any, Callable, Optional, Union
+from typing import Any, Callable, NamedTuple, Optional, Union
 
 from ._ephemerals import Operation
 from ._errors import ConditionFailedError
 from ._queues import AsyncItem, Item
 from ._runtime import run
-from ._znodes import AclEntry, Data, acl_json, as_base64
+from ._znodes import AclEntry, Data, acl_json, value_fields
 
 Condition = dict[str, Any]
-Commit = Callable[[list[Operation], Optional[float], list[Condition]], Awaitable[dict[str, Any]]]
+
+# Gets the operations of both branches, a timeout, the conditions, and the index at which the else branch starts.
+Commit = Callable[[list[Operation], Optional[float], list[Condition], Optional[int]], Awaitable[dict[str, Any]]]
+
+
+class OperationResult(NamedTuple):
+    """The result of one applied operation, such as ``create``.
+
+    ``version`` is the znode's new version after a ``create``, ``set`` or ``upsert``, and otherwise ``None``.
+    """
+
+    op: str
+    path: str
+    version: Optional[int]
+
+
+class TransactionResult(NamedTuple):
+    """Whether all conditions held, and the results of the branch that was applied, in order."""
+
+    succeeded: bool
+    operations: tuple[OperationResult, ...]
 
 
 def create_operation(
-    path: str, data: Data, ephemeral: bool, sequential: bool, acl: Optional[Iterable[AclEntry]]
+    path: str, value: dict[str, Any], ephemeral: bool, sequential: bool, acl: Optional[Iterable[AclEntry]]
 ) -> Operation:
     mode = "ephemeral" if ephemeral else "persistent"
-    operation = {"create": path, "sequential": sequential, "mode": mode, "parents": True, "dataBase64": as_base64(data)}
+    operation = {"create": path, "sequential": sequential, "mode": mode, "parents": True, **value}
     return operation if acl is None else {**operation, "acl": acl_json(acl)}
 
 
 class Operations:
     """A list of operations that are applied atomically.
 
-    After a successful commit, ``results`` holds one entry per operation: the path of a created znode, the new value of
-    a counter, or ``None``. If a condition is false, nothing is applied and ``succeeded`` stays false;
-    a ``with`` block then raises `ConditionFailedError`, unless the transaction has ``check=False``.
+    After a commit, ``results`` holds one entry per applied operation: the path of a created znode, the new value of a
+    counter, or ``None``. If a condition is false, only the operations after `otherwise` are applied, and ``succeeded``
+    stays false. A ``with`` block then raises `ConditionFailedError`, unless it has an else branch or ``check=False``.
     """
 
     def __init__(self, send: Commit, timeout: Optional[float] = None, check: bool = True) -> None:
@@ -39,7 +59,9 @@ class Operations:
         self._timeout = timeout
         self._is_checked = check
         self._operations: list[Operation] = []
-        self._items: list[AsyncItem] = []
+        self._else_from: Optional[int] = None  # the index of the first operation of the else branch
+        self._items: dict[int, AsyncItem] = {}  # by the index of their operation
+        self._executed_count: Optional[int] = None  # of the operations that `execute` has sent in this block
 
     def if_version(self, path: str, version: int) -> None:
         self._conditions.append({"path": path, "version": version})
@@ -50,6 +72,12 @@ class Operations:
     def if_absent(self, path: str) -> None:
         self._conditions.append({"path": path, "exists": False})
 
+    def otherwise(self) -> None:
+        """Starts the else branch: the later operations are applied instead of the earlier if a condition is false."""
+        if self._else_from is not None:
+            raise RuntimeError("this transaction already has an else branch: call otherwise() once")
+        self._else_from = len(self._operations)
+
     def create(
         self,
         path: str,
@@ -58,11 +86,17 @@ class Operations:
         ephemeral: bool = False,
         sequential: bool = False,
         acl: Optional[Iterable[AclEntry]] = None,
+        content_type: Optional[str] = None,
     ) -> None:
-        self._operations.append(create_operation(path, data, ephemeral, sequential, acl))
+        self._operations.append(create_operation(path, value_fields(data, content_type), ephemeral, sequential, acl))
 
-    def set(self, path: str, data: Data, *, version: int = -1) -> None:
-        self._operations.append({"set": path, "version": version, "dataBase64": as_base64(data)})
+    def set(self, path: str, data: Data, *, version: int = -1, content_type: Optional[str] = None) -> None:
+        """Replaces the data of an existing znode."""
+        self._operations.append({"set": path, "version": version, **value_fields(data, content_type)})
+
+    def upsert(self, path: str, data: Data, *, content_type: Optional[str] = None) -> None:
+        """Replaces the data of a znode, or creates the znode and any missing parents."""
+        self._operations.append({"upsert": path, "parents": True, **value_fields(data, content_type)})
 
     def delete(self, path: str, *, version: int = -1, recursive: bool = False) -> None:
         self._operations.append({"delete": path, "version": version, "recursive": recursive})
@@ -78,38 +112,59 @@ class Operations:
     def done(self, item: Union[Item, AsyncItem]) -> None:
         """Acknowledges a queue item in this transaction, so that the writes are applied exactly once for that item."""
         taken = item._async if isinstance(item, Item) else item
-        self._items.append(taken)
+        self._items[len(self._operations)] = taken
         self._operations.append(taken._operation())
 
-    async def _commit(self) -> None:
+    async def _execute(self) -> TransactionResult:
+        self._executed_count = len(self._operations)
+        return await self._commit()
+
+    async def _commit(self) -> TransactionResult:
         if not self._operations and not self._conditions:
             self.succeeded = True
-            return
+            return TransactionResult(True, ())
         try:
-            response = await self._send(self._operations, self._timeout, self._conditions)
+            response = await self._send(self._operations, self._timeout, self._conditions, self._else_from)
         finally:
-            for item in self._items:
+            for item in self._items.values():
                 item._lease.ended.set()  # After a failure, the item is redelivered when its lease expires.
         self.succeeded = response.get("succeeded", True)
         self.results = [one.get("value", one["path"] if one["op"] == "create" else None) for one in response["results"]]
-        for item in self._items:
-            item._is_settled = self.succeeded
+        acknowledged = [item for index, item in self._items.items() if self._is_in_else(index) != self.succeeded]
+        for item in self._items.values():
+            item._is_settled = item in acknowledged
+        return TransactionResult(self.succeeded, tuple(map(_operation_result, response["results"])))
+
+    def _is_in_else(self, index: int) -> bool:
+        return self._else_from is not None and index >= self._else_from
 
     async def _commit_block(self) -> None:
+        executed_count, self._executed_count = self._executed_count, None
+        if executed_count == len(self._operations):
+            return
+        if executed_count is not None:
+            raise RuntimeError("the operations after execute() were not sent: put them in a new transaction")
         await self._commit()
-        if self._is_checked and not self.succeeded:
+        if self._is_checked and self._else_from is None and not self.succeeded:
             paths = ", ".join(dict.fromkeys(str(condition["path"]) for condition in self._conditions))
             detail = f"a condition on {paths} is false, so nothing was applied; to test succeeded, pass check=False"
             raise ConditionFailedError(detail, "CONFLICT", 200)
 
 
+def _operation_result(fields: dict[str, Any]) -> OperationResult:
+    return OperationResult(fields["op"], fields.get("path", ""), fields.get("stat", {}).get("version"))
+
+
 class AsyncTransaction(Operations):
-    """An atomic transaction, committed at the end of an ``async with`` block or by `commit`."""
+    """An atomic transaction, committed at the end of an ``async with`` block, or by `commit` or `execute`."""
 
     async def commit(self) -> bool:
-        """Returns false if a condition is false, in which case nothing was applied."""
-        await self._commit()
-        return self.succeeded
+        """Returns false if a condition is false, in which case only the else branch was applied."""
+        return (await self._commit()).succeeded
+
+    async def execute(self) -> TransactionResult:
+        """See `Transaction.execute`."""
+        return await self._execute()
 
     async def __aenter__(self) -> AsyncTransaction:
         return self
@@ -120,12 +175,15 @@ class AsyncTransaction(Operations):
 
 
 class Transaction(Operations):
-    """An atomic transaction, committed at the end of a ``with`` block or by `commit`."""
+    """An atomic transaction, committed at the end of a ``with`` block, or by `commit` or `execute`."""
 
     def commit(self) -> bool:
-        """Returns false if a condition is false, in which case nothing was applied."""
-        run(self._commit())
-        return self.succeeded
+        """Returns false if a condition is false, in which case only the else branch was applied."""
+        return run(self._commit()).succeeded
+
+    def execute(self) -> TransactionResult:
+        """Like `commit`, with the path and version of each applied operation. A ``with`` block then sends nothing."""
+        return run(self._execute())
 
     def __enter__(self) -> Transaction:
         return self

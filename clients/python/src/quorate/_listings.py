@@ -1,0 +1,73 @@
+"""Reads of many znodes from one snapshot: ``list`` and ``get_all``."""
+
+from __future__ import annotations
+
+import binascii
+import itertools
+import json
+from collections.abc import Awaitable, Iterable
+from typing import Any, Callable, Optional
+
+from ._errors import HistoryError, NotAllowedError, QuorateError, UnavailableError
+from ._members import JSON, backoff, target
+from ._messages import Request, Response
+from ._runtime import Deadline, Signal, sleep
+from ._znodes import DEFAULT_CONTENT_TYPE, Znode
+
+PAGE = 10_000
+
+# Sends a read at the consistency level of the caller, with a timeout.
+Read = Callable[[Request, Optional[float]], Awaitable[Response]]
+
+
+async def list_children(read: Read, path: str, deadline: Deadline, closed: Signal) -> dict[str, Znode]:
+    """Restarts the listing if its snapshot is gone."""
+    restarts = itertools.count()
+    while True:
+        try:
+            return await _read_pages(read, str(path), deadline)
+        except HistoryError:
+            pause = backoff(next(restarts))
+            if pause >= deadline.left:
+                raise
+        await sleep(pause, closed)
+
+
+async def _read_pages(read: Read, path: str, deadline: Deadline) -> dict[str, Znode]:
+    znodes: dict[str, Znode] = {}
+    prefix, token = path.rstrip("/") + "/", None
+    while True:
+        # A listing would otherwise mask the secrets that `get` returns.
+        resource = target("/znodes", path, view="children", include="data", reveal=True, limit=PAGE, page=token)
+        page = (await read(Request("GET", resource), deadline.left)).json("children")
+        for child in page["children"]:
+            name = child["name"]
+            if "version" not in child:
+                raise _incomplete(prefix + name, child)
+            znodes[name] = _znode(prefix + name, child)
+        token = page.get("next")
+        if token is None:
+            return znodes
+        if deadline.left == 0:
+            raise UnavailableError(f"timed out listing {path}: raise the timeout", "CONNECTIONLOSS")
+
+
+def _incomplete(path: str, child: dict[str, Any]) -> QuorateError:
+    if child.get("code") == "NOAUTH":
+        return NotAllowedError(f"not allowed to read {path}", "NOAUTH", 403)
+    return QuorateError(f"the listing has no version for {path}: upgrade the members", "UNIMPLEMENTED")
+
+
+async def get_all(read: Read, paths: Iterable[str], timeout: Optional[float]) -> dict[str, Znode]:
+    if isinstance(paths, (str, bytes)):
+        raise TypeError("paths must be a collection of paths, such as ['/a', '/b']")
+    body = json.dumps({"paths": list(map(str, paths))}, separators=(",", ":"), ensure_ascii=False).encode()
+    response = await read(Request("POST", "/get", body, [JSON]), timeout)
+    found = response._replace(method="GET").field("znodes")  # so that a malformed response has no unknown outcome
+    return {each["path"]: _znode(each["path"], each) for each in found}
+
+
+def _znode(path: str, fields: dict[str, Any]) -> Znode:
+    text = fields.get("data")
+    data = binascii.a2b_base64(fields.get("dataBase64", "")) if text is None else text.encode()
+    return Znode(path, data, fields["version"], fields.get("contentType", DEFAULT_CONTENT_TYPE))

@@ -1,0 +1,181 @@
+"""``update``, content types, and the branches of a transaction."""
+
+from __future__ import annotations
+
+import asyncio
+import pickle
+import unittest
+from collections.abc import Callable
+from typing import Optional
+
+import quorate
+from fake import FakeMember, Received, Reply, problem
+from members import WithMembers, eventually
+
+JSON = "application/json"
+READ = Reply(200, b"old", (("Quorate-Version", "0"), ("ETag", '"0x5"')))
+
+
+class UpdateFailuresTest(unittest.TestCase):
+    def fail_update(self, write: Callable[[], Optional[Reply]]) -> tuple[quorate.QuorateError, int]:
+        """Returns the error, and the number of calls of the function."""
+        seen: list[quorate.Znode] = []
+
+        def function(znode: quorate.Znode) -> str:
+            seen.append(znode)
+            return "new"
+
+        def respond(request: Received) -> Optional[Reply]:
+            return READ if request.method == "GET" else write()
+
+        with FakeMember(respond) as member, quorate.connect(member.address, reads="local") as client:
+            with self.assertRaises(quorate.QuorateError) as raised:
+                client.update("/a", function, timeout=1)
+        self.assertFalse(any("consistency" in request.target for request in member.requests))
+        return raised.exception, len(seen)
+
+    def test_conflicts_end_at_the_timeout(self) -> None:
+        failure, calls = self.fail_update(lambda: problem(412, "BADVERSION"))
+
+        self.assertEqual(failure.outcome, "not-applied")
+        self.assertGreater(calls, 1)
+
+    def test_function_is_not_repeated_after_an_unknown_outcome(self) -> None:
+        replies = [None, problem(412, "BADVERSION")]
+
+        failure, calls = self.fail_update(lambda: replies.pop(0))
+
+        self.assertEqual((failure.outcome, calls), ("unknown", 1))
+
+    def test_rejected_fencing_token_is_no_conflict(self) -> None:
+        failure, calls = self.fail_update(lambda: problem(412, "FENCED"))
+
+        self.assertEqual((failure.code, calls), ("FENCED", 1))
+
+    def test_znode_stays_a_tuple_of_3(self) -> None:
+        znode = pickle.loads(pickle.dumps(quorate.Znode("/a", b"1", 2, JSON)))
+
+        self.assertEqual((znode, znode.content_type), (("/a", b"1", 2), JSON))
+
+    def test_content_type_with_a_line_break_is_rejected(self) -> None:
+        with quorate.connect() as client, self.assertRaisesRegex(ValueError, "content_type must be"):
+            client.set("/a", "x", content_type="text/plain\r\nX: 1")
+
+
+class UpdatesTest(WithMembers):
+    def expire_session(self) -> None:
+        session = self.client._ephemerals.session
+        assert session is not None
+        self.connect().request("DELETE", f"/sessions/{session.id}", headers=dict([session.header]))
+        session.expire()
+
+    def test_update_is_repeated_after_a_deletion_and_re_creation(self) -> None:
+        def append(znode: quorate.Znode) -> str:
+            if znode.text == "first":
+                self.client.delete(self.path)
+                self.client.create(self.path, "second", content_type=JSON)
+            return znode.text + "!"
+
+        self.client.create(self.path, "first")
+
+        updated = self.client.update(self.path, append)
+
+        for znode in (updated, self.client.get(self.path)):
+            self.assertEqual((znode.text, znode.version, znode.content_type), ("second!", 1, JSON))
+
+    def test_update_fails_if_the_znode_is_deleted_meanwhile(self) -> None:
+        def delete(znode: quorate.Znode) -> str:
+            self.client.delete(self.path)
+            return "new"
+
+        self.client.create(self.path)
+
+        self.assertRaises(quorate.NoNodeError, self.client.update, self.path, delete)
+        self.assertFalse(self.client.exists(self.path))
+
+    def test_error_of_the_function_propagates_even_if_it_looks_like_a_conflict(self) -> None:
+        self.client.create(self.path, "old")
+
+        with self.assertRaisesRegex(quorate.BadVersionError, "not 7"):
+            self.client.update(self.path, lambda _: str(self.client.set(self.path, "x", version=7)))
+
+        self.assertEqual(self.client.get(self.path).text, "old")
+
+    def test_concurrent_coroutines_lose_no_update(self) -> None:
+        async def increment(znode: quorate.Znode) -> str:
+            await asyncio.sleep(0)
+            return str(int(znode.text) + 1)
+
+        async def work(client: quorate.AsyncClient) -> None:
+            await client.set(self.path, "0")
+            await asyncio.gather(*(client.update(self.path, increment) for _ in range(10)))
+
+        self.play(work)
+
+        self.assertEqual(self.client.get(self.path).text, "10")
+
+    def test_sequential_ephemeral_is_updated_and_re_created_with_its_content_type(self) -> None:
+        path = self.client.create(f"{self.path}/e", "1", ephemeral=True, sequential=True, content_type=JSON)
+        self.expire_session()
+
+        self.client.update(path, lambda znode: znode.text + "2")
+        self.expire_session()
+
+        self.assertTrue(eventually(lambda: self.client.list(self.path)))
+        self.assertEqual([(z.text, z.content_type) for z in self.client.list(self.path).values()], [("12", JSON)])
+
+    def test_ephemerals_follow_the_branch_that_was_applied(self) -> None:
+        self.client.create(f"{self.path}/kept", "old", ephemeral=True, content_type=JSON)
+        with self.client.transaction() as transaction:
+            transaction.if_absent(self.path)
+            transaction.delete(f"{self.path}/kept")
+            transaction.create(f"{self.path}/then", ephemeral=True)
+            transaction.otherwise()
+            transaction.create(f"{self.path}/else", "e", ephemeral=True, content_type=JSON)
+            transaction.upsert(f"{self.path}/kept", "new")
+
+        self.expire_session()
+
+        self.assertTrue(eventually(lambda: len(self.client.children(self.path)) == 2))
+        self.assertEqual(
+            {name: (znode.text, znode.content_type) for name, znode in self.client.list(self.path).items()},
+            {"else": ("e", JSON), "kept": ("new", "application/octet-stream")},
+        )
+
+    def test_item_is_acknowledged_only_by_the_branch_that_was_applied(self) -> None:
+        queue = self.client.queue(self.path)
+        queue.put("job")
+
+        for attempt, is_done_in_else in ((1, False), (2, True)):
+            with queue.take() as item, self.client.transaction() as transaction:
+                self.assertEqual(item.attempt, attempt)
+                transaction.if_absent(self.path)
+                transaction.done(item)
+                transaction.otherwise()
+                if is_done_in_else:
+                    transaction.done(item)
+
+            self.assertEqual(self.is_queue_empty(), is_done_in_else)
+
+    def is_queue_empty(self) -> bool:
+        counts = self.client.request("GET", "/queues", query={"path": self.path}).json()
+        return not (counts["ready"] or counts["leased"] or counts["delayed"])
+
+    def test_execute_in_a_block_commits_once(self) -> None:
+        with self.client.transaction() as transaction:
+            transaction.upsert(f"{self.path}/a", "1")
+            transaction.upsert(f"{self.path}/a", "2", content_type=JSON)
+            transaction.check(f"{self.path}/a")
+            result = transaction.execute()
+
+        path = f"{self.path}/a"
+        self.assertEqual(result, (True, (("upsert", path, 0), ("upsert", path, 1), ("check", path, None))))
+        with self.client.cache(self.path) as cache:
+            znode = cache.all()[path]
+        self.assertEqual((znode.version, znode.content_type), (1, JSON))
+
+    def test_second_else_branch_is_rejected(self) -> None:
+        transaction = self.client.transaction()
+        transaction.otherwise()
+
+        self.assertRaisesRegex(RuntimeError, "already has an else branch", transaction.otherwise)
