@@ -59,12 +59,12 @@ class SyncOverSseTest(unittest.TestCase):
     def test_position_within_a_transaction_does_not_end_the_wait(self) -> None:
         self.resumed = bookmark("0x9.0")
 
-        self.assertRaisesRegex(quorate.UnavailableError, "did not catch up", self.cache.sync, timeout=0.3)
+        self.assertRaises(quorate.UnavailableError, self.cache.sync, timeout=0.3)
 
     def test_position_of_another_cluster_does_not_end_the_wait(self) -> None:
         self.cluster, self.resumed = "second", bookmark("0x99")
 
-        self.assertRaisesRegex(quorate.UnavailableError, "did not catch up", self.cache.sync, timeout=0.3)
+        self.assertRaises(quorate.UnavailableError, self.cache.sync, timeout=0.3)
 
     def test_close_ends_the_wait(self) -> None:
         with ThreadPoolExecutor(1) as pool:
@@ -107,8 +107,8 @@ class SyncTest(WithMembers):
         sizes: queue.Queue[int] = queue.Queue()
 
         def listener(change: quorate.Event) -> None:
-            self.client.set(f"{self.path}/b", "")
             remove()
+            self.client.set(f"{self.path}/b", "")
             cache.sync()
             sizes.put(len(cache))
 

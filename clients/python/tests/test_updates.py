@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Optional
 
 import quorate
-from fake import FakeMember, Received, Reply, problem
+from fake import FakeMember, PausedClock, Received, Reply, problem
 from members import WithMembers, eventually
 
 JSON = "application/json"
@@ -26,19 +26,22 @@ class UpdateFailuresTest(unittest.TestCase):
             return "new"
 
         def respond(request: Received) -> Optional[Reply]:
-            return READ if request.method == "GET" else write()
+            if request.method == "GET":
+                return READ
+            clock.elapsed += 9.9
+            return write()
 
-        with FakeMember(respond) as member, quorate.connect(member.address, reads="local") as client:
-            with self.assertRaises(quorate.QuorateError) as raised:
-                client.update("/a", function, timeout=1)
+        with PausedClock() as clock, FakeMember(respond) as member:
+            with quorate.connect(member.address, reads="local") as client:
+                with self.assertRaises(quorate.QuorateError) as raised:
+                    client.update("/a", function, timeout=30)
         self.assertFalse(any("consistency" in request.target for request in member.requests))
         return raised.exception, len(seen)
 
-    def test_conflicts_end_at_the_timeout(self) -> None:
+    def test_conflicts_end_before_a_write_could_time_out(self) -> None:
         failure, calls = self.fail_update(lambda: problem(412, "BADVERSION"))
 
-        self.assertEqual(failure.outcome, "not-applied")
-        self.assertGreater(calls, 1)
+        self.assertEqual((failure.code, failure.outcome, calls), ("BADVERSION", "not-applied", 3))
 
     def test_function_is_not_repeated_after_an_unknown_outcome(self) -> None:
         replies = [None, problem(412, "BADVERSION")]
@@ -159,7 +162,7 @@ class UpdatesTest(WithMembers):
 
     def is_queue_empty(self) -> bool:
         counts = self.client.request("GET", "/queues", query={"path": self.path}).json()
-        return not (counts["ready"] or counts["leased"] or counts["delayed"])
+        return not (counts["ready"] or counts["taken"] or counts["delayed"])
 
     def test_execute_in_a_block_commits_once(self) -> None:
         with self.client.transaction() as transaction:

@@ -11,13 +11,16 @@ from typing import Callable, Optional, Union
 from ._ephemerals import Ephemerals, Operation
 from ._errors import BadVersionError, QuorateError, with_unknown_outcome
 from ._locks import send_fenced
-from ._members import Members, target
+from ._members import ATTEMPT_SECONDS, Members, target
 from ._messages import Headers, Request, Response
 from ._runtime import Deadline, is_blocking, require_completed, sleep
 from ._znodes import DEFAULT_CONTENT_TYPE, Data, Znode, as_bytes, content_type_headers, value_fields, znode_of
 
 MIN_BACKOFF_SECONDS = 0.005
 MAX_BACKOFF_SECONDS = 0.2
+
+# A retry needs this much of the timeout, because a write that the deadline interrupts has an unknown outcome.
+RETRY_FRACTION = 0.1
 
 UpdateFunction = Callable[[Znode], Union[Data, Awaitable[Data]]]
 
@@ -33,7 +36,7 @@ class Update:
         self._may_be_applied = False  # in a session that then expired, after which the write is sent again
 
     async def run(self, function: UpdateFunction) -> Znode:
-        conflicts = itertools.count()
+        conflicts, retry_seconds = itertools.count(), min(ATTEMPT_SECONDS, RETRY_FRACTION * self._deadline.left)
         while True:
             response = await self._read()
             before, etag = znode_of(self._path, response), response.header("ETag")
@@ -44,7 +47,7 @@ class Update:
             if version is not None:
                 return Znode(self._path, data, version, before.content_type)
             pause = random.uniform(0, min(MAX_BACKOFF_SECONDS, MIN_BACKOFF_SECONDS * 2 ** min(next(conflicts), 10)))
-            if pause >= self._deadline.left:
+            if pause + retry_seconds >= self._deadline.left:
                 detail = f"other writers changed {self._path} until the timeout; nothing was applied"
                 raise BadVersionError(detail, "BADVERSION", 412)
             await sleep(pause, self._members.closed)
