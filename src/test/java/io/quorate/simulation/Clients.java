@@ -81,6 +81,7 @@ public final class Clients {
             new CounterWorkload(requests, recipes),
             new QueueWorkload(requests, recipes),
             new LifetimeWorkload(requests, sessions),
+            new PathLengthWorkload(requests),
             new ZnodeWatchClient(requests, znodes),
             new KeyWatchClient(requests, keys));
     workloads.forEach(

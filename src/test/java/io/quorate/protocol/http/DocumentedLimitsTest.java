@@ -27,8 +27,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Sends one request at each limit of docs/operating/limits.md, and one just above it. {@link
- * io.quorate.LimitsPageTest} compares the page with the constants.
+ * Sends one request at each limit of docs/operating/limits.md, and one just above it. {@code
+ * LimitsPageTest} compares the page with the constants.
  */
 class DocumentedLimitsTest {
   private static final int MB = 1 << 20;
@@ -40,7 +40,7 @@ class DocumentedLimitsTest {
    * @param row the start of the limit's row on the page
    * @param request sends a request of the given size, in the limit's unit
    */
-  private record Limit(String row, String unit, int max, IntFunction<RawResponse> request) {
+  record Limit(String row, String unit, int max, IntFunction<RawResponse> request) {
     @Override
     public String toString() {
       return row + ": " + max + " " + unit;
