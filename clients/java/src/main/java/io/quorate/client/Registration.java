@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * An instance of a service, which stays registered until it or its client is closed. It is
@@ -57,10 +58,13 @@ public final class Registration implements AutoCloseable {
   private volatile boolean isEnabled;
   private volatile boolean isClosed;
 
-  /** Guarded by this. */
+  /** Held during requests, for which a monitor would pin a virtual thread on JDK 21. */
+  private final ReentrantLock reportLock = new ReentrantLock();
+
+  /** Guarded by {@link #reportLock}. */
   private boolean isPassing;
 
-  /** The last output that a member accepted since the check last passed. Guarded by this. */
+  /** The last output that a member accepted since the check last passed. Guarded likewise. */
   private Optional<ReportedOutput> reported = Optional.empty();
 
   private record ReportedOutput(String text, Stopwatch sinceChange) {}
@@ -107,8 +111,11 @@ public final class Registration implements AutoCloseable {
    *
    * @throws QuorateException if the first registration fails; call it again
    */
-  public synchronized void reportPassing() {
-    requireOpen();
+  public void reportPassing() {
+    report(this::onPassing);
+  }
+
+  private void onPassing() {
     reported = Optional.empty();
     if (path.isEmpty()) {
       resolveAddress();
@@ -133,8 +140,11 @@ public final class Registration implements AutoCloseable {
    *
    * @param output truncated to 1,024 characters; the view shows a change at most every 30 s
    */
-  public synchronized void reportFailing(String output) {
-    requireOpen();
+  public void reportFailing(String output) {
+    report(() -> onFailing(output));
+  }
+
+  private void onFailing(String output) {
     isPassing = false;
     ephemerals.suspend(path, this);
     Optional<Session> owner = registrant.filter(session -> !session.isExpired());
@@ -149,9 +159,15 @@ public final class Registration implements AutoCloseable {
     sendFailure(truncate(output));
   }
 
-  private void requireOpen() {
-    if (isClosed) {
-      throw Errors.notApplied(ErrorCode.CLOSED, "the registration is closed");
+  private void report(Runnable transition) {
+    reportLock.lock();
+    try {
+      if (isClosed) {
+        throw Errors.notApplied(ErrorCode.CLOSED, "the registration is closed");
+      }
+      transition.run();
+    } finally {
+      reportLock.unlock();
     }
   }
 

@@ -7,7 +7,6 @@ import java.lang.System.Logger.Level;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
@@ -16,7 +15,8 @@ import java.util.function.Consumer;
 
 /**
  * Tracks the member that a client currently uses and the client's {@link ConnectionState}. State
- * changes are logged and delivered to listeners. Thread-safe.
+ * changes are logged and delivered to listeners. Thread-safe. The logger may block, so it is called
+ * without the monitor, which would pin a virtual thread on JDK 21.
  */
 public final class ConnectionTracker {
   private final List<Address> addresses;
@@ -32,7 +32,7 @@ public final class ConnectionTracker {
   private ConnectionState state = ConnectionState.DISCONNECTED;
   private int currentMember;
   private boolean hasConnected;
-  private OptionalInt preferredMember = OptionalInt.empty();
+  private boolean hasPreferredMember;
 
   /** Starts the probes that end with {@link #onPreferredMemberRecovered}. */
   private Runnable startProbes = () -> {};
@@ -60,25 +60,25 @@ public final class ConnectionTracker {
 
   /** Returns to the first address, unless a member is preferred or has already responded. */
   synchronized void returnToFirstAddress() {
-    if (!hasConnected && preferredMember.isEmpty()) {
+    if (!hasConnected && !hasPreferredMember) {
       currentMember = 0;
     }
   }
 
   /** Starts at {@code member}, and runs {@code startProbes} whenever the client leaves it. */
   public synchronized void prefer(int member, Runnable startProbes) {
-    this.preferredMember = OptionalInt.of(member);
+    this.hasPreferredMember = true;
     this.startProbes = startProbes;
     currentMember = member;
     isPreferredMemberHealthy = true;
   }
 
-  synchronized void onPreferredMemberRecovered() {
-    currentMember = preferredMember.orElseThrow();
-    isPreferredMemberHealthy = true;
-    log(
-        Level.INFO,
-        "Returning to the preferred member: member=" + addresses.get(currentMember).base());
+  void onPreferredMemberRecovered(int member) {
+    synchronized (this) {
+      currentMember = member;
+      isPreferredMemberHealthy = true;
+    }
+    log(Level.INFO, "Returning to the preferred member: member=" + addresses.get(member).base());
   }
 
   /** Whether a stream on {@code member} should move to the preferred member. */
@@ -100,23 +100,33 @@ public final class ConnectionTracker {
     return () -> listeners.remove(listener);
   }
 
-  public synchronized void onResponse(int member) {
-    failedSinceLastResponse.clear();
-    if (transitionTo(ConnectionState.CONNECTED)) {
-      log(hasConnected ? Level.INFO : Level.DEBUG, "Connected to " + addresses.get(member).base());
+  public void onResponse(int member) {
+    boolean isReconnect;
+    synchronized (this) {
+      failedSinceLastResponse.clear();
+      isReconnect = hasConnected;
+      hasConnected = true;
+      if (!transitionTo(ConnectionState.CONNECTED)) {
+        return;
+      }
     }
-    hasConnected = true;
+    log(isReconnect ? Level.INFO : Level.DEBUG, "Connected to " + addresses.get(member).base());
   }
 
-  public synchronized void onFailure(int member, String reason) {
+  public void onFailure(int member, String reason) {
     String failure = "member=" + addresses.get(member).base() + ", reason=" + reason;
     log(Level.DEBUG, "Attempt failed: " + failure);
-    failOverFrom(member);
-    failedSinceLastResponse.set(member);
-    if (failedSinceLastResponse.cardinality() == addresses.size()
-        && transitionTo(ConnectionState.DISCONNECTED)) {
+    if (recordFailure(member)) {
       log(Level.WARNING, "Disconnected, every address has failed: " + failure);
     }
+  }
+
+  /** Returns whether the failure has disconnected the client. */
+  private synchronized boolean recordFailure(int member) {
+    failOverFrom(member);
+    failedSinceLastResponse.set(member);
+    return failedSinceLastResponse.cardinality() == addresses.size()
+        && transitionTo(ConnectionState.DISCONNECTED);
   }
 
   /** Switches to the next member, unless the client has already switched away from this one. */
@@ -130,7 +140,7 @@ public final class ConnectionTracker {
     }
   }
 
-  public synchronized void onSessionExpired() {
+  public void onSessionExpired() {
     if (transitionTo(ConnectionState.EXPIRED)) {
       log(Level.WARNING, "Session expired; re-creating its ephemeral znodes");
     }
@@ -151,7 +161,7 @@ public final class ConnectionTracker {
     boolean unused = closed.await(ms, TimeUnit.MILLISECONDS);
   }
 
-  private boolean transitionTo(ConnectionState next) {
+  private synchronized boolean transitionTo(ConnectionState next) {
     if (state == next || state == ConnectionState.CLOSED) {
       return false;
     }

@@ -40,7 +40,7 @@ public final class PreferredMemberProbe {
           return;
         }
       } while (!probe());
-      tracker.onPreferredMemberRecovered();
+      tracker.onPreferredMemberRecovered(member);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
 /**
@@ -71,7 +72,10 @@ public final class Session implements AutoCloseable {
   /** Guarded by this. */
   private final List<Listener> listeners = new ArrayList<>();
 
-  /** Cancels the next heartbeat, or the one in flight. Guarded by this. */
+  /** Not a monitor: waiting for the scheduler's lock would pin a virtual thread on JDK 21. */
+  private final ReentrantLock heartbeatLock = new ReentrantLock();
+
+  /** Cancels the next heartbeat, or the one in flight. Guarded by {@link #heartbeatLock}. */
   private Runnable cancelHeartbeat = () -> {};
 
   private final AtomicBoolean isClosing = new AtomicBoolean();
@@ -344,10 +348,7 @@ public final class Session implements AutoCloseable {
     return List.copyOf(listeners);
   }
 
-  private synchronized void scheduleHeartbeat() {
-    if (stopped) {
-      return;
-    }
+  private void scheduleHeartbeat() {
     long intervalMs = timeoutMs / HEARTBEATS_PER_TIMEOUT;
     // The deadline counts from the last send, so a slow response must not delay the next one.
     long dueMs =
@@ -356,8 +357,15 @@ public final class Session implements AutoCloseable {
             : Math.max(intervalMs / 10, intervalMs - sinceLastHeartbeat.elapsedMs());
     long delayMs = lost ? intervalMs : Math.max(0, Math.min(dueMs, remainingMs()));
     long spareMs = lost ? timeoutMs : Math.max(0, remainingMs() - delayMs);
-    cancelHeartbeat =
-        cluster.heartbeats.schedule(this::runHeartbeat, delayMs, spareMs / SPARE_TIME_DIVISOR);
+    heartbeatLock.lock();
+    try {
+      if (!stopped) {
+        cancelHeartbeat =
+            cluster.heartbeats.schedule(this::runHeartbeat, delayMs, spareMs / SPARE_TIME_DIVISOR);
+      }
+    } finally {
+      heartbeatLock.unlock();
+    }
   }
 
   private void runHeartbeat() {
@@ -519,9 +527,16 @@ public final class Session implements AutoCloseable {
     cluster.sessions().remove(this);
   }
 
-  private synchronized void stopHeartbeats() {
-    stopped = true;
-    cancelHeartbeat.run();
+  private void stopHeartbeats() {
+    synchronized (this) {
+      stopped = true;
+    }
+    heartbeatLock.lock();
+    try {
+      cancelHeartbeat.run();
+    } finally {
+      heartbeatLock.unlock();
+    }
   }
 
   /**

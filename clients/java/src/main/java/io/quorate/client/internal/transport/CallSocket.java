@@ -37,6 +37,7 @@ final class CallSocket implements WebSocket.Listener {
   private final Map<String, String> upgradeHeaders;
   private final Optional<String> authorization;
   private final CompletableFuture<WebSocket> webSocket = new CompletableFuture<>();
+  private final CompletableFuture<Future<?>> ticker = new CompletableFuture<>();
 
   /** Confined to the listener methods, which are called one at a time. */
   private final ByteArrayOutputStream partialFrame = new ByteArrayOutputStream();
@@ -52,7 +53,6 @@ final class CallSocket implements WebSocket.Listener {
 
   // Guarded by this.
   private final CallQueue calls = new CallQueue();
-  private Optional<Future<?>> ticker = Optional.empty();
   private boolean isSending;
   private int silentTicks;
   private int idleTicks;
@@ -102,22 +102,25 @@ final class CallSocket implements WebSocket.Listener {
     long framesBefore = frameCount;
     exchange.onAbandoned(cause -> onAbandoned(call, cause, framesBefore));
     boolean isAccepted;
+    boolean isFirst;
     synchronized (this) {
-      if (phase == Phase.NEW) {
-        open();
+      isFirst = phase == Phase.NEW;
+      if (isFirst) {
+        phase = Phase.OPENING;
+        calls.ping();
       }
       isAccepted = phase.compareTo(Phase.OPEN) <= 0 && !isDoubtful && calls.add(call);
       idleTicks = 0;
+    }
+    if (isFirst) {
+      open();
     }
     flush();
     return isAccepted;
   }
 
   private void open() {
-    phase = Phase.OPENING;
-    ticker =
-        Optional.of(endpoint.executor.scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS));
-    calls.ping();
+    ticker.complete(endpoint.executor.scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS));
     endpoint.withRoute(this::upgrade, failure -> close(unsent -> unsent.fail(failure), failure));
   }
 
@@ -345,10 +348,10 @@ final class CallSocket implements WebSocket.Listener {
         return;
       }
       phase = Phase.CLOSED;
-      ticker.ifPresent(task -> task.cancel(false));
       unsent = calls.removeUnsent();
       inFlight = calls.removeInFlight();
     }
+    ticker.thenAccept(task -> task.cancel(false));
     webSocket.thenAccept(
         opened -> {
           opened.sendClose(WebSocket.NORMAL_CLOSURE, "");

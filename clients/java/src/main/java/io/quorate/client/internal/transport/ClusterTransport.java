@@ -128,15 +128,21 @@ public final class ClusterTransport implements AutoCloseable {
   }
 
   /** Replaces the connections after a renewal, because a busy client never reconnects. */
-  private synchronized void pollTls() {
-    if (sinceTlsPoll.elapsedMs() < TLS_POLL_MS) {
-      return;
-    }
-    Optional<SSLContext> latest = tlsLoader.map(Supplier::get);
-    if (!latest.equals(tls.getAndSet(latest))) {
+  private void pollTls() {
+    if (reloadTls()) {
       endpoints.values().forEach(Endpoint::release);
     }
+  }
+
+  /** Returns whether the context has changed. */
+  private synchronized boolean reloadTls() {
+    if (sinceTlsPoll.elapsedMs() < TLS_POLL_MS) {
+      return false;
+    }
+    Optional<SSLContext> latest = tlsLoader.map(Supplier::get);
+    Optional<SSLContext> previous = tls.getAndSet(latest);
     sinceTlsPoll = Stopwatch.begin();
+    return previous.isPresent() && !latest.equals(previous);
   }
 
   /** Aborts all in-flight and future requests, except those that may be sent during a close. */
