@@ -1,6 +1,6 @@
 /**
  * The Java client for Quorate's HTTP API: znodes, watches, locks, leader election, queues and
- * counters.
+ * counters. {@link io.quorate.client.AsyncQuorate} has the non-blocking calls.
  *
  * <p>Start with {@link io.quorate.client.Quorate}. The packages below {@code internal} are not part
  * of the API. From the top, their layers are {@code session}, {@code watch}, {@code retry}, {@code

@@ -10,22 +10,27 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class CacheTest {
-  private static String created(String position, String path, String data) {
+  static String created(String position, String path, String data) {
     String json =
         Json.write(
             Map.of("event", "created", "path", path, "pos", position, "version", 0, "data", data));
     return "event: created\nid: " + position + "\ndata: " + json + "\n\n";
   }
 
-  private static String bookmark(String position) {
+  static String bookmark(String position) {
     return "event: bookmark\nid: " + position + "\ndata: {}\n\n";
   }
 
@@ -156,6 +161,92 @@ class CacheTest {
       listenerPermits.release(count);
       Waits.until(() -> cache.current() && listenerPermits.availablePermits() == 0);
       assertEquals(count + 1, cache.size());
+    }
+  }
+
+  @Test
+  void childrenAreListedWithoutVisitingTheirDescendants() {
+    var comparisons = new AtomicInteger();
+    var znodes =
+        new TreeMap<String, Boolean>(
+            (left, right) -> {
+              comparisons.incrementAndGet();
+              return left.compareTo(right);
+            });
+    List.of("/t", "/t/a", "/t/a-b", "/t/a0", "/t/hidden/child", "/u")
+        .forEach(path -> znodes.put(path, true));
+    IntStream.range(0, 10_000).forEach(i -> znodes.put("/t/a/" + i, true));
+    comparisons.set(0);
+
+    assertEquals(List.of("a", "a-b", "a0"), Cache.childNames(znodes, "/t"));
+    assertTrue(comparisons.get() < 200);
+  }
+
+  /** Reads return the zxid 0x9, which only a resumed stream reaches. */
+  private static FakeMember memberThatResumesWith(String events) throws IOException {
+    return new FakeMember(
+        request -> {
+          if (request.path().equals("/znodes")) {
+            request.respond(200, Map.of("Quorate-Zxid", "0x9"), "{}");
+          } else if (request.query().contains("since=")) {
+            request.stream(events);
+          } else {
+            request.stream(created("0x5.1", "/t", "") + bookmark("0x5"));
+          }
+        });
+  }
+
+  @Test
+  void syncResumesAnEventStreamAndStaysCurrent() throws IOException {
+    var currents = new CopyOnWriteArrayList<Boolean>();
+    try (var member = memberThatResumesWith(created("0x7.1", "/t/a", "new") + bookmark("0x9"));
+        var q = QuorateTest.to(member).connect();
+        var cache = q.cache("/t")) {
+      cache.onCurrent(currents::add);
+
+      cache.sync();
+
+      assertEquals("new", cache.find("/t/a").orElseThrow().text());
+      assertEquals(List.of(), currents);
+    }
+  }
+
+  @Test
+  void syncEndsWithItsTimeoutOrTheClose() throws IOException {
+    try (var member = memberThatResumesWith(bookmark("0x8"));
+        var q = QuorateTest.to(member).connect()) {
+      Cache cache = q.cache("/t");
+      Future<?> waiting = cache.async().sync();
+
+      var late = assertThrows(QuorateException.class, () -> cache.sync(Duration.ofMillis(300)));
+      cache.close();
+
+      assertEquals(ErrorCode.CONNECTIONLOSS, late.errorCode());
+      assertEquals(ErrorCode.CLOSED, Waits.failure(waiting).errorCode());
+    }
+  }
+
+  @Test
+  void listenerCanSyncAlthoughItIsFarBehind() throws Exception {
+    var events = new StringBuilder();
+    for (int i = 0; i < Cache.MAX_UNDELIVERED_EVENTS + 10; i++) {
+      events.append(created("0x7." + (i + 1), "/t/" + i, ""));
+    }
+    var size = new CompletableFuture<Integer>();
+    try (var member = memberThatResumesWith(events + bookmark("0x9"));
+        var q = QuorateTest.to(member).connect();
+        var cache = q.cache("/t")) {
+      cache.onChange(
+          event -> {
+            if (!size.isDone()) {
+              cache.sync();
+              size.complete(cache.size());
+            }
+          });
+
+      cache.sync();
+
+      assertEquals(Cache.MAX_UNDELIVERED_EVENTS + 11, Waits.result(size));
     }
   }
 }

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
@@ -29,6 +30,7 @@ public final class Examples {
   private static final Pattern EXAMPLE = Pattern.compile("(?ms)^```java\n(.*?)^```$");
   private static final Pattern PRINTED = Pattern.compile("println\\(.*\\); // (.*)");
   private static final Pattern CLASS = Pattern.compile("class (\\w+)");
+  private static final Pattern IMPORT = Pattern.compile("(?m)^import .*$");
   private static final String FAILED = "example failed";
   private static final String MAIN_TEMPLATE =
       """
@@ -36,6 +38,7 @@ public final class Examples {
       import java.nio.charset.StandardCharsets;
       import java.time.Duration;
       import java.util.List;
+      %s
 
       class Example {
         public static void main(String[] args) throws Exception {
@@ -58,7 +61,7 @@ public final class Examples {
   }
 
   private static boolean passes(String example, String address) throws Exception {
-    String code = example.contains("static void main") ? example : MAIN_TEMPLATE.formatted(example);
+    String code = example.contains("static void main") ? example : toProgram(example);
     Matcher name = CLASS.matcher(code);
     name.find();
     Path directory = Files.createTempDirectory("example");
@@ -83,6 +86,12 @@ public final class Examples {
         files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
       }
     }
+  }
+
+  private static String toProgram(String statements) {
+    String imports =
+        IMPORT.matcher(statements).results().map(r -> r.group()).collect(Collectors.joining("\n"));
+    return MAIN_TEMPLATE.formatted(imports, IMPORT.matcher(statements).replaceAll(""));
   }
 
   /**

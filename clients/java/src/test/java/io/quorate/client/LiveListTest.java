@@ -1,0 +1,107 @@
+package io.quorate.client;
+
+import static io.quorate.client.CacheTest.bookmark;
+import static io.quorate.client.CacheTest.created;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.client.internal.support.Json;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests the list behind groups and services. The snapshot is at 0x5, and an event at 0x9. */
+@Timeout(Waits.LIMIT_SECONDS)
+class LiveListTest {
+  private static final Map<String, Object> FIRST = member("first", "z-latch-0000000001");
+  private static final Map<String, Object> SECOND = member("second", "y-latch-0000000002");
+  private static final Map<String, Object> THIRD = member("third", "x-latch-0000000003");
+
+  private final CompletableFuture<FakeMember.ReceivedRequest> stream = new CompletableFuture<>();
+  private final List<String> queries = new CopyOnWriteArrayList<>();
+
+  private static Map<String, Object> member(String id, String place) {
+    return Map.of("id", id, "data", "", "leads", true, "place", place, "sinceMs", 0);
+  }
+
+  private static void respond(FakeMember.ReceivedRequest request, String zxid, Map<String, ?> body)
+      throws IOException {
+    request.respond(200, Map.of("Quorate-Zxid", zxid), Json.write(body));
+  }
+
+  /** Returns the IDs after the event, whose requests {@code afterEvent} serves. */
+  private List<String> idsAfterEvent(FakeMember.Handler afterEvent) throws Exception {
+    var fullLists = new CountDownLatch(2);
+    FakeMember.Handler handler =
+        request -> {
+          if (request.path().equals("/watch")) {
+            request.stream(created("0x5.1", "/g", "") + bookmark("0x5"));
+            stream.complete(request);
+          } else if (fullLists.getCount() > 0) {
+            fullLists.countDown();
+            respond(request, "0x5", Map.of("members", List.of(FIRST, SECOND)));
+          } else {
+            queries.add(String.valueOf(request.query()));
+            afterEvent.handle(request);
+          }
+        };
+    var changed = new CompletableFuture<List<Group.Member>>();
+    try (var member = new FakeMember(handler);
+        var q = QuorateTest.to(member).connect();
+        var group = q.group("/g")) {
+      group.onChange(changed::complete);
+      fullLists.await();
+      Waits.result(stream).stream(created("0x9.1", "/g/x-latch-0000000003", ""));
+      List<String> ids = Waits.result(changed).stream().map(Group.Member::id).toList();
+      assertTrue(group.current());
+      return ids;
+    }
+  }
+
+  @Test
+  void changeFetchesOnlyTheDifference() throws Exception {
+    var difference = Map.of("members", List.of(THIRD), "removed", List.of(FIRST.get("place")));
+
+    List<String> ids = idsAfterEvent(request -> respond(request, "0x9", difference));
+
+    assertEquals(List.of("second", "third"), ids);
+    assertEquals(List.of("since=0x8"), queries);
+  }
+
+  @Test
+  void memberThatRejectsSinceSendsTheWholeList() throws Exception {
+    List<String> ids =
+        idsAfterEvent(
+            request -> {
+              if (request.query() != null) {
+                request.reject(400, "BADARGUMENTS", Map.of());
+              } else {
+                respond(request, "0x9", Map.of("members", List.of(THIRD)));
+              }
+            });
+
+    assertEquals(List.of("third"), ids);
+    assertEquals(List.of("since=0x8", "null"), queries);
+  }
+
+  @Test
+  void responseOlderThanTheEventIsRequestedAgain() throws Exception {
+    List<String> ids =
+        idsAfterEvent(
+            request -> {
+              boolean isBehind = queries.size() == 1;
+              List<?> changed = isBehind ? List.of() : List.of(THIRD);
+              respond(
+                  request,
+                  isBehind ? "0x8" : "0x9",
+                  Map.of("members", changed, "removed", List.of()));
+            });
+
+    assertEquals(List.of("first", "second", "third"), ids);
+  }
+}
