@@ -56,7 +56,9 @@ final class Dialer {
     boolean isValidName = address.uri("").getHost() != null;
     if (!isValidName && address.isHttps()) {
       throw new ConnectException(
-          "Java's HTTP client does not accept this host name for HTTPS: " + address.host());
+          "a host name with an underscore cannot be verified against a certificate, so use a"
+              + " network alias without one, or an IP address: "
+              + address.host());
     }
     // An OutOfMemoryError on its I/O thread terminates an HttpClient.
     if (client.isEmpty() || client.get().isTerminated()) {
