@@ -4,8 +4,10 @@ import io.quorate.state.State;
 import io.quorate.state.history.History;
 import io.quorate.state.tree.ZnodeTree;
 import java.lang.ref.SoftReference;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,7 +19,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * <p>Undoing a long history takes a large fraction of a second, and an 80-byte request can trigger
  * it. Reconstructions therefore run one at a time, and at most {@link #MAX_CONCURRENT_REQUESTS}
  * requests are admitted. Intermediate trees are cached at regular intervals through a soft
- * reference, so that a later request can start from the nearest one.
+ * reference, so that a later request can start from the nearest one. So are the last results, which
+ * serve the further pages of a listing or an export.
  *
  * <p>Thread-safe. A caller may wait up to {@link #MAX_WAIT_SECONDS} for the lock.
  */
@@ -32,11 +35,17 @@ public final class HistoricalTrees {
 
   private static final int MAX_CACHED_TREES = 32;
 
+  /** Maximum number of results that are cached besides the trees at regular intervals. */
+  static final int MAX_CACHED_RESULTS = 16;
+
   private final AtomicInteger activeRequests = new AtomicInteger();
   private final ReentrantLock lock = new ReentrantLock(true);
 
   /** Cached trees by zxid. Guarded by {@code lock}. */
   private SoftReference<TreeMap<Long, ZnodeTree>> cache = new SoftReference<>(new TreeMap<>());
+
+  /** The zxids of the cached results, least recently used first. Guarded by {@code lock}. */
+  private final SequencedSet<Long> resultZxids = new LinkedHashSet<>();
 
   /** The last purge before the cached trees were built. Guarded by {@code lock}. */
   private long cachedPurgeZxid;
@@ -87,6 +96,7 @@ public final class HistoricalTrees {
       cachedPurgeZxid = newest.kept().lastPurgeZxid();
       trees = new TreeMap<>();
       cache = new SoftReference<>(trees);
+      resultZxids.clear();
     }
     History history = newest.history();
     trees.headMap(history.retainedAfter()).clear();
@@ -106,6 +116,17 @@ public final class HistoricalTrees {
         trees.put(current.zxid(), current.tree());
       }
     }
+    cacheResult(trees, current);
     return Optional.of(current.tree());
+  }
+
+  private void cacheResult(TreeMap<Long, ZnodeTree> trees, History.TreeAtZxid result) {
+    boolean isNew = trees.putIfAbsent(result.zxid(), result.tree()) == null;
+    if (isNew || resultZxids.contains(result.zxid())) {
+      resultZxids.addLast(result.zxid());
+    }
+    if (resultZxids.size() > MAX_CACHED_RESULTS) {
+      trees.remove(resultZxids.removeFirst());
+    }
   }
 }
