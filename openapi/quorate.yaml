@@ -1745,6 +1745,13 @@ paths:
         schema:
           type: integer
           minimum: 0
+      - name: from
+        in: query
+        description: "Reads a page of 100000 znodes that starts at this path, with\
+          \ its ancestors. Pass the root of the subtree first, then the next field\
+          \ of each page, with at set to the first page's zxid. A page has no ETag."
+        schema:
+          type: string
       - name: include
         in: query
         description: "acl adds the ACL, mode, ttl and sequence of each znode."
@@ -12778,6 +12785,9 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/Child"
+        next:
+          type: string
+          description: "The last znode of a full page, to pass as from."
       required:
       - name
       - path

@@ -6,6 +6,9 @@ import io.quorate.cli.client.CliClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -51,6 +54,31 @@ abstract class RecipeTestBase extends CliTestBase {
   /** Returns the zxid. */
   static String set(String path, String value) {
     return ok(server.http().put("/znodes" + path + "?parents=true", value)).header("Quorate-Zxid");
+  }
+
+  /** Creates the znodes at {@code root} followed by each of {@code paths}, in order. */
+  static void createAll(String root, List<String> paths) {
+    for (int from = 0; from < paths.size(); from += 5_000) {
+      String creates =
+          paths.subList(from, Math.min(from + 5_000, paths.size())).stream()
+              .map(path -> "{'create':'" + root + path + "','data':'v'}")
+              .collect(Collectors.joining(","));
+      send("POST", "/txn", "{'then':[" + creates + "]}");
+    }
+  }
+
+  static void createFolder(String path, int childCount) {
+    set(path, "");
+    createAll(path, IntStream.range(0, childCount).mapToObj(i -> "/n" + i).toList());
+  }
+
+  static int childCount(String path) {
+    return node(path).path("stat").path("numChildren").asInt();
+  }
+
+  /** Runs a command whose arguments are separated by spaces. */
+  static Result runLine(String line) {
+    return run(line.split(" "));
   }
 
   static String valueOf(String path) {

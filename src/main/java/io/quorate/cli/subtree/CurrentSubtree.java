@@ -79,7 +79,7 @@ public final class CurrentSubtree {
           client,
           path,
           SubtreeReader.UNLIMITED_DEPTH,
-          SubtreeReader.Detail.COUNTERS,
+          SubtreeReader.Detail.ALL,
           secrets,
           node -> {
             if (filter.test(node.path())) {

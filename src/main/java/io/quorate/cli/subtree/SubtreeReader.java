@@ -11,8 +11,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -20,33 +22,29 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Reads a subtree at a single zxid, parents first. The response is parsed as a stream, and a
- * subtree that the server rejects as too large for one response is fetched in chunks, so there is
- * no size limit. Not thread-safe.
+ * Reads a subtree at a single zxid, parents first. The response is parsed as a stream. After a
+ * truncated response, or one that the server rejects as too large, the rest is read in pages, so
+ * there is no size limit. Not thread-safe.
  */
 public final class SubtreeReader {
   public static final int UNLIMITED_DEPTH = Integer.MAX_VALUE;
 
-  private static final int PAGE_SIZE = 10_000;
+  /** The levels that a member sends in one response. */
+  private static final int MAX_PAGE_LEVELS = 200;
+
   private static final int HTTP_CONTENT_TOO_LARGE = 413;
 
   /** Selects what to read for each znode. */
   public enum Detail {
     /** Data and content type. */
-    VALUES("data,stat"),
-    /** Also the sequence counter, and mode and TTL where they take no further request. */
-    COUNTERS("data,stat,acl"),
-    /** Also everything else that a copy needs: ACL, mode and TTL. */
-    ALL("data,stat,acl");
-
-    private final String childIncludes;
-
-    Detail(String childIncludes) {
-      this.childIncludes = childIncludes;
-    }
+    VALUES,
+    /** Also everything else that a copy needs: ACL, mode, TTL and sequence counter. */
+    ALL
   }
 
   private final CliClient client;
+  private final String root;
+  private final int depth;
   private final Detail detail;
   private final Secrets secrets;
   private final Consumer<RemoteZnode> consumer;
@@ -54,11 +52,26 @@ public final class SubtreeReader {
   /** Zxid of the first response, at which all further requests read. Empty until then. */
   private String zxid = "";
 
+  private boolean isPaged;
+
+  /** The path of the last znode that the consumer has got; null before the first. */
+  private @Nullable String delivered;
+
+  /** Whether the current page is still repeating {@link #delivered} and its ancestors. */
+  private boolean isRepeating;
+
   private SubtreeReader(
-      CliClient client, Detail detail, Secrets secrets, Consumer<RemoteZnode> consumer) {
-    this.secrets = secrets;
+      CliClient client,
+      String root,
+      int depth,
+      Detail detail,
+      Secrets secrets,
+      Consumer<RemoteZnode> consumer) {
     this.client = client;
+    this.root = root;
+    this.depth = depth;
     this.detail = detail;
+    this.secrets = secrets;
     this.consumer = consumer;
   }
 
@@ -76,83 +89,124 @@ public final class SubtreeReader {
       Detail detail,
       Secrets secrets,
       Consumer<RemoteZnode> consumer) {
-    new SubtreeReader(client, detail, secrets, consumer)
-        .read(RemoteZnode.normalizePath(path), depth);
+    new SubtreeReader(client, RemoteZnode.normalizePath(path), depth, detail, secrets, consumer)
+        .read();
   }
 
-  private void read(String path, int depth) {
-    try {
-      Response response = get(path, treeOptions(depth), client::stream);
-      try (InputStream body = response.raw().stream();
-          JsonParser json = CliJson.MAPPER.createParser(body)) {
-        zxid = response.header("Quorate-Zxid");
-        if (json.nextToken() != JsonToken.START_OBJECT) {
-          throw response.nonJsonError();
+  private void read() {
+    boolean hasMore = true;
+    while (hasMore) {
+      String start = delivered;
+      try {
+        hasMore = parse(request());
+      } catch (JacksonException | IOException e) {
+        if (Objects.equals(start, delivered)) {
+          throw CliException.failed(
+              "the response for " + root + " was truncated; run the command again");
         }
-        parseZnode(json, path, "");
       }
-    } catch (CliException e) {
-      if (e.httpStatus() != HTTP_CONTENT_TOO_LARGE || depth == 0) {
-        throw e;
-      }
-      readInChunks(path, depth);
-    } catch (JacksonException | IOException e) {
-      throw CliException.failed(
-          "the response for " + path + " was truncated; run the command again");
+      isPaged = true;
     }
   }
 
-  private List<String> treeOptions(int depth) {
+  private Response request() {
     var options = new ArrayList<>(List.of("view", "tree"));
-    if (detail != Detail.VALUES) {
+    if (detail == Detail.ALL) {
       options.addAll(List.of("include", "acl"));
     }
-    if (depth != UNLIMITED_DEPTH) {
+    if (isPaged) {
+      options.addAll(List.of("depth", "" + Math.min(depth, MAX_PAGE_LEVELS)));
+      options.addAll(List.of("from", Objects.requireNonNullElse(delivered, root)));
+    } else if (depth != UNLIMITED_DEPTH) {
       options.addAll(List.of("depth", "" + depth));
     }
-    return options;
-  }
-
-  private Response get(String path, List<String> options, Function<Request, Response> transport) {
     if (!zxid.isEmpty()) {
       options.addAll(List.of("at", zxid));
     }
-    String target = CliClient.target("/znodes", path, options.toArray(String[]::new));
-    Function<String, Response> sender = full -> transport.apply(Request.of("GET", full));
-    // The server masks by default, except that a listing with ACLs must choose explicitly.
-    return secrets == Secrets.MASKED && detail == Detail.VALUES
-        ? sender.apply(target)
-        : secrets.send(target, sender);
+    String target = CliClient.target("/znodes", root, options.toArray(String[]::new));
+    Function<String, Response> sender = full -> client.stream(Request.of("GET", full));
+    try {
+      // The server masks by default, except that a listing with ACLs must choose explicitly.
+      return secrets == Secrets.MASKED && detail == Detail.VALUES
+          ? sender.apply(target)
+          : secrets.send(target, sender);
+    } catch (CliException e) {
+      if (e.httpStatus() != HTTP_CONTENT_TOO_LARGE || isPaged) {
+        throw e;
+      }
+      isPaged = true;
+      return request();
+    }
+  }
+
+  /** Delivers the znodes of a response, and returns whether another page follows. */
+  private boolean parse(Response response) throws IOException {
+    try (InputStream body = response.raw().stream();
+        JsonParser json = CliJson.MAPPER.createParser(body)) {
+      zxid = response.header("Quorate-Zxid");
+      if (json.nextToken() != JsonToken.START_OBJECT) {
+        throw response.nonJsonError();
+      }
+      isRepeating = delivered != null;
+      boolean hasMore = parseZnode(json, root, 0).has("next");
+      if (isRepeating) {
+        throw CliException.failed(delivered + " has become unreadable; run the command again");
+      }
+      return hasMore;
+    }
   }
 
   /**
    * Parses the znode whose JSON object has just started, and delivers it and its descendants.
    *
-   * @param path the znode's path; empty for a child, whose object has a name field
+   * @param parent the path of the parent; at nesting 0, that of the znode itself
+   * @return the fields of the object, except for its children
    */
-  private void parseZnode(JsonParser json, String path, String parent) {
+  private JsonNode parseZnode(JsonParser json, String parent, int nesting) {
     ObjectNode document = CliJson.MAPPER.createObjectNode();
-    String resolvedPath = path;
-    boolean isDelivered = false;
+    String path = parent;
+    boolean listsChildren = false;
     while (json.nextToken() != JsonToken.END_OBJECT) {
       String field = json.currentName();
       json.nextToken();
-      if (field.equals("children")) { // always the last field, so the znode itself is complete
-        consumer.accept(toZnode(resolvedPath, document));
-        isDelivered = true;
+      if (field.equals("children")) { // follows all fields of the znode itself
+        deliver(path, document);
+        listsChildren = true;
         while (json.nextToken() != JsonToken.END_ARRAY) {
-          parseZnode(json, "", resolvedPath);
+          parseZnode(json, path, nesting + 1);
         }
       } else {
         JsonNode value = json.readValueAsTree();
         document.set(field, value);
-        resolvedPath =
-            field.equals("name") && path.isEmpty() ? childPath(parent, value) : resolvedPath;
+        path = field.equals("name") && nesting > 0 ? childPath(parent, value) : path;
       }
     }
-    if (!isDelivered) {
-      consumer.accept(toZnode(resolvedPath, document));
+    if (!listsChildren) {
+      boolean isNew = !isRepeating;
+      deliver(path, document);
+      boolean hasChildren = document.path("stat").path("numChildren").asInt(0) > 0;
+      if (isNew && hasChildren && nesting == MAX_PAGE_LEVELS && depth > nesting) {
+        readDescendants(path, depth - nesting);
+      }
     }
+    return document;
+  }
+
+  private void deliver(String path, JsonNode document) {
+    if (isRepeating) {
+      isRepeating = !path.equals(delivered);
+    } else {
+      consumer.accept(toZnode(path, document));
+      delivered = path;
+    }
+  }
+
+  private void readDescendants(String path, int levels) {
+    var reader = new SubtreeReader(client, path, levels, detail, secrets, consumer);
+    reader.zxid = zxid;
+    reader.isPaged = true;
+    reader.delivered = path;
+    reader.read();
   }
 
   private static String childPath(String parent, JsonNode name) {
@@ -170,48 +224,5 @@ public final class SubtreeReader {
         !document.path("code").asString("").equals("NOAUTH"),
         document.path("restricted").asBoolean(true),
         Secrets.isMasked(document) ? stat.path("dataLength").asInt(0) : 0);
-  }
-
-  /** Reads the znode alone, then pages through its children and reads the subtree of each. */
-  private void readInChunks(String path, int depth) {
-    read(path, 0);
-    String after = "";
-    do {
-      var options =
-          new ArrayList<>(
-              List.of(
-                  "view", "children", "include", detail.childIncludes, "limit", "" + PAGE_SIZE));
-      if (!after.isEmpty()) {
-        options.addAll(List.of("after", after));
-      }
-      JsonNode page = get(path, options, client::send).json();
-      for (JsonNode child : page.path("children")) {
-        after = child.path("name").asString("");
-        String childPath = RemoteZnode.childPath(path, after);
-        if (isComplete(child)) {
-          consumer.accept(toZnode(childPath, child));
-        } else {
-          read(childPath, depth == UNLIMITED_DEPTH ? UNLIMITED_DEPTH : depth - 1);
-        }
-      }
-      after = page.has("next") ? after : "";
-    } while (!after.isEmpty());
-  }
-
-  /**
-   * Whether a child's entry in a page has everything requested. Even a leaf can have a sequence
-   * counter, a mode or a TTL.
-   */
-  private boolean isComplete(JsonNode child) {
-    JsonNode stat = child.path("stat");
-    return child.has("code")
-        || stat.path("ephemeralOwner").asLong(0) != 0
-        || stat.path("numChildren").asInt(0) == 0
-            && switch (detail) {
-              case VALUES -> true;
-              // At cversion 0, it never had children.
-              case COUNTERS -> child.has("sequence") || stat.path("cversion").asInt(0) == 0;
-              case ALL -> child.has("sequence");
-            };
   }
 }

@@ -57,7 +57,7 @@ public record SubtreeSnapshot(String root, List<Entry> entries) {
         client,
         root,
         SubtreeReader.UNLIMITED_DEPTH,
-        SubtreeReader.Detail.COUNTERS,
+        SubtreeReader.Detail.ALL,
         Secrets.REVEALED,
         all::add);
     RemoteZnode top = all.removeFirst();

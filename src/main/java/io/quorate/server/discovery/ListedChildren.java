@@ -31,9 +31,12 @@ public final class ListedChildren {
 
   public boolean next() {
     boolean hasNext = children.next();
-    return hasNext && hidesRoot && name().equals(DiscoveryTree.root().name())
-        ? children.next()
-        : hasNext;
+    return hasNext && hides(name()) ? children.next() : hasNext;
+  }
+
+  /** Whether a child with this name is left out. */
+  public boolean hides(String name) {
+    return hidesRoot && name.equals(DiscoveryTree.root().name());
   }
 
   public String name() {

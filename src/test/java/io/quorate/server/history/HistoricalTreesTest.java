@@ -53,6 +53,20 @@ class HistoricalTreesTest {
   }
 
   @Test
+  void repeatedReadAtOneZxidDoesNotUndoTheHistoryAgain() {
+    var trees = new HistoricalTrees();
+    ZnodeTree polled = trees.at(100, newest).orElseThrow();
+    ZnodeTree abandoned = trees.at(200, newest).orElseThrow();
+
+    for (int i = 1; i <= HistoricalTrees.MAX_CACHED_RESULTS; i++) {
+      assertThat(trees.at(WRITES - i, newest)).isPresent();
+      assertThat(trees.at(100, newest)).containsSame(polled);
+    }
+
+    assertThat(trees.at(200, newest).orElseThrow()).isNotSameAs(abandoned);
+  }
+
+  @Test
   void excessConcurrentRequestsAreRejectedAsBusy() throws InterruptedException {
     var trees = new HistoricalTrees();
     var start = new CountDownLatch(1);

@@ -22,10 +22,14 @@ import tools.jackson.databind.util.NameTransformer;
  * Streams a subtree as nested JSON objects. A znode that the caller may not read appears with the
  * code {@code NOAUTH} and without data or children. Even {@code super} gets the {@link
  * ListedChildren} of an ordinary client, so that an export has no internal state.
+ *
+ * <p>A page is the same document without the znodes that precede its first one, except for the
+ * ancestors of that. It ends after {@link ZnodeViews#MAX_TREE_ZNODES}.
  */
 final class TreeDocument extends StreamedDocument {
   private final ZPath root;
   private final int depth;
+  private final @Nullable ZPath from;
   private final Set<String> include;
   private final HttpCaller caller;
   private final SecretMask mask;
@@ -36,7 +40,8 @@ final class TreeDocument extends StreamedDocument {
   /** Writes the fields of a {@link Child} into an object that stays open for its children. */
   private @Nullable ValueSerializer<Object> fieldWriter;
 
-  private boolean started;
+  private int znodeCount;
+  private ZPath lastPath;
 
   private static final class Frame {
     final ZPath path;
@@ -53,6 +58,7 @@ final class TreeDocument extends StreamedDocument {
    * Creates the document.
    *
    * @param depth number of levels below {@code root} to include
+   * @param from the first znode of a page, at or below {@code root}; null for the whole subtree
    * @param include with {@code acl}, adds the fields needed to recreate the znodes elsewhere
    */
   TreeDocument(
@@ -60,12 +66,15 @@ final class TreeDocument extends StreamedDocument {
       ReadView view,
       ZPath root,
       int depth,
+      @Nullable ZPath from,
       Set<String> include,
       HttpCaller caller,
       SecretMask mask) {
     super(states, view);
     this.root = root;
     this.depth = depth;
+    this.from = from;
+    this.lastPath = root;
     this.include = parts(include);
     this.caller = caller;
     this.mask = mask;
@@ -79,8 +88,7 @@ final class TreeDocument extends StreamedDocument {
   @Override
   boolean writeNext(JsonGenerator json, List<ReadView> views) {
     ReadView view = views.get(0);
-    if (!started) {
-      started = true;
+    if (znodeCount == 0) {
       json.writeStartObject();
       json.writeStringProperty("path", root.toString());
       json.writeStringProperty("zxid", Json.hex(view.zxid()));
@@ -89,20 +97,43 @@ final class TreeDocument extends StreamedDocument {
     }
     Frame parent = stack.element();
     var children = new ListedChildren(view.tree(), parent.path, parent.lastChild, List.of());
-    if (children.next()) {
+    boolean isFull = from != null && znodeCount >= ZnodeViews.MAX_TREE_ZNODES;
+    ZPath resumed = parent.lastChild == null ? childTowardsFrom(parent.path) : null;
+    if (resumed != null) {
+      parent.lastChild = resumed.name();
+      if (view.tree().find(resumed) instanceof Znode node && !children.hides(resumed.name())) {
+        json.writeStartObject();
+        writeNode(json, view, resumed, node, parent.depth - 1);
+      }
+    } else if (!isFull && children.next()) {
       parent.lastChild = children.name();
       json.writeStartObject();
       writeNode(json, view, parent.path.child(children.name()), children.node(), parent.depth - 1);
     } else {
       json.writeEndArray();
-      json.writeEndObject();
       stack.pop();
+      if (isFull && stack.isEmpty()) {
+        json.writeStringProperty("next", lastPath.toString());
+      }
+      json.writeEndObject();
     }
     return !stack.isEmpty();
   }
 
+  /** Returns the child of {@code parent} that is or contains the first znode of the page. */
+  private @Nullable ZPath childTowardsFrom(ZPath parent) {
+    if (from == null || from.equals(parent) || !from.isWithin(parent)) {
+      return null;
+    }
+    String text = from.toString();
+    int end = text.indexOf('/', parent.toString().length() + 1);
+    return end < 0 ? from : ZPath.of(text.substring(0, end));
+  }
+
   private void writeNode(
       JsonGenerator json, ReadView view, ZPath path, Znode node, int remainingDepth) {
+    znodeCount++;
+    lastPath = path;
     var context = (SerializationContext) json.objectWriteContext();
     if (fieldWriter == null) {
       fieldWriter =

@@ -305,6 +305,12 @@ interface ZnodeApi {
       type = "integer",
       min = 0)
   @Api.Param(
+      name = "from",
+      description =
+          "Reads a page of 100000 znodes that starts at this path, with its ancestors. Pass the"
+              + " root of the subtree first, then the next field of each page, with at set to the"
+              + " first page's zxid. A page has no ETag.")
+  @Api.Param(
       name = "include",
       description = "acl adds the ACL, mode, ttl and sequence of each znode.")
   @Reveal

@@ -98,6 +98,10 @@ final class ZnodeReads {
     final HttpCaller caller;
     final Optional<Long> at;
     final Set<String> include;
+
+    /** The first znode of a page of a tree. */
+    final @Nullable ZPath from;
+
     private final long startNanos = System.nanoTime();
 
     ReadRequest(ApiRequest request, RequestTarget target) {
@@ -108,6 +112,7 @@ final class ZnodeReads {
       caller = httpAuthenticator.authenticate(request);
       at = target.zxid("at");
       include = parseInclude();
+      from = target.parameter("from") instanceof String text ? ZPath.of(text) : null;
       if (at.isPresent() && target.parameter("page") != null) {
         throw Problem.badArguments("\"at\" and \"page\" are mutually exclusive");
       }
@@ -131,7 +136,7 @@ final class ZnodeReads {
     /** Returns the long-poll timeout in seconds; empty if the request is served immediately. */
     Optional<Integer> waitSeconds() {
       // A past state and the snapshot of a paged listing do not change.
-      return at.isPresent() || target.parameter("page") != null
+      return at.isPresent() || target.parameter("page") != null || from != null
           ? Optional.empty()
           : LongPoll.pollSeconds(request);
     }
@@ -272,12 +277,16 @@ final class ZnodeReads {
                     readView,
                     path,
                     depth(),
+                    from,
                     include,
                     caller,
                     listingMask(readView, depth()));
             case "text" -> ZnodeViews.text(readView, path, requireUnmasked(readView, node));
             default -> ZnodeViews.data(readView, requireUnmasked(readView, node));
           };
+      if (from != null) {
+        return response; // the ETag of a tree covers all of it
+      }
       boolean isValue = view.equals("data") || view.equals("text");
       return conditional(response.etag(etag(readView, node)), isValue ? node.mtime() : NO_MTIME);
     }

@@ -243,7 +243,8 @@ final class ZnodeSchemas {
               description =
                   "Sequence number of the next sequential child; present only with include=acl.")
           int sequence,
-      List<Child> children) {}
+      List<Child> children,
+      @Schema(description = "The last znode of a full page, to pass as from.") String next) {}
 
   @Schema(name = "Author")
   record Author(

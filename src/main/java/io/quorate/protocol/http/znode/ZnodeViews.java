@@ -279,6 +279,7 @@ final class ZnodeViews {
    * shows only its name and {@code NOAUTH}.
    *
    * @param depth number of levels below {@code root} to include
+   * @param from the first znode of a page; null for the whole subtree
    * @param include {@code acl} or empty; data and stat are always included
    */
   static Response tree(
@@ -286,14 +287,18 @@ final class ZnodeViews {
       ReadView view,
       ZPath root,
       int depth,
+      @Nullable ZPath from,
       Set<String> include,
       HttpCaller caller,
       SecretMask mask) {
-    if (countZnodes(view.tree(), root, depth) > MAX_TREE_ZNODES) {
+    if (from != null && !from.isWithin(root)) {
+      throw Problem.badArguments("\"from\" must be " + root + " or a path below it");
+    }
+    if (from == null && countZnodes(view.tree(), root, depth) > MAX_TREE_ZNODES) {
       throw Problem.tooLarge(
               "the subtree has more than "
                   + MAX_TREE_ZNODES
-                  + " znodes; use a smaller depth, or list the children page by page",
+                  + " znodes; use a smaller depth, or add from=PATH to read it in pages",
               MAX_TREE_ZNODES)
           .with("path", root.toString());
     }
@@ -305,7 +310,7 @@ final class ZnodeViews {
     }
     return Response.of(200).zxid(view.zxid()).stream(
         "application/json",
-        new TreeDocument(pinnedStates, view, root, depth, include, caller, mask));
+        new TreeDocument(pinnedStates, view, root, depth, from, include, caller, mask));
   }
 
   /** Returns the number of levels below {@code root} that the request covers. */

@@ -111,6 +111,7 @@ class StreamedDocumentTest {
         ReadView.of(member.coordinator().state()),
         ZPath.ROOT,
         Integer.MAX_VALUE,
+        null,
         Set.of(),
         new HttpCaller(List.of(), false),
         SecretMask.ALL);
