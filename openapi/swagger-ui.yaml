@@ -9000,6 +9000,16 @@ components:
           $ref: "#/components/schemas/ReadGains"
           description: The clients that gain read access. Absent in the response to
             an idempotent retry that allows wider access.
+        transactions:
+          type: array
+          description: "With inBatches: the zxids of this request's transactions."
+          items:
+            type: string
+        remainingTransactions:
+          type: integer
+          format: int32
+          description: "With inBatches: the number of transactions that are not applied\
+            \ yet."
         zxid:
           type: string
     RestoreChange:
@@ -9031,6 +9041,11 @@ components:
           type: boolean
           description: "false also restores the ACLs of existing znodes. Default:\
             \ true."
+        inBatches:
+          type: boolean
+          description: "Permits several transactions. Each request checks all of them\
+            \ and applies some; repeat it until remainingTransactions is 0. Idempotency-Key\
+            \ is ignored, because a retry continues the restore."
         dryRun:
           type: boolean
         gains:

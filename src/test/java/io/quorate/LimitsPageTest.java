@@ -24,6 +24,7 @@ class LimitsPageTest {
       operations per transaction | protocol/http/znode/TransactionReader MAX_OPERATIONS MAX_READS
       copy, move or restore | protocol/http/znode/CopyPlanner MAX_ZNODES MAX_BYTES
       copy, move or restore | protocol/http/znode/RestorePlan MAX_CHANGES MAX_ACL_CHARS
+      restore in batches | protocol/http/znode/RestorePlan MAX_CHANGES_IN_BATCHES MAX_CHANGES
       path depth | state/apply/ZnodeApplier MAX_NEW_PARENTS
       path depth | state/apply/ZnodeApplier MAX_DEPTH
       path length | state/apply/ZnodeApplier MAX_URL_PATH_BYTES

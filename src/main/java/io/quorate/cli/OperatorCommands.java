@@ -221,6 +221,8 @@ final class OperatorCommands {
         description = "Leave the ACLs of existing znodes as they are (default).")
     boolean keepsAcls;
 
+    @Mixin InBatchesOption inBatches = new InBatchesOption();
+
     @Mixin WiderAccessOption widerAccess = new WiderAccessOption();
 
     @Option(
@@ -262,10 +264,10 @@ final class OperatorCommands {
         throw CliException.failed(
             "--changed-in and --holding apply only to a running cluster; remove them or --quorate.data-dir");
       }
-      boolean hasZnodeOption = keepsAcls || restoresAcls || widerAccess.isSet();
+      boolean hasZnodeOption = keepsAcls || restoresAcls || widerAccess.isSet() || inBatches.isSet;
       if (hasZnodeOption && (directory != null || prefix != null || isAllKeys)) {
         throw CliException.failed(
-            "--keep-acls, --restore-acls and --allow-wider-access apply only to the znodes of a running cluster");
+            "--in-batches, --keep-acls, --restore-acls and --allow-wider-access apply only to the znodes of a running cluster");
       }
       if (keepsAcls && restoresAcls) {
         throw CliException.failed("--keep-acls and --restore-acls are mutually exclusive");
@@ -299,7 +301,8 @@ final class OperatorCommands {
           throw CliException.of(e);
         }
       }
-      new SubtreeRestore(this, source, String.valueOf(at), changedIn, restoresAcls, widerAccess)
+      new SubtreeRestore(
+              this, source, String.valueOf(at), changedIn, restoresAcls, widerAccess, inBatches)
           .run(reveal.secrets(), yes);
       return Cli.EXIT_OK;
     }

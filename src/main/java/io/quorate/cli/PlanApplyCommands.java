@@ -49,8 +49,10 @@ final class PlanApplyCommands {
             "Include hidden files and znodes such as .env, except .git*, .quorate and ..*.")
     boolean includesHidden;
 
-    /** Prints the differences and returns the transaction that reconciles them. */
-    TransactionBuilder compare() {
+    @Mixin InBatchesOption inBatches = new InBatchesOption();
+
+    /** Prints the differences and returns the transactions that reconcile them. */
+    List<TransactionBuilder> compare() {
       var changes = new TransactionBuilder(route(), null, znode -> znode);
       CurrentSubtree current =
           CurrentSubtree.read(client(), path, reveal.secrets(), anyPath -> true);
@@ -86,7 +88,10 @@ final class PlanApplyCommands {
                 + String.join(", ", files.hidden())
                 + (includesHidden ? "" : "; --hidden includes them, except .git*"));
       }
-      return changes;
+      if (changes.isEmpty()) {
+        return List.of();
+      }
+      return inBatches.isSet ? changes.inBatches() : List.of(changes);
     }
 
     /** Also marks an existing znode that {@code pull} would take for an empty file. */
@@ -198,13 +203,15 @@ final class PlanApplyCommands {
 
     @Override
     public Integer call() {
-      TransactionBuilder changes = compare();
+      List<TransactionBuilder> changes = compare();
       if (changes.isEmpty()) {
         return Cli.EXIT_OK;
       }
       PlanValidation.requireApplicable(this, changes);
       confirm("Apply?", yes);
-      printApplied(this, "applied", path, changes.commit(client()), "");
+      var progress = new BatchProgress(this);
+      progress.commitAll(changes, 0);
+      progress.printWithUndo("applied", path, "");
       return Cli.EXIT_OK;
     }
   }

@@ -14,18 +14,38 @@ final class PlanValidation {
   private PlanValidation() {}
 
   /**
-   * Checks that the cluster would apply {@code changes}.
+   * Checks that the cluster would apply each of {@code transactions}.
    *
-   * @return the error, if the only known obstacle is a missing permission
+   * @return the first error, if the only known obstacle is a missing permission
    * @throws CliException for any other rejection
    */
-  static Optional<CliException> dryRun(CliCommand command, TransactionBuilder changes) {
-    Rejection rejection = changes.isEmpty() ? null : changes.dryRun(command.client()).orElse(null);
-    if (rejection == null) {
-      return Optional.empty();
+  static Optional<CliException> dryRun(CliCommand command, List<TransactionBuilder> transactions) {
+    Optional<CliException> firstDenial = Optional.empty();
+    boolean areValuesValid = false;
+    for (int i = 0; i < transactions.size(); i++) {
+      TransactionBuilder changes = transactions.get(i);
+      Rejection rejection =
+          changes.isEmpty() ? null : changes.dryRun(command.client()).orElse(null);
+      if (rejection != null) {
+        if (!areValuesValid) { // a dry run stops at the first violation
+          requireValid(command, transactions.subList(i, transactions.size()));
+          areValuesValid = true;
+        }
+        Optional<CliException> denial = requireOnlyDenied(changes, rejection);
+        firstDenial = firstDenial.or(() -> denial);
+      }
     }
-    requireValid(command, changes); // the dry run stops at the first violation
-    var error = CliException.failed(rejection.error().getMessage() + "; nothing was written");
+    return firstDenial;
+  }
+
+  private static Optional<CliException> requireOnlyDenied(
+      TransactionBuilder changes, Rejection rejection) {
+    String remedy =
+        rejection.error().httpStatus() == 413 && changes.inBatches().size() > 1
+            ? "; " + InBatchesOption.REMEDY
+            : "";
+    var error =
+        CliException.failed(rejection.error().getMessage() + "; nothing was written" + remedy);
     return switch (rejection.kind()) {
       case INVALID -> throw error;
       case DENIED -> Optional.of(error);
@@ -34,21 +54,22 @@ final class PlanValidation {
   }
 
   /** Like {@link #dryRun}, but also throws for a missing permission. */
-  static void requireApplicable(CliCommand command, TransactionBuilder changes) {
-    Optional<CliException> denial = dryRun(command, changes);
+  static void requireApplicable(CliCommand command, List<TransactionBuilder> transactions) {
+    Optional<CliException> denial = dryRun(command, transactions);
     if (denial.isPresent()) {
       throw denial.get();
     }
   }
 
   /**
-   * Prints the violations of the values that {@code changes} would write.
+   * Prints the violations of the values that {@code transactions} would write.
    *
    * @throws CliException if there are any
    */
-  private static void requireValid(CliCommand command, TransactionBuilder changes) {
+  private static void requireValid(CliCommand command, List<TransactionBuilder> transactions) {
     int invalidCount = 0;
-    for (List<Map<String, Object>> values : changes.valuesInChunks()) {
+    for (List<Map<String, Object>> values :
+        transactions.stream().flatMap(changes -> changes.valuesInChunks().stream()).toList()) {
       Request request = Request.of("POST", "/rules/validate-all").json(Map.of("values", values));
       JsonNode report = command.client().send(request).json();
       printInvalid(command, report);

@@ -328,11 +328,9 @@ final class SubtreeCommands {
 
     @Mixin HoldingOption holding = new HoldingOption();
 
+    private final BatchProgress progress = new BatchProgress(this);
     private int readCount;
     private boolean hasProvisionalAcls;
-    private String zxid = "";
-    private long writtenCount;
-    private int transactionCount;
 
     @Override
     public Integer call() {
@@ -359,10 +357,10 @@ final class SubtreeCommands {
       } catch (IOException e) {
         throw CliException.failed(file + " cannot be read: " + CliException.reason(e));
       }
-      if (transactionCount == 1) {
-        printApplied(this, "imported", path, zxid, "");
-      } else if (transactionCount > 1) {
-        print(Map.of("zxid", zxid), "imported, in " + transactionCount + " transactions");
+      if (progress.count() == 1) {
+        progress.printWithUndo("imported", path, "");
+      } else if (progress.count() > 1) {
+        progress.print("imported");
       }
       return Cli.EXIT_OK;
     }
@@ -402,7 +400,7 @@ final class SubtreeCommands {
     }
 
     private void validate(TransactionBuilder transaction) {
-      PlanValidation.requireApplicable(this, transaction);
+      PlanValidation.requireApplicable(this, List.of(transaction));
     }
 
     private void write(TransactionBuilder changes) {
@@ -414,21 +412,15 @@ final class SubtreeCommands {
 
     private void commit(TransactionBuilder transaction) {
       try {
-        zxid = transaction.commit(client());
+        progress.add(transaction.commit(client()));
       } catch (CliException e) {
-        if (transactionCount > 0 && hasProvisionalAcls) {
+        if (progress.count() > 0 && hasProvisionalAcls) {
           warn(
               "new read-only folders may still grant you create and admin; delete them before you"
                   + " import again");
         }
-        throw transactionCount == 0
-            ? e
-            : new CliException(
-                e.exitStatus(),
-                writtenCount + " znodes were written before the import failed: " + e.getMessage());
+        throw progress.interruptedBy(e);
       }
-      transactionCount++;
-      writtenCount += transaction.writeCount();
     }
   }
 }

@@ -258,23 +258,6 @@ abstract class SubtreePlan extends CliCommand {
     };
   }
 
-  /**
-   * Prints the zxid of the change and, unless it is the first zxid, the command that undoes it.
-   *
-   * @param undoOptions further options of that command, each after a space
-   */
-  static void printApplied(
-      CliCommand command, String verb, String path, String zxid, String undoOptions) {
-    long previousZxid = Long.decode(zxid) - 1;
-    String undoHint =
-        previousZxid == 0
-            ? ""
-            : "; to undo: quorate restore %s --at 0x%x --changed-in %s%s"
-                .formatted(
-                    shellQuote(RemoteZnode.normalizePath(path)), previousZxid, zxid, undoOptions);
-    command.print(Map.of("zxid", zxid), "%s at zxid %s%s".formatted(verb, zxid, undoHint));
-  }
-
   static String shellQuote(String text) {
     return text.matches("[\\w@%+=:,./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }

@@ -7,6 +7,7 @@ import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.RemoteZnode;
 import io.quorate.cli.client.Secrets;
 import io.quorate.cli.subtree.ValueDiff;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -25,17 +26,27 @@ record SubtreeRestore(
     String at,
     @Nullable String changedIn,
     boolean restoresAcls,
-    WiderAccessOption widerAccess) {
+    WiderAccessOption widerAccess,
+    InBatchesOption inBatches) {
   /** Maximum number of znodes for which the preview shows a value diff. */
   private static final int MAX_VALUE_DIFFS = 20;
 
+  /** Maximum number of consecutive requests that do not reduce the remaining transactions. */
   private static final int MAX_ATTEMPTS = 10;
+
+  /** One request may have to apply all batches. */
+  private static final Duration BATCHES_TIMEOUT = Duration.ofMinutes(10);
 
   /** The errors of a plan that a concurrent write has outdated. Nothing was applied. */
   private static final Set<String> CONFLICT_CODES = Set.of("NOTEMPTY", "NONODE", "NODEEXISTS");
 
   void run(Secrets secrets, boolean yes) {
-    JsonNode plan = send(widerAccess.ifSet("/restore"), true).requireSuccess().json();
+    Response atomic = send(widerAccess.ifSet("/restore"), true, false);
+    boolean isSplit = inBatches.isSet && atomic.status() == 413;
+    JsonNode plan =
+        (isSplit ? send(widerAccess.ifSet("/restore"), true, true) : atomic)
+            .requireSuccess()
+            .json();
     preview(plan, secrets);
     for (JsonNode recipe : plan.path("skipped")) {
       command.warn(
@@ -51,15 +62,18 @@ record SubtreeRestore(
       return;
     }
     command.confirm("Restore?", yes);
-    String zxid = apply(widerAccess.afterDryRun("/restore", plan)).path("zxid").asString("");
-    if (zxid.isEmpty()) {
+    var progress = new BatchProgress(command);
+    try {
+      apply(widerAccess.afterDryRun("/restore", plan), isSplit, progress);
+    } catch (CliException e) {
+      throw progress.interruptedBy(e);
+    }
+    if (progress.count() == 0) {
       command.warn("nothing left to restore at " + at);
     } else {
-      SubtreePlan.printApplied(
-          command,
+      progress.printWithUndo(
           skipsKeys ? "restored the znodes only" : "restored",
           root,
-          zxid,
           restoresAcls ? " --restore-acls" : "");
     }
   }
@@ -98,18 +112,37 @@ record SubtreeRestore(
   }
 
   /** The member cannot plan again itself, because the rejection consumes the idempotency key. */
-  private JsonNode apply(String route) {
-    for (int attempt = 1; ; attempt++) {
-      Response response = send(route, false);
+  private void apply(String route, boolean isSplit, BatchProgress progress) {
+    int minRemaining = Integer.MAX_VALUE;
+    int attempts = 0;
+    while (minRemaining > 0) {
+      if (++attempts > MAX_ATTEMPTS) {
+        throw CliException.failed("other clients change " + root + " faster than it is restored");
+      }
+      Response response = send(route, false, isSplit);
       boolean isConflict =
           response.raw().error().filter(error -> CONFLICT_CODES.contains(error.code())).isPresent();
-      if (!isConflict || attempt == MAX_ATTEMPTS) {
-        return response.requireSuccess().json();
+      if (!isConflict || attempts == MAX_ATTEMPTS) {
+        int remaining = addToProgress(response.requireSuccess().json(), progress);
+        attempts = remaining < minRemaining ? 0 : attempts;
+        minRemaining = Math.min(minRemaining, remaining);
       }
     }
   }
 
-  private Response send(String route, boolean isDryRun) {
+  /** Returns the number of remaining transactions. */
+  private static int addToProgress(JsonNode result, BatchProgress progress) {
+    if (result.has("transactions")) {
+      result.path("transactions").forEach(zxid -> progress.add(zxid.asString("")));
+    } else if (result.hasNonNull("zxid")) {
+      progress.add(result.path("zxid").asString(""));
+    }
+    int remaining = result.path("remainingTransactions").asInt(0);
+    progress.show(remaining);
+    return remaining;
+  }
+
+  private Response send(String route, boolean isDryRun, boolean isSplit) {
     var body = new LinkedHashMap<String, Object>();
     body.put("path", root);
     body.put("at", at);
@@ -119,6 +152,11 @@ record SubtreeRestore(
     body.put("keepAcls", !restoresAcls);
     body.put("gains", true);
     body.put("dryRun", isDryRun);
-    return command.client().sendUnchecked(Request.of("POST", route).json(body));
+    Request request = Request.of("POST", route);
+    if (isSplit) {
+      body.put("inBatches", true);
+      request.readTimeout(BATCHES_TIMEOUT);
+    }
+    return command.client().sendUnchecked(request.json(body));
   }
 }

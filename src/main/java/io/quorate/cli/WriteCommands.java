@@ -5,6 +5,7 @@ import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.ControlCharacters;
+import io.quorate.cli.client.RemoteZnode;
 import io.quorate.config.HashedPassword;
 import io.quorate.storage.files.TextFile;
 import java.io.IOException;
@@ -162,7 +163,7 @@ final class WriteCommands {
 
     @Option(
         names = {"-r", "--recursive"},
-        description = "Delete the whole subtree atomically.")
+        description = "Delete the whole subtree; atomically, unless it needs --in-batches.")
     boolean recursive;
 
     @Option(
@@ -171,10 +172,15 @@ final class WriteCommands {
         description = "Fail unless the znode has this version.")
     @Nullable Integer version;
 
+    @Mixin InBatchesOption inBatches = new InBatchesOption();
+
     @Mixin HoldingOption holding = new HoldingOption();
 
     @Override
     public Integer call() {
+      if (inBatches.isSet && !recursive) {
+        throw CliException.failed("--in-batches requires --recursive");
+      }
       var options = new ArrayList<String>();
       if (recursive) {
         options.addAll(List.of("recursive", "true"));
@@ -182,7 +188,12 @@ final class WriteCommands {
       if (version != null) {
         options.addAll(List.of("version", version.toString()));
       }
-      client().send(Request.znode("DELETE", path, options.toArray(String[]::new)));
+      Request delete = Request.znode("DELETE", path, options.toArray(String[]::new));
+      if (recursive) {
+        new SubtreeDelete(this, RemoteZnode.normalizePath(path), version, inBatches).run(delete);
+      } else {
+        client().send(delete);
+      }
       return Cli.EXIT_OK;
     }
   }

@@ -38,9 +38,11 @@ public final class TransactionBuilder {
 
   private final String route;
   private final @Nullable Consumer<TransactionBuilder> onFull;
-  private final List<Map<String, Object>> conditions = new ArrayList<>();
   private final List<Map<String, Object>> operations = new ArrayList<>();
   private final UnaryOperator<String> origin;
+
+  /** The precondition of each znode that is set or deleted, by path. */
+  private final Map<String, Map<String, Object>> conditions = new LinkedHashMap<>();
 
   /** The operation that replaces the provisional ACL of each folder, by path. */
   private final Map<Object, Map<String, Object>> finalAcls = new LinkedHashMap<>();
@@ -52,7 +54,7 @@ public final class TransactionBuilder {
   private boolean isSplit;
 
   /**
-   * @param route {@code /txn} with at least one query parameter
+   * @param route {@code /txn}, with a query parameter if ACLs are deferred
    * @param onFull commits the transaction before it exceeds the chunk limits, after which the
    *     builder starts a new one; null if all operations must be atomic
    * @param origin names the input for a path, such as a line of a file, in an error message
@@ -68,11 +70,29 @@ public final class TransactionBuilder {
     return operations.isEmpty();
   }
 
-  /** Returns the number of znodes that the transaction creates or sets. */
-  public long writeCount() {
-    return operations.stream()
-        .filter(operation -> operation.containsKey("create") || operation.containsKey("set"))
-        .count();
+  /** Returns the operations in transactions that each stay within the chunk limits. */
+  public List<TransactionBuilder> inBatches() {
+    var batches = new ArrayList<TransactionBuilder>();
+    var splitter = new TransactionBuilder(route, full -> batches.add(full.copy()), origin);
+    for (Map<String, Object> operation : operations) {
+      splitter.add(operation);
+      if (conditions.get(pathOf(operation)) instanceof Map<String, Object> condition) {
+        splitter.conditions.put(pathOf(operation), condition);
+        splitter.bytes += CliJson.MAPPER.writeValueAsBytes(condition).length;
+      }
+    }
+    if (!splitter.isEmpty()) {
+      batches.add(splitter.copy());
+    }
+    return batches;
+  }
+
+  private TransactionBuilder copy() {
+    var copy = new TransactionBuilder(route, null, origin);
+    copy.conditions.putAll(conditions);
+    copy.operations.addAll(operations);
+    copy.isSplit = isSplit;
+    return copy;
   }
 
   private void add(Map<String, Object> operation) {
@@ -135,7 +155,12 @@ public final class TransactionBuilder {
 
   /** Adds the precondition that {@code znode} still has the data that was read. */
   private void requireUnchanged(CurrentZnode znode) {
-    conditions.add(Map.of("path", znode.path(), "etag", znode.etag()));
+    conditions.put(znode.path(), Map.of("path", znode.path(), "etag", znode.etag()));
+  }
+
+  /** Adds the precondition that the znode at {@code path} has {@code version}. */
+  public void requireVersion(String path, int version) {
+    conditions.put(path, Map.of("path", path, "version", version));
   }
 
   /** Adds a create of {@code path} with further {@code fields}, including any missing parents. */
@@ -175,6 +200,15 @@ public final class TransactionBuilder {
   public void delete(CurrentZnode znode) {
     add(Map.of("delete", znode.path()));
     requireUnchanged(znode);
+  }
+
+  /**
+   * Adds a delete of whatever is at and below {@code path}. It is left out if that is too much, or
+   * if another client deletes the znode or a sibling first, so the caller must delete an ancestor
+   * afterwards.
+   */
+  public void prune(String path) {
+    add(Map.of("delete", path, "recursive", true));
   }
 
   /** Raises the sequence counter of {@code path} to at least {@code next}. */
@@ -233,7 +267,8 @@ public final class TransactionBuilder {
    * @throws CliException if it was rejected, or a znode was modified concurrently
    */
   public String commit(CliClient client) {
-    return requireSuccess(send(client, operations, Map.of()), operations).path("zxid").asString("");
+    var sent = new ArrayList<>(operations);
+    return requireSuccess(send(client, sent, Map.of()), sent).path("zxid").asString("");
   }
 
   /**
@@ -287,10 +322,43 @@ public final class TransactionBuilder {
     }
   }
 
+  /** Removes from {@code then} the deletes whose failure does not concern the transaction. */
   private Response send(
       CliClient client, List<Map<String, Object>> then, Map<String, Object> options) {
+    Response response;
+    do {
+      response = sendOnce(client, then, options);
+    } while (removeDispensableDeletes(response, then, options.containsKey("dryRun")));
+    return response;
+  }
+
+  /** A member checks the permission before it reports any of these errors. */
+  private boolean removeDispensableDeletes(
+      Response response, List<Map<String, Object>> sent, boolean isDryRun) {
+    int failed = response.status() == 409 ? response.json().path("failed").asInt(-1) : -1;
+    if (failed < 0 || failed >= sent.size() || !sent.get(failed).containsKey("delete")) {
+      return false;
+    }
+    String path = pathOf(sent.get(failed));
+    boolean isPruned = sent.get(failed).containsKey("recursive");
+    return switch (response.json().path("code").asString("")) {
+      // The consumers of a queue would win every race for its first items.
+      case "NONODE" -> isPruned && sent.removeIf(each -> areSiblings(pathOf(each), path));
+      case "TOOLARGE" -> isPruned && sent.remove(sent.get(failed));
+      // An earlier transaction deletes the other descendants.
+      case "NOTEMPTY" -> isDryRun && isSplit && sent.remove(sent.get(failed));
+      default -> false;
+    };
+  }
+
+  private static boolean areSiblings(String first, String second) {
+    return RemoteZnode.parentPath(first).equals(RemoteZnode.parentPath(second));
+  }
+
+  private Response sendOnce(
+      CliClient client, List<Map<String, Object>> then, Map<String, Object> options) {
     var body = new LinkedHashMap<>(options);
-    body.put("if", conditions);
+    body.put("if", conditions.values());
     body.put("then", then);
     // The client gives up only the permission that it has granted itself.
     boolean setsAcl = then.stream().anyMatch(operation -> operation.containsKey("setAcl"));
@@ -316,8 +384,8 @@ public final class TransactionBuilder {
     }
     if (!response.json().path("succeeded").asBoolean(false)) {
       throw CliException.failed(
-          "another client modified a znode concurrently; nothing was applied. Run the command"
-              + " again");
+          "another client modified a znode concurrently"
+              + (isSplit ? "" : "; nothing was applied. Run the command again"));
     }
     return response.json();
   }

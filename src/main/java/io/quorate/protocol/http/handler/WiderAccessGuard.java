@@ -26,9 +26,11 @@ import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.springframework.stereotype.Component;
@@ -86,10 +88,52 @@ public final class WiderAccessGuard {
 
   /** Like {@link #check}, without a decision. */
   public Optional<GainReport> gainsOf(WriteOptions options, Transfer transfer) {
-    State before = transfer.state;
-    List<Identity> author = options.caller().identities();
-    return predict(options, before, transfer.command())
-        .map(after -> search(before, () -> ReadGains.of(before, after, transfer.change, author)));
+    return predict(options, transfer.state, transfer.command())
+        .map(after -> gainsUpTo(after, options, transfer.state, transfer.change));
+  }
+
+  /**
+   * Like {@link #check}, for a transfer that is applied in several transactions. Clients can read
+   * the state after each of them, so those are checked too.
+   *
+   * @param batches the parts of {@code whole}, each with the origins of the values that it writes
+   * @param validator gets each batch with the state that precedes it, and throws its rejection
+   */
+  public Optional<GainReport> checkInBatches(
+      RequestTarget target,
+      WriteOptions options,
+      Transfer whole,
+      List<Transfer> batches,
+      BiConsumer<State, Command> validator) {
+    var states = new ArrayList<>(List.of(whole.state));
+    for (Transfer batch : batches) {
+      validator.accept(writable(states.getLast()), batch.command());
+      Optional<State> after = predict(options, states.getLast(), batch.command());
+      if (after.isEmpty()) {
+        return Optional.empty();
+      }
+      states.add(after.get());
+    }
+    GainReport gains = gainsUpTo(states.getLast(), options, whole.state, whole.change);
+    var decision = WiderAccessDecision.of(target);
+    ZPath root = whole.change.root();
+    decision.require(gains, root, whole.prevention);
+    var written = new HashMap<ZPath, Origin>();
+    for (int i = 1; i < batches.size(); i++) {
+      AccessChange.OfZnodes batch = batches.get(i - 1).change;
+      written.putAll(batch.origins());
+      var change = new AccessChange.OfZnodes(root, batch.operations(), written);
+      decision.require(
+          gainsUpTo(states.get(i), options, whole.state, change),
+          root,
+          "first restrict the path, which is more widely readable between two transactions");
+    }
+    return Optional.of(gains);
+  }
+
+  private static GainReport gainsUpTo(
+      State after, WriteOptions options, State before, AccessChange change) {
+    return search(before, () -> ReadGains.of(before, after, change, options.caller().identities()));
   }
 
   /**
@@ -106,6 +150,14 @@ public final class WiderAccessGuard {
     GainReport gains =
         check(target, options, transfer)
             .orElseThrow(() -> rejection(options, state, transfer.command(), requireApplied));
+    WriteResult result = submitChecked(options, transfer);
+    requireApplied.accept(result);
+    return new Transferred(result, gains);
+  }
+
+  /** Submits a transfer that has passed its check, unless the ACLs that were checked change. */
+  public WriteResult submitChecked(WriteOptions options, Transfer transfer) {
+    State state = transfer.state;
     var conditions = new ArrayList<Command.Condition>();
     transfer
         .change
@@ -117,10 +169,7 @@ public final class WiderAccessGuard {
                 conditions.add(new Command.Condition(path, checked));
               }
             });
-    WriteResult result =
-        submitter.submit(withConditions(options, state, conditions), transfer.command());
-    requireApplied.accept(result);
-    return new Transferred(result, gains);
+    return submitter.submit(withConditions(options, state, conditions), transfer.command());
   }
 
   /**

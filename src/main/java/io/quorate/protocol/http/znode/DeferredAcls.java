@@ -6,6 +6,7 @@ import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ProvisionalAcl;
 import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -40,6 +41,17 @@ final class DeferredAcls {
     }
     rewritten.addAll(finalAcls);
     return rewritten;
+  }
+
+  /** Whether {@code current} is a new copy of {@code original} that awaits its final ACL. */
+  static boolean isProvisional(Znode original, Znode current, List<Identity> caller) {
+    List<Acl.Entry> entries = current.acl().entries();
+    return current.czxid() != original.czxid()
+        && entries.size() == original.acl().entries().size() + 1
+        && entries.containsAll(original.acl().entries())
+        && ProvisionalAcl.additionalEntry(original.acl(), caller)
+            .filter(entries::contains)
+            .isPresent();
   }
 
   private static Optional<Acl> aclOf(Command.Op operation) {

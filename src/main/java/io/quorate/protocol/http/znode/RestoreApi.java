@@ -71,6 +71,12 @@ interface RestoreApi {
           String changedIn,
       @Schema(description = "false also restores the ACLs of existing znodes. Default: true.")
           @Nullable Boolean keepAcls,
+      @Schema(
+              description =
+                  "Permits several transactions. Each request checks all of them and applies some;"
+                      + " repeat it until remainingTransactions is 0. Idempotency-Key is ignored,"
+                      + " because a retry continues the restore.")
+          boolean inBatches,
       boolean dryRun,
       @Schema(description = GainSchemas.REQUEST_FIELD) boolean gains) {}
 
@@ -99,6 +105,10 @@ interface RestoreApi {
                       + " Absent if there are none, and in the response to a retry.")
           @Nullable List<String> skipped,
       @Schema(description = GainSchemas.RESPONSE_FIELD) @Nullable Gains gains,
+      @Schema(description = "With inBatches: the zxids of this request's transactions.")
+          @Nullable List<String> transactions,
+      @Schema(description = "With inBatches: the number of transactions that are not applied yet.")
+          @Nullable Integer remainingTransactions,
       @Nullable String zxid) {}
 
   @Api.Sample(name = "dry run", value = "{\"prefix\":\"app/\",\"revision\":1,\"dryRun\":true}")

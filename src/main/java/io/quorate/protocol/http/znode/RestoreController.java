@@ -32,6 +32,7 @@ import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -43,7 +44,7 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Serves {@code POST /restore} and {@code POST /keys/restore}: restores a subtree or a range of
- * etcd keys to an earlier state in one transaction.
+ * etcd keys to an earlier state, in one transaction or as a {@link BatchedRestore}.
  */
 @Controller
 class RestoreController implements RestoreApi {
@@ -123,6 +124,10 @@ class RestoreController implements RestoreApi {
       throw Problem.badArguments(
           "\"keepAcls\" and \"gains\" apply only to znodes, not to etcd keys");
     }
+    if (json.path("inBatches").asBoolean(false)) {
+      throw Problem.badArguments(
+          "\"inBatches\" applies only to znodes; restore longer prefixes of etcd keys separately");
+    }
     KeyRestoreRequest restore = JsonRecords.bind(json, KeyRestoreRequest.class);
     var restorer = new KeyRestorer(restore);
     HttpCaller caller = httpAuthenticator.authenticate(request);
@@ -175,8 +180,9 @@ class RestoreController implements RestoreApi {
             : RestoreScope.SUBTREE;
     boolean keepsAcls = !Boolean.FALSE.equals(restore.keepAcls());
     RestoreScope scope = keepsAcls ? new RestoreScope.KeepingAcls(selected) : selected;
+    var mode = restore.inBatches() ? RestorePlan.Mode.IN_BATCHES : RestorePlan.Mode.ATOMIC;
     Supplier<RestorePlan> planner =
-        () -> RestorePlan.of(targetView, state, path, scope, caller, clock.wallMs());
+        () -> RestorePlan.of(targetView, state, path, scope, mode, caller, clock.wallMs());
     RestorePlan plan = LargeResponseLimiter.runLimited(state.history().weightBytes(), planner::get);
     var transfer =
         new Transfer(
@@ -186,13 +192,17 @@ class RestoreController implements RestoreApi {
                 ? "first restrict the path with a policy or ACLs, as its old values were"
                 : "keep the current ACLs");
     WriteOptions options = submitter.writeOptions(request, target, body);
+    BatchedRestore batched =
+        restore.inBatches()
+            ? new BatchedRestore(submitter, accessGuard, target, options, transfer)
+            : null;
     if (isDryRun) {
-      SubtreeTransaction.requireApplied(
-          submitter.dryRun(request, state, transfer.command()), SubtreeTransaction.DRY_RUN_FAILED);
-      // A dry run also succeeds without the permission to write, and then cannot predict the gains.
       Gains gains =
           GainSchemas.document(
-              accessGuard.check(target, options, transfer).orElse(GainReport.UNKNOWN));
+              batched == null
+                  ? dryRun(request, target, options, transfer)
+                  : batched.dryRun(request));
+      Integer transactionCount = batched == null ? null : batched.batchCount();
       // The plan is computed again, with its memory charged to the client's budget.
       return Response.of(200)
           .zxid(state.zxid())
@@ -207,8 +217,13 @@ class RestoreController implements RestoreApi {
                     listed.changes(),
                     skipped(listed),
                     gains,
-                    null);
+                    /* transactions= */ null,
+                    transactionCount,
+                    /* zxid= */ null);
               });
+    }
+    if (batched != null) {
+      return applyBatches(batched, state, path, keys, at, skipped(plan));
     }
     Transferred restored =
         accessGuard.submit(
@@ -228,6 +243,48 @@ class RestoreController implements RestoreApi {
         plan.changes(),
         skipped(plan),
         GainSchemas.document(restored.gains()));
+  }
+
+  /** Also succeeds without the permission to write, and then cannot predict the gains. */
+  private GainReport dryRun(
+      ApiRequest request, RequestTarget target, WriteOptions options, Transfer transfer) {
+    SubtreeTransaction.requireApplied(
+        submitter.dryRun(request, transfer.state(), transfer.command()),
+        SubtreeTransaction.DRY_RUN_FAILED);
+    return accessGuard.check(target, options, transfer).orElse(GainReport.UNKNOWN);
+  }
+
+  private static Response applyBatches(
+      BatchedRestore batched,
+      State state,
+      ZPath path,
+      @Nullable String keys,
+      long at,
+      @Nullable List<String> skipped) {
+    BatchedRestore.Applied applied = batched.apply(at);
+    var changes = new ArrayList<RestoreChange>();
+    var zxids = new ArrayList<String>();
+    long zxid = state.zxid();
+    for (WriteResult result : applied.results()) {
+      zxid = result.zxid();
+      zxids.add(Json.hex(zxid));
+      if (result.outcome() instanceof Outcome.MultiResult multi) {
+        changes.addAll(RestorePlan.changes(multi, zxid));
+      }
+    }
+    return Response.of(200)
+        .zxid(zxid)
+        .json(
+            new RestoreAnswer(
+                path.toString(),
+                keys,
+                Json.hex(at),
+                changes,
+                skipped,
+                GainSchemas.document(applied.gains()),
+                zxids,
+                batched.batchCount() - zxids.size(),
+                zxids.isEmpty() ? null : zxids.getLast()));
   }
 
   private static @Nullable List<String> skipped(RestorePlan plan) {
@@ -302,6 +359,8 @@ class RestoreController implements RestoreApi {
         result.outcome() instanceof Outcome.MultiResult multi && !multi.results().isEmpty();
     String zxid = hasChanged ? Json.hex(result.zxid()) : null;
     return Response.of(200, result)
-        .json(new RestoreAnswer(path.toString(), keys, at, changes, skipped, gains, zxid));
+        .json(
+            new RestoreAnswer(
+                path.toString(), keys, at, changes, skipped, gains, null, null, zxid));
   }
 }

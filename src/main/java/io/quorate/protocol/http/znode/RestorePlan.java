@@ -23,12 +23,14 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import io.quorate.state.tree.ZnodeAttribute;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +49,23 @@ import org.jspecify.annotations.Nullable;
 record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, List<String> skipped) {
   private static final ZPath SYSTEM_PATH = ZPath.of("/zookeeper");
   static final int MAX_CHANGES = 10_000;
+
+  /** Limits the memory of a plan and of its predicted states. */
+  private static final int MAX_CHANGES_IN_BATCHES = 200_000;
+
+  private static final String SMALLER_SUBTREES = "restore smaller subtrees separately";
+  private static final String USE_BATCHES = "send \"inBatches\":true, or " + SMALLER_SUBTREES;
+
+  /** The order in which each znode directly precedes its descendants. */
+  private static final Comparator<Difference> DEPTH_FIRST =
+      Comparator.comparing(difference -> difference.path.toString().replace('/', '\0'));
+
+  /** How the operations will be applied. */
+  enum Mode {
+    ATOMIC,
+    /** See {@link RestoreBatches}. */
+    IN_BATCHES
+  }
 
   /**
    * Limit on the total size of the restored ACLs, in characters. Znodes may have shared an ACL, but
@@ -67,6 +86,7 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
       State current,
       ZPath root,
       RestoreScope scope,
+      Mode mode,
       HttpCaller caller,
       long nowMs) {
     if (root.isWithin(SYSTEM_PATH)) {
@@ -78,11 +98,19 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
     Set<ZPath> missingAncestors = missingAncestors(target, current, root, scope);
     var recipes = new LiveRecipes(target, root);
     var skipped = new TreeSet<ZPath>();
+    var pendingAcls = new TreeMap<ZPath, Acl>(); // of the folders that an earlier batch created
     current
         .tree()
         .diff(
             target.tree(),
             (path, past, after) -> {
+              if (past != null
+                  && after != null
+                  && (path.isWithin(root) || root.isWithin(path))
+                  && DeferredAcls.isProvisional(past, after, caller.identities())
+                  && current.isAllowed(Acl.READ, caller.identities(), path, after)) {
+                pendingAcls.put(path, past.acl());
+              }
               boolean isMissingAncestor = missingAncestors.contains(path);
               if (!(path.isWithin(root) || isMissingAncestor) || path.isWithin(SYSTEM_PATH)) {
                 return;
@@ -109,9 +137,12 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
                       "not allowed to read all changed znodes below " + root, caller);
                 }
                 differences.add(Difference.of(path, before, after, selected, current, caller));
-                checkChangeCount(differences.size());
+                checkChangeCount(differences.size(), mode);
               }
             });
+    if (mode == Mode.IN_BATCHES) {
+      differences.sort(DEPTH_FIRST);
+    }
 
     var plan =
         new RestorePlan(
@@ -136,12 +167,16 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
         difference.recordSequence(sequences, current, caller);
         aclChars += difference.aclChars();
       }
+      if (difference.has(ZnodeAttribute.ACL)) {
+        pendingAcls.remove(difference.path);
+      }
     }
-    if (aclChars > MAX_ACL_CHARS) {
-      throw Problem.tooLarge(
-          "the restore exceeds 4 MB of ACLs; restore smaller subtrees separately", MAX_ACL_CHARS);
+    pendingAcls.forEach(
+        (path, acl) -> plan.add("acl", new Command.SetAcl(path, acl, Precondition.NONE)));
+    if (mode == Mode.ATOMIC && aclChars > MAX_ACL_CHARS) {
+      throw Problem.tooLarge("the restore exceeds 4 MB of ACLs; " + USE_BATCHES, MAX_ACL_CHARS);
     }
-    checkChangeCount(plan.operations.size());
+    checkChangeCount(plan.operations.size(), mode);
     plan.operations.addAll(sequences.operations());
     return new RestorePlan(
         DeferredAcls.rewrite(plan.operations, caller.identities()), plan.changes, plan.skipped);
@@ -215,11 +250,11 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
     return new Command.SetData(path, Bytes.EMPTY, null, Precondition.NONE);
   }
 
-  private static void checkChangeCount(int changes) {
-    if (changes > MAX_CHANGES) {
-      throw Problem.tooLarge(
-          "the restore exceeds " + MAX_CHANGES + " changes; restore smaller subtrees separately",
-          MAX_CHANGES);
+  private static void checkChangeCount(int changes, Mode mode) {
+    int limit = mode == Mode.ATOMIC ? MAX_CHANGES : MAX_CHANGES_IN_BATCHES;
+    if (changes > limit) {
+      String remedy = mode == Mode.ATOMIC ? USE_BATCHES : SMALLER_SUBTREES;
+      throw Problem.tooLarge("the restore exceeds " + limit + " changes; " + remedy, limit);
     }
   }
 

@@ -25,6 +25,7 @@ final class SubtreeTransaction {
   static final Command NO_OP = new Command.Multi(List.of());
 
   static final String DRY_RUN_FAILED = "the request would be rejected";
+  static final String BATCH_NOT_APPLIED = "this request restored nothing";
 
   private SubtreeTransaction() {}
 

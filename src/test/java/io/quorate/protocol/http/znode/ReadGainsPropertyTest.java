@@ -177,7 +177,8 @@ class ReadGainsPropertyTest {
         random.nextBoolean()
             ? RestoreScope.SUBTREE
             : new RestoreScope.KeepingAcls(RestoreScope.SUBTREE);
-    RestorePlan plan = RestorePlan.of(target, state, root, scope, OPERATOR, 0);
+    RestorePlan plan =
+        RestorePlan.of(target, state, root, scope, RestorePlan.Mode.ATOMIC, OPERATOR, 0);
     State before = state;
     check(
         new Command.Multi(plan.operations()),

@@ -17,6 +17,7 @@ public final class RestorePlans {
             target.currentState(),
             root,
             RestoreScope.SUBTREE,
+            RestorePlan.Mode.ATOMIC,
             new HttpCaller(List.of(Identity.SUPER), true),
             target.currentState().timeMs())
         .operations();

@@ -1,0 +1,108 @@
+package io.quorate.cli;
+
+import io.quorate.cli.client.CliException;
+import io.quorate.cli.client.RemoteZnode;
+import io.quorate.cli.subtree.TransactionBuilder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Tracks the transactions of a command that may need several, and reports its progress, its result
+ * or its interruption. Such a command plans from the current state, so a second run continues the
+ * first. Not thread-safe.
+ */
+final class BatchProgress {
+  private final CliCommand command;
+  private final List<String> zxids = new ArrayList<>();
+
+  BatchProgress(CliCommand command) {
+    this.command = command;
+  }
+
+  /**
+   * Commits {@code batches} in order, and shows the progress.
+   *
+   * @param followingCount the number of transactions that the caller commits afterwards
+   */
+  void commitAll(List<TransactionBuilder> batches, int followingCount) {
+    int remaining = batches.size() + followingCount;
+    for (TransactionBuilder batch : batches) {
+      try {
+        add(batch.commit(command.client()));
+      } catch (CliException e) {
+        throw interruptedBy(e);
+      }
+      show(--remaining);
+    }
+  }
+
+  /** Records a committed transaction. */
+  void add(String zxid) {
+    zxids.add(zxid);
+  }
+
+  int count() {
+    return zxids.size();
+  }
+
+  /** Draws a bar on a terminal, and otherwise prints a line. A single transaction has neither. */
+  void show(int remaining) {
+    int total = count() + remaining;
+    if (total <= 1) {
+      return;
+    }
+    if (command.printer().isInteractive()) {
+      command.printer().progress(count(), total, "transactions");
+    } else {
+      command.warn("%d of %d transactions committed".formatted(count(), total));
+    }
+  }
+
+  /** Returns {@code failure}, with the transactions that precede it. */
+  CliException interruptedBy(CliException failure) {
+    if (zxids.isEmpty()) {
+      return failure;
+    }
+    return new CliException(
+        failure.exitStatus(),
+        "stopped after %d transactions from zxid %s on, which stay applied: %s. Run the command again to continue"
+            .formatted(count(), zxids.getFirst(), failure.getMessage()));
+  }
+
+  /** Prints the result of several transactions. */
+  void print(String verb) {
+    print(verb, "");
+  }
+
+  private void print(String verb, String suffix) {
+    command.print(
+        Map.of("zxid", zxids.getLast()),
+        "%s, in %d transactions%s".formatted(verb, count(), suffix));
+  }
+
+  /**
+   * Prints the result and, unless it has the first zxid, the command that undoes it. The undo of
+   * several transactions restores the whole subtree.
+   *
+   * @param undoOptions further options of that command, each after a space
+   */
+  void printWithUndo(String verb, String path, String undoOptions) {
+    String zxid = zxids.getFirst();
+    long previousZxid = Long.decode(zxid) - 1;
+    String undoHint =
+        previousZxid == 0
+            ? ""
+            : "; to undo: quorate restore %s --at 0x%x %s%s"
+                .formatted(
+                    SubtreePlan.shellQuote(RemoteZnode.normalizePath(path)),
+                    previousZxid,
+                    count() == 1 ? "--changed-in " + zxid : "--in-batches",
+                    undoOptions);
+    if (count() == 1) {
+      command.print(Map.of("zxid", zxid), "%s at zxid %s%s".formatted(verb, zxid, undoHint));
+    } else {
+      print(verb, undoHint);
+    }
+  }
+}

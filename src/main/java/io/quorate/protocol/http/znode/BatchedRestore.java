@@ -1,0 +1,137 @@
+package io.quorate.protocol.http.znode;
+
+import io.quorate.protocol.http.connection.ApiRequest;
+import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.exchange.RequestTarget;
+import io.quorate.protocol.http.handler.CommandSubmitter;
+import io.quorate.protocol.http.handler.CommandSubmitter.WriteOptions;
+import io.quorate.protocol.http.handler.WiderAccessGuard;
+import io.quorate.protocol.http.handler.WiderAccessGuard.Transfer;
+import io.quorate.server.IndeterminateException;
+import io.quorate.server.NotAppliedException;
+import io.quorate.server.WriteResult;
+import io.quorate.server.access.AccessChange;
+import io.quorate.server.access.AccessChange.Origin;
+import io.quorate.server.access.GainReport;
+import io.quorate.state.Command;
+import io.quorate.state.State;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.ZPath;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+
+/**
+ * One request of a restore in several transactions. It checks all that remain, and applies the
+ * first of them. The client repeats the request, which is planned anew, so the member keeps nothing
+ * in between. Immutable.
+ */
+final class BatchedRestore {
+  /** A request applies 1/4 of the batches, so that the repeated checks have a linear total cost. */
+  private static final int APPLIED_SHARE_DIVISOR = 4;
+
+  private final CommandSubmitter submitter;
+  private final WiderAccessGuard accessGuard;
+  private final RequestTarget target;
+  private final WriteOptions options;
+  private final Transfer whole;
+  private final List<Transfer> batches;
+
+  /** The transactions of one request, and the gains that it has permitted for all batches. */
+  record Applied(List<WriteResult> results, GainReport gains) {}
+
+  BatchedRestore(
+      CommandSubmitter submitter,
+      WiderAccessGuard accessGuard,
+      RequestTarget target,
+      WriteOptions options,
+      Transfer whole) {
+    this.submitter = submitter;
+    this.accessGuard = accessGuard;
+    this.target = target;
+    // A key stands for one transaction, and a new plan omits what has been applied.
+    this.options = options.withKey(null);
+    this.whole = whole;
+    this.batches =
+        RestoreBatches.split(whole.change().operations(), whole.change().root()).stream()
+            .map(batch -> partOf(whole, batch))
+            .toList();
+  }
+
+  private static Transfer partOf(Transfer whole, List<Command.Op> batch) {
+    var origins = new HashMap<ZPath, Origin>();
+    for (Command.Op operation : batch) {
+      boolean writesOldValue =
+          operation instanceof Command.Create
+              || (RestoreBatches.dataOf(operation) instanceof Bytes data && data.size() > 0);
+      if (writesOldValue && whole.change().origins().get(operation.path()) instanceof Origin old) {
+        origins.put(operation.path(), old);
+      }
+    }
+    var change = new AccessChange.OfZnodes(whole.change().root(), batch, origins);
+    return new Transfer(whole.state(), change, whole.prevention());
+  }
+
+  int batchCount() {
+    return batches.size();
+  }
+
+  /** Returns the gains, which are unknown if the caller lacks the permission to write. */
+  GainReport dryRun(ApiRequest request) {
+    return check(
+            (state, command) ->
+                SubtreeTransaction.requireApplied(
+                    submitter.dryRun(request, state, command), SubtreeTransaction.DRY_RUN_FAILED))
+        .orElse(GainReport.UNKNOWN);
+  }
+
+  /**
+   * @param at the zxid that is restored
+   * @throws Problem if a batch would be rejected, or the first one fails
+   */
+  Applied apply(long at) {
+    GainReport gains = check(this::requireApplicable).orElseThrow();
+    int share = Math.ceilDiv(batches.size(), APPLIED_SHARE_DIVISOR);
+    var results = new ArrayList<WriteResult>();
+    for (Transfer batch : batches) {
+      if (results.size() >= share && canBePlannedAgain(at, results.getLast().state())) {
+        break;
+      }
+      try {
+        WriteResult result = accessGuard.submitChecked(options, batch);
+        SubtreeTransaction.requireApplied(result, SubtreeTransaction.BATCH_NOT_APPLIED);
+        results.add(result);
+      } catch (Problem | NotAppliedException | IndeterminateException e) {
+        if (results.isEmpty()) {
+          throw e;
+        }
+        break; // an error would deny the earlier batches; the next request meets a lasting one
+      }
+    }
+    return new Applied(results, gains);
+  }
+
+  private void requireApplicable(State state, Command command) {
+    try {
+      SubtreeTransaction.requireApplied(
+          submitter.predict(options, state, command), SubtreeTransaction.BATCH_NOT_APPLIED);
+    } catch (Problem rejection) {
+      throw rejection.markPredicted();
+    }
+  }
+
+  private Optional<GainReport> check(BiConsumer<State, Command> validator) {
+    return accessGuard.checkInBatches(target, options, whole, batches, validator);
+  }
+
+  /**
+   * The batches displace the oldest history, and kept versions. Once they have used 1/2 of the
+   * history before {@code at}, this request must finish, because only it still has the old state.
+   */
+  private boolean canBePlannedAgain(long at, State current) {
+    long initialMargin = at - whole.state().history().retainedAfter();
+    return at - current.history().retainedAfter() > initialMargin / 2;
+  }
+}
