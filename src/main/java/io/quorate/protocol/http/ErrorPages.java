@@ -70,8 +70,7 @@ class ErrorPages implements ErrorController {
           request.getAttribute(RequestDispatcher.ERROR_EXCEPTION) instanceof IOException
               ? "the connection closed before the body was complete, or the chunked encoding is"
                   + " malformed"
-              : "the request line, a header or the path is malformed; non-ASCII characters must be"
-                  + " percent-encoded";
+              : "the request line, a header or the path is malformed; Host must be a host name or an IP address, and non-ASCII characters must be percent-encoded";
       case 408 -> "timed out reading the request body";
       case 414 -> "the request target exceeds 32 KB";
       case 431 -> "the request line and headers exceed 32 KB";

@@ -26,7 +26,7 @@ class HostGuardTest {
     server =
         WebServer.start(
             WebServer.SETTINGS,
-            "--quorate.allowed-hosts=quorate.example, *.svc.cluster.local",
+            "--quorate.allowed-hosts=quorate.example, shop_quorate, *.svc.cluster.local",
             "--quorate.members=1@member-1:9641,2@member-2.example:9642,3@[fd00::3]:9643",
             "--quorate.members-secret=a text that all three share");
   }
@@ -45,6 +45,8 @@ class HostGuardTest {
         "localhost.attacker.example",
         "svc.cluster.local",
         "quorate.example.attacker.example",
+        "other_quorate:8080",
+        "shopxquorate",
         "1.example"
       })
   void unknownHostIsRejectedOnEveryResource(String host) throws IOException {
@@ -70,10 +72,30 @@ class HostGuardTest {
         "member-1",
         "member-2.example.",
         "quorate.example:443",
+        "shop_quorate",
+        "shop_quorate:8080",
+        "_a_.svc.cluster.local",
         "a.b.svc.cluster.local"
       })
   void knownHostsAndIpAddressesAreAccepted(String host) throws IOException {
     assertThat(get(host, "/znodes").status()).isEqualTo(200);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/", "/cluster", "/v3/api-docs", "/actuator/health/liveness"})
+  void hostWithUnderscoreIsServedByEveryKindOfHandler(String target) throws IOException {
+    assertThat(get("shop_quorate:8080", target).status())
+        .isEqualTo(get("quorate.example:8080", target).status())
+        .isLessThan(400);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"shop_quorate:80_80", "shop_quorate/a", "a@shop_quorate", "[::_]", "a!b"})
+  void malformedHostIsNamedInTheError(String host) throws IOException {
+    RawResponse response = get(host, "/znodes");
+
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(response.json().path("detail").asString()).contains("Host must be");
   }
 
   @Test

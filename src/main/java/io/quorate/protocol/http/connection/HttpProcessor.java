@@ -5,12 +5,15 @@ import jakarta.servlet.http.HttpUpgradeHandler;
 import jakarta.servlet.http.WebConnection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.catalina.connector.Request;
 import org.apache.coyote.ActionCode;
 import org.apache.coyote.UpgradeToken;
 import org.apache.coyote.http11.Http11Processor;
+import org.apache.tomcat.util.buf.ByteChunk;
+import org.apache.tomcat.util.buf.MessageBytes;
 import org.apache.tomcat.util.http.MimeHeaders;
 import org.apache.tomcat.util.net.AbstractEndpoint.Handler.SocketState;
 import org.apache.tomcat.util.net.ApplicationBufferHandler;
@@ -156,6 +159,31 @@ final class HttpProcessor extends Http11Processor {
       return SocketState.CLOSED;
     }
     return state;
+  }
+
+  /**
+   * Accepts underscores in the host, which Docker's names have and Tomcat rejects. Tomcat validates
+   * the rest.
+   */
+  @Override
+  protected void parseHost(@Nullable MessageBytes header) {
+    if (header == null || !hasUnderscore(header.getByteChunk())) {
+      super.parseHost(header);
+      return;
+    }
+    String authority = header.toString();
+    byte[] substitute = authority.replace('_', 'x').getBytes(StandardCharsets.ISO_8859_1);
+    MessageBytes parsed = MessageBytes.newInstance();
+    parsed.setBytes(substitute, 0, substitute.length);
+    super.parseHost(parsed);
+    MessageBytes name = request.serverName();
+    if (!name.isNull()) {
+      name.setString(authority.substring(0, name.getLength()));
+    }
+  }
+
+  private static boolean hasUnderscore(ByteChunk text) {
+    return ByteChunk.findByte(text.getBuffer(), text.getStart(), text.getEnd(), (byte) '_') >= 0;
   }
 
   Optional<DetachedResponse> detachResponse() {
