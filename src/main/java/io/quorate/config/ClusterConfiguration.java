@@ -72,13 +72,8 @@ public record ClusterConfiguration(
     List<MemberAddress> observers = values.get(ConfigKeys.OBSERVERS);
     List<MemberAddress> all = Stream.concat(voters.stream(), observers.stream()).toList();
     validateMembers(values, all);
-    if (!values.get(ConfigKeys.BOOTSTRAP)
-        && voters.stream().allMatch(voter -> voter.id() == values.get(ConfigKeys.ID))) {
-      throw values.invalid(
-          ConfigKeys.BOOTSTRAP,
-          "true, or another voter in quorate.members to copy the data from. A sole voter that lost"
-              + " its data needs \"quorate restore\"");
-    }
+    validateHosts(values, ConfigKeys.MEMBERS, all);
+    validateHosts(values, ConfigKeys.OBSERVERS, all);
     return new ClusterConfiguration(
         voters,
         observers,
@@ -111,6 +106,26 @@ public record ClusterConfiguration(
     if (all.stream().noneMatch(member -> member.id() == id)) {
       throw values.invalid(
           ConfigKeys.MEMBERS, "a list that includes this member (quorate.id " + id + ")");
+    }
+  }
+
+  /** Rejects the hosts of one list that peers cannot connect to. */
+  private static void validateHosts(
+      ConfigValues values, ConfigKey<List<MemberAddress>> key, List<MemberAddress> all) {
+    boolean isOnOneHost = all.stream().allMatch(MemberAddress::isWildcard);
+    boolean dialsWithTls = all.size() > 1 && !values.isEmpty(ConfigKeys.TLS_CERTIFICATES);
+    for (MemberAddress member : values.get(key)) {
+      if (member.isWildcard() && !isOnOneHost) {
+        throw values.invalid(
+            key,
+            ("the same list on all members, with the host at which the others reach member %d"
+                    + " instead of %s. To listen on all interfaces, also set"
+                    + " quorate.members-listen=%s")
+                .formatted(member.id(), member.host(), member.address()));
+      }
+      if (dialsWithTls && member.host().contains("_")) {
+        throw values.invalid(key, "a list without " + member.host() + ": " + Authority.TLS_REMEDY);
+      }
     }
   }
 

@@ -16,6 +16,7 @@ public record MemberAddress(int id, String address) {
   private static final int MAX_LENGTH = 300;
   private static final Pattern MEMBER =
       Pattern.compile("(\\d{1,3})@(\\[[0-9a-fA-F:.%]+]|[^:@\\s\\[\\]]+):(\\d{1,5})");
+  private static final Pattern WILDCARD = Pattern.compile("(0\\.0\\.0\\.0|\\[[0:]+]):\\d+");
 
   static final ValueFormat<List<MemberAddress>> LIST_FORMAT =
       ValueFormat.ofList(
@@ -42,11 +43,20 @@ public record MemberAddress(int id, String address) {
     return List.copyOf(members);
   }
 
-  /** Returns whether {@code quorate.members} could hold this {@code host:port}. */
+  /** Returns whether this is a {@code host:port} to which members can connect. */
   public static boolean isValid(String address) {
     Matcher matcher = MEMBER.matcher("1@" + address);
     int port = matcher.matches() ? Integer.parseInt(matcher.group(3)) : 0;
-    return port >= 1 && port <= 65_535 && address.length() <= MAX_LENGTH && !address.contains(",");
+    boolean isWellFormed =
+        port >= 1 && port <= 65_535 && address.length() <= MAX_LENGTH && !address.contains(",");
+    return isWellFormed && !WILDCARD.matcher(address).matches();
+  }
+
+  /**
+   * Whether the host is a bind address for all interfaces, which leads to the caller's own host.
+   */
+  boolean isWildcard() {
+    return WILDCARD.matcher(address).matches();
   }
 
   /** The host without the port; an IPv6 address is returned without brackets. */

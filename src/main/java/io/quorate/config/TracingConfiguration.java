@@ -45,7 +45,7 @@ public record TracingConfiguration(URI endpoint, int samplePercent, Map<String, 
     throw new InvalidConfigurationException(
         key,
         text.replaceFirst("//.*@", "//…@"),
-        "the URL of an OTLP/HTTP collector, such as http://collector:4318; put credentials in"
+        "the URL of an OTLP/HTTP collector, such as http://collector:4318, with no underscore in its host; put credentials in"
             + " quorate.tracing.headers");
   }
 

@@ -1,6 +1,7 @@
 package io.quorate.member;
 
 import io.quorate.consensus.LogConsumer.RestorePoint;
+import io.quorate.consensus.microraft.MicroRaftReplicator;
 import io.quorate.consensus.microraft.QuorumLossReplicator;
 import io.quorate.consensus.wal.DirectoryLock;
 import io.quorate.server.RestoredState;
@@ -47,6 +48,11 @@ public final class StandaloneDirectory {
   }
 
   private StandaloneDirectory() {}
+
+  /** Returns whether the directory's member has taken part in any Raft term. */
+  public static boolean hasTerm(Path dataDir) {
+    return MicroRaftReplicator.hasTerm(dataDir);
+  }
 
   /** Returns the ID of the directory's member if it began a cluster alone. Reads one small file. */
   public static OptionalInt founderId(Path dataDir) {

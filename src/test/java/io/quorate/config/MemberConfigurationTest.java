@@ -23,6 +23,32 @@ class MemberConfigurationTest {
     return MemberConfiguration.from(new ConfigValues(properties));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "'1@0.0.0.0:9641,2@127.0.0.1:9642', '', 0.0.0.0:9641",
+    "'1@[::]:9641,2@127.0.0.1:9642', '', [::]:9641",
+    "2@127.0.0.1:9642, 1@0.0.0.0:9641, 0.0.0.0:9641"
+  })
+  void memberThatListsItselfAsAWildcardIsRejected(String voters, String observers, String listen) {
+    assertThatThrownBy(() -> configure("quorate.members", voters, "quorate.observers", observers))
+        .isInstanceOfSatisfying(
+            InvalidConfigurationException.class,
+            error -> assertThat(error.action()).contains("quorate.members-listen=" + listen));
+    assertThat(MemberAddress.isValid(listen)).isFalse();
+  }
+
+  @Test
+  void membersOnOneHostMayAllBeWildcards() {
+    MemberConfiguration configuration =
+        configure(
+            "quorate.members",
+            "1@0.0.0.0:9641,2@0.0.0.0:9642",
+            "quorate.members-secret",
+            "a text that both members share");
+
+    assertThat(configuration.cluster().voters()).hasSize(2);
+  }
+
   @Test
   void defaultsDescribeSingleMemberCluster() {
     MemberConfiguration configuration = configure();
@@ -197,7 +223,6 @@ class MemberConfigurationTest {
         "quorate.members | 1@a:9641,1@b:9641",
         "quorate.members | 1@a:9641,2@a:9641",
         "quorate.observers | 2@a:9641",
-        "quorate.bootstrap | false",
         "quorate.members-listen | 127.0.0.1:9641",
         "quorate.zone | eu west",
         "quorate.follow-from | anybody",

@@ -1,6 +1,7 @@
 package io.quorate.cli.init;
 
 import io.quorate.cli.client.CliException;
+import io.quorate.config.Authority;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
@@ -39,6 +40,9 @@ public record MemberEntry(int id, List<String> hosts, int portOffset) {
   private static String parseHost(String text) {
     String host = text.strip().toLowerCase(Locale.ROOT).replaceFirst("^\\[(.*:.*)]$", "$1");
     boolean isName = host.length() <= MAX_HOST_LENGTH && HOST_NAME.matcher(host).matches();
+    if (host.contains("_")) {
+      throw CliException.failed("\"" + host + "\": " + Authority.TLS_REMEDY);
+    }
     if (!isName && parseAddress(host).isAnyLocalAddress()) {
       throw invalidHost(host);
     }

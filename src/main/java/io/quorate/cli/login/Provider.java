@@ -19,6 +19,7 @@ import com.nimbusds.openid.connect.sdk.op.OIDCProviderConfigurationRequest;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.TokenSource;
 import io.quorate.cli.client.TokenSource.Token;
+import io.quorate.config.Authority;
 import io.quorate.config.ProviderUrl;
 import java.io.IOException;
 import java.net.URI;
@@ -158,6 +159,10 @@ public final class Provider {
   static URI requireSecure(String name, @Nullable URI url) {
     if (url == null) {
       throw CliException.failed("the provider has no " + name);
+    }
+    if ("https".equals(url.getScheme()) && Authority.hasUnderscore(url)) {
+      throw CliException.failed(
+          "the provider's " + name + " is " + url + ": " + Authority.TLS_REMEDY);
     }
     if (!ProviderUrl.isSecure(url)) {
       throw CliException.failed("the provider's " + name + " must use https://, but is " + url);

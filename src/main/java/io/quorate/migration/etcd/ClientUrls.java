@@ -1,5 +1,6 @@
 package io.quorate.migration.etcd;
 
+import io.quorate.config.Authority;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Arrays;
@@ -40,6 +41,9 @@ final class ClientUrls {
     if (urls.stream().map(ClientUrls::isTls).distinct().count() > 1) {
       throw new IllegalArgumentException("\"from\" must not mix http and https URLs");
     }
+    if (urls.stream().anyMatch(url -> isTls(url) && Authority.hasUnderscore(URI.create(url)))) {
+      throw new IllegalArgumentException("\"from\": " + Authority.TLS_REMEDY);
+    }
     return urls;
   }
 
@@ -55,15 +59,20 @@ final class ClientUrls {
     try {
       var uri = new URI(address.contains("://") ? address : defaultScheme + "://" + address);
       String scheme = String.valueOf(uri.getScheme()).toLowerCase(Locale.ROOT);
-      int port = uri.getPort() < 0 ? DEFAULT_PORT : uri.getPort();
+      Authority authority = Authority.of(uri).orElse(null);
+      if (authority == null) {
+        return Optional.empty();
+      }
+      int port = authority.port() < 0 ? DEFAULT_PORT : authority.port();
       boolean isValid =
           List.of("http", "https").contains(scheme)
-              && uri.getHost() != null
               && port > 0
               && port <= MAX_PORT
               && List.of("", "/").contains(String.valueOf(uri.getPath()))
               && uri.getQuery() == null;
-      return isValid ? Optional.of(scheme + "://" + uri.getHost() + ":" + port) : Optional.empty();
+      return isValid
+          ? Optional.of(scheme + "://" + authority.host() + ":" + port)
+          : Optional.empty();
     } catch (URISyntaxException e) {
       return Optional.empty();
     }

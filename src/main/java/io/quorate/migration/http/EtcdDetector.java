@@ -2,6 +2,7 @@ package io.quorate.migration.http;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.quorate.config.Authority;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -26,11 +27,11 @@ final class EtcdDetector {
 
   private static boolean servesEtcdVersion(String address) {
     try (var socket = new Socket()) {
-      URI uri = URI.create("//" + address.strip());
-      if (uri.getHost() == null || uri.getPort() < 0) {
+      Authority server = Authority.of(URI.create("//" + address.strip())).orElse(null);
+      if (server == null || server.port() < 0) {
         return false;
       }
-      socket.connect(new InetSocketAddress(uri.getHost(), uri.getPort()), TIMEOUT_MS);
+      socket.connect(new InetSocketAddress(server.host(), server.port()), TIMEOUT_MS);
       socket.setSoTimeout(TIMEOUT_MS);
       socket
           .getOutputStream()

@@ -1,5 +1,6 @@
 package io.quorate.migration.mirror;
 
+import io.quorate.config.Authority;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -11,6 +12,7 @@ import io.quorate.state.tree.ZPath;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -81,8 +83,11 @@ final class SourceCluster implements Source {
     try {
       URI uri = URI.create(url);
       String scheme = String.valueOf(uri.getScheme()).toLowerCase(Locale.ROOT);
+      if (scheme.equals("https") && Authority.hasUnderscore(uri)) {
+        throw Problem.badArguments("\"from\": " + Authority.TLS_REMEDY);
+      }
       if (List.of("http", "https").contains(scheme)
-          && uri.getHost() != null
+          && Authority.of(uri).isPresent()
           && uri.getRawUserInfo() == null
           && uri.getRawQuery() == null
           && uri.getRawFragment() == null) {
@@ -467,19 +472,31 @@ final class SourceCluster implements Source {
   }
 
   private HttpRequest.Builder anonymousRequest(String path) throws IOException {
-    requireAllowedAddress();
-    return HttpRequest.newBuilder(URI.create(from + path)).timeout(TIMEOUT);
+    return HttpRequest.newBuilder(URI.create(allowedBaseUrl() + path)).timeout(TIMEOUT);
   }
 
-  private void requireAllowedAddress() throws IOException {
-    for (InetAddress address : InetAddress.getAllByName(from.getHost())) {
+  /**
+   * Checks the source's current IP addresses, and returns its URL. An IP address replaces a host
+   * with an underscore, which {@link HttpClient} rejects.
+   */
+  private String allowedBaseUrl() throws IOException {
+    Authority source = Authority.of(from).orElseThrow();
+    InetAddress[] addresses = InetAddress.getAllByName(source.host());
+    for (InetAddress address : addresses) {
       if (!isAllowedAddress(address)) {
         throw new IOException(
-            from.getHost()
+            source.host()
                 + " resolves to a link-local or multicast address, which is not allowed as a"
                 + " source");
       }
     }
+    if (!Authority.hasUnderscore(from)) {
+      return from.toString();
+    }
+    String ip = addresses[0].getHostAddress();
+    String host = addresses[0] instanceof Inet6Address ? "[" + ip + "]" : ip;
+    String port = source.port() < 0 ? "" : ":" + source.port();
+    return from.getScheme() + "://" + host + port + from.getRawPath();
   }
 
   /** Excludes multicast addresses, and link-local ones, where cloud metadata services listen. */
@@ -496,7 +513,7 @@ final class SourceCluster implements Source {
   @Override
   public Events subscribe(ZPath path, String since, int maxDataBytes, Runnable onArrival)
       throws IOException {
-    requireAllowedAddress();
+    String baseUrl = allowedBaseUrl();
     authenticateIfLockedOut();
     requireAccess(); // a grant that follows the subscription comes too late for its backlog
     hasSubscribed = true;
@@ -506,7 +523,7 @@ final class SourceCluster implements Source {
       builder.header("Authorization", authorization());
     }
     // http becomes ws, and https wss.
-    URI socket = URI.create("ws" + from.toString().substring("http".length()) + "/watch");
+    URI socket = URI.create("ws" + baseUrl.substring("http".length()) + "/watch");
     try {
       events.attach(
           builder

@@ -25,6 +25,7 @@ class EtcdMigrationHttpTest {
             "'from':'http://127.0.0.1:1'", "names etcd",
             "'kind':'consul','from':'127.0.0.1:1'", "must be",
             "'kind':'etcd'", "client URLs",
+            "'kind':'etcd','from':'https://shop_etcd:1'", "underscore",
             "'kind':'etcd','from':'http://root:s3cr3t@127.0.0.1:1'", "credentials",
             "'kind':'etcd','from':'http://127.0.0.1:1,https://127.0.0.1:1'", "mix",
             "'kind':'etcd','from':'127.0.0.1:1','user':'s3cr3t'", "NAME:PASSWORD",

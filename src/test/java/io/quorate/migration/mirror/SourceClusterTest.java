@@ -27,6 +27,12 @@ class SourceClusterTest {
   }
 
   @Test
+  void hostWithUnderscoreIsRejectedForHttpsWithTheRemedy() {
+    assertThatThrownBy(() -> SourceCluster.parseUrl("https://shop_quorate:8080"))
+        .hasMessageContaining("network alias");
+  }
+
+  @Test
   void sourceUrlMayIncludeContextPath() throws Exception {
     try (WebServer server =
             WebServer.start(WebServer.SETTINGS, "--server.servlet.context-path=/quorate");

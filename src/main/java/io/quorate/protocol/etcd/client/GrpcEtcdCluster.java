@@ -1,6 +1,7 @@
 package io.quorate.protocol.etcd.client;
 
 import com.google.protobuf.Message;
+import io.quorate.config.Authority;
 import io.quorate.protocol.etcd.TlsEngineOptions;
 import io.quorate.protocol.etcd.api.AuthenticateRequest;
 import io.quorate.protocol.etcd.api.AuthenticateResponse;
@@ -19,7 +20,6 @@ import io.vertx.core.net.SocketAddress;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.List;
@@ -178,22 +178,24 @@ public final class GrpcEtcdCluster implements EtcdCluster {
 
   private static RequestOptions requestTo(String url, String path) throws IOException {
     URI uri = URI.create(url);
+    Authority server = Authority.of(uri).orElseThrow();
     return new RequestOptions()
         .setSsl(uri.getScheme().equals("https"))
-        .setServer(resolve(uri))
-        .setHost(uri.getHost())
-        .setPort(uri.getPort())
+        .setServer(resolve(server))
+        .setHost(server.host())
+        .setPort(server.port())
         .setURI(path)
         .setConnectTimeout(CONNECT_TIMEOUT_MS);
   }
 
   /** Uses the JDK's resolver, like every other connection of a member. */
-  private static SocketAddress resolve(URI uri) throws IOException {
+  private static SocketAddress resolve(Authority server) throws IOException {
     try {
-      return SocketAddress.inetSocketAddress(
-          new InetSocketAddress(InetAddress.getByName(uri.getHost()), uri.getPort()));
+      // Vert.x would resolve an address that still has its name again, with its own DNS client.
+      String ip = InetAddress.getByName(server.host()).getHostAddress();
+      return SocketAddress.inetSocketAddress(server.port(), ip);
     } catch (UnknownHostException e) {
-      throw new IOException("the host of " + uri + " does not resolve", e);
+      throw new IOException("the host " + server.host() + " does not resolve", e);
     }
   }
 

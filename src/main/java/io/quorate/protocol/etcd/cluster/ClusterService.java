@@ -1,5 +1,7 @@
 package io.quorate.protocol.etcd.cluster;
 
+import io.quorate.config.Authority;
+import io.quorate.config.MemberAddress;
 import io.quorate.protocol.etcd.api.Member;
 import io.quorate.protocol.etcd.api.MemberAddRequest;
 import io.quorate.protocol.etcd.api.MemberAddResponse;
@@ -214,8 +216,9 @@ public final class ClusterService {
   private static String peerAddress(List<String> urls) {
     try {
       URI url = URI.create(urls.size() == 1 ? urls.getFirst() : "");
-      if (url.getHost() != null && url.getPort() > 0 && url.getPath().isEmpty()) {
-        return url.getHost() + ":" + url.getPort();
+      String address = Authority.of(url).map(peer -> peer.host() + ":" + peer.port()).orElse("");
+      if (MemberAddress.isValid(address) && url.getPath().isEmpty()) {
+        return address;
       }
     } catch (IllegalArgumentException e) {
       // rejected below

@@ -240,7 +240,8 @@ class ClusterController implements ClusterApi {
 
   private static String parseAddress(String address) {
     if (!MemberAddress.isValid(address)) {
-      throw Problem.badArguments("\"address\" must be a replication address, e.g. host:9641");
+      throw Problem.badArguments(
+          "\"address\" must be a replication address that the other members can connect to, e.g. host:9641");
     }
     return address;
   }
