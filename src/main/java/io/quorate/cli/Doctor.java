@@ -210,6 +210,11 @@ final class Doctor {
         cluster.path("members"), (finding, remedy) -> report(finding + largestScopes(), remedy));
     if (hasLeader) { // a member without one may not have applied its log
       DoctorUpgradeCheck.run(cluster, this::report);
+    } else if (cluster.path("members").isEmpty()) {
+      report(
+          "this member has no data and belongs to no cluster",
+          "start all voters with the same quorate.members, or add it to the existing cluster; its"
+              + " log has the cause");
     } else {
       report(
           "the cluster has no leader",

@@ -61,7 +61,26 @@ public final class ClusterBootstrap {
       }
       return;
     }
+    warnIfListDiffers(hello);
     bootstrapIfAllAgree(self);
+  }
+
+  /** Every member warns, because an operator may read the log of any. */
+  private void warnIfListDiffers(PeerFrame.Hello hello) {
+    int id = hello.self().id();
+    boolean isVoter = context.config().voters().stream().anyMatch(voter -> voter.id() == id);
+    if (isVoter
+        && hello.clusterId().isEmpty()
+        && !hello.voters().equals(peers.canonicalVoterList())) {
+      peers.warn(
+          "Member "
+              + id
+              + " has a different member list ("
+              + hello.voters()
+              + ") from this member ("
+              + peers.canonicalVoterList()
+              + "); set the same quorate.members on all members");
+    }
   }
 
   private void bootstrapIfAllAgree(PeerEndpoint self) {
@@ -82,14 +101,6 @@ public final class ClusterBootstrap {
         return;
       }
       if (!hello.voters().equals(peers.canonicalVoterList())) {
-        peers.warn(
-            "Member "
-                + voter.id()
-                + " has a different member list ("
-                + hello.voters()
-                + ") from this member ("
-                + peers.canonicalVoterList()
-                + "); set the same quorate.members on all members");
         return;
       }
       PeerEndpoint endpoint = hello.self();

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -16,13 +17,20 @@ public final class NoLeaderMonitor {
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final String REPLACED_REMEDY =
       "If voters were replaced in this member's absence, update its quorate.members and restart it.";
+  private static final String UNJOINED_REMEDY =
+      ", because this member has no data and belongs to no cluster yet. An existing cluster must add"
+          + " it. A new one needs all voters running with the same quorate.members, and"
+          + " quorate.bootstrap=true on the one with the lowest ID";
 
+  private final BooleanSupplier hasJoinedCluster;
   private final long warnAfterNanos;
   private long lastLeaderSeenNanos;
   private long lastWarningNanos;
   private boolean warned;
 
-  public NoLeaderMonitor(Duration electionTimeout, long nowNanos) {
+  public NoLeaderMonitor(
+      Duration electionTimeout, long nowNanos, BooleanSupplier hasJoinedCluster) {
+    this.hasJoinedCluster = hasJoinedCluster;
     warnAfterNanos = 3 * electionTimeout.toNanos();
     lastLeaderSeenNanos = nowNanos;
   }
@@ -47,19 +55,26 @@ public final class NoLeaderMonitor {
     }
     warned = true;
     lastWarningNanos = nowNanos;
-    List<String> unreachable = unreachableVoters.get();
     return Optional.of(
         "No leader for "
             + TimeUnit.NANOSECONDS.toSeconds(leaderlessNanos)
             + " s: writes and linearizable reads are rejected"
-            + (unreachable.isEmpty()
-                ? ", although all voters are reachable. If this persists, their cluster may not"
-                    + " include this member. "
-                    + REPLACED_REMEDY
-                    + " If it was removed, stop it"
-                : " until a majority of the voters can reach each other. "
-                    + REPLACED_REMEDY
-                    + " If this member was removed, stop it. Voters not heard from: "
-                    + unreachable));
+            + explain(unreachableVoters.get()));
+  }
+
+  private String explain(List<String> unreachable) {
+    String notHeardFrom = unreachable.isEmpty() ? "" : ". Voters not heard from: " + unreachable;
+    if (!hasJoinedCluster.getAsBoolean()) {
+      return UNJOINED_REMEDY + notHeardFrom;
+    }
+    return unreachable.isEmpty()
+        ? ", although all voters are reachable. If this persists, their cluster may not include"
+            + " this member. "
+            + REPLACED_REMEDY
+            + " If it was removed, stop it"
+        : " until a majority of the voters can reach each other. "
+            + REPLACED_REMEDY
+            + " If this member was removed, stop it"
+            + notHeardFrom;
   }
 }

@@ -45,7 +45,9 @@ public abstract class Participant implements RaftContext {
     this.readIndexRequests = new ReadIndexRequests(this, assertions, randomFirstRequestId());
     this.leaderRpcs =
         new LeaderRpcs(this, readIndexRequests::requestReadIndex, randomFirstRequestId());
-    this.noLeaderMonitor = new NoLeaderMonitor(config.electionTimeout(), thread.nanoTime());
+    this.noLeaderMonitor =
+        new NoLeaderMonitor(
+            config.electionTimeout(), thread.nanoTime(), () -> identity().hasJoinedCluster());
   }
 
   /**

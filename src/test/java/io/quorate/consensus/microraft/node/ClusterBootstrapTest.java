@@ -2,16 +2,23 @@ package io.quorate.consensus.microraft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.microraft.model.log.RaftGroupMembersView;
 import io.quorate.consensus.microraft.frame.LogPosition;
 import io.quorate.consensus.microraft.frame.OperationCodec;
 import io.quorate.consensus.microraft.frame.PeerEndpoint;
 import io.quorate.consensus.microraft.frame.PeerFrame;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 class ClusterBootstrapTest {
   private static final String VOTER_LIST = "1@host1:9641,2@host2:9641,3@host3:9641";
@@ -65,6 +72,27 @@ class ClusterBootstrapTest {
     receiveHello(3, VOTER_LIST, "", null);
 
     assertThat(joined).as("the heartbeat of member 2 is stale").isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void everyMemberLogsADifferentListAlthoughAVoterIsAbsent(int id) {
+    context.config =
+        ConsensusConfig.builder(id, Path.of("nowhere")).voters(TestContext.VOTERS).build();
+    var appender = new ListAppender<ILoggingEvent>();
+    appender.start();
+    var log = (Logger) LoggerFactory.getLogger(PeerTable.class);
+    log.addAppender(appender);
+
+    try {
+      receiveHello(3, "1@host1:9641,2@host2:9641,3@other:9641", "", null);
+    } finally {
+      log.detachAppender(appender);
+    }
+
+    assertThat(appender.list)
+        .extracting(ILoggingEvent::getFormattedMessage)
+        .anyMatch(line -> line.startsWith("Member 3 has a different member list"));
   }
 
   @Test

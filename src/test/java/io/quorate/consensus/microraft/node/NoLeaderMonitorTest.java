@@ -9,11 +9,11 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class NoLeaderMonitorTest {
-  private final NoLeaderMonitor monitor = new NoLeaderMonitor(Duration.ofSeconds(1), 0);
+  private final NoLeaderMonitor monitor = new NoLeaderMonitor(Duration.ofSeconds(1), 0, () -> true);
 
   @Test
   void warningCoversARemovedMemberThatHearsFromNoVoter() {
-    var removed = new NoLeaderMonitor(Duration.ofSeconds(1), 0);
+    var removed = new NoLeaderMonitor(Duration.ofSeconds(1), 0, () -> true);
 
     assertThat(
             removed
@@ -47,6 +47,15 @@ class NoLeaderMonitorTest {
                 assertThat(line)
                     .contains("If this persists")
                     .endsWith("If it was removed, stop it"));
+  }
+
+  @Test
+  void memberWithoutAClusterIsNotToldThatItWasRemoved() {
+    var unjoined = new NoLeaderMonitor(Duration.ofSeconds(1), 0, () -> false);
+
+    assertThat(unjoined.check(TimeUnit.SECONDS.toNanos(3), 0, List::of).orElseThrow())
+        .contains("the same quorate.members", "quorate.bootstrap")
+        .doesNotContain("removed", "replaced");
   }
 
   private Optional<String> check(long seconds, int leaderId) {
