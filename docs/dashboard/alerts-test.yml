@@ -29,6 +29,23 @@ tests:
       - {eval_time: 50m, alertname: QuorateArchiveBehind}
       - {eval_time: 50m, alertname: QuorateArchiveDamaged}
       - {eval_time: 50m, alertname: QuorateCertificateEnds}
+  - name: a voter whose target has disappeared raises one alert, and a short restart raises none
+    interval: 5s
+    input_series:
+      - {series: 'up{job="quorate",instance="1"}', values: "1x720"}
+      - {series: 'up{job="quorate",instance="2"}', values: "1x720"}
+      - {series: 'up{job="quorate",instance="3"}', values: "1x119 stale _x240 1x359"}
+      - {series: 'quorate_voters_unreachable{job="quorate",instance="1"}', values: "0x59 1x9 0x49 1x240 0x359"}
+      - {series: 'quorate_voters_unreachable{job="quorate",instance="2"}', values: "0x59 1x9 0x49 1x240 0x359"}
+    alert_rule_test:
+      - {eval_time: 5m45s, alertname: QuorateVoterUnreachable}
+      - {eval_time: 25m, alertname: QuorateMemberDown}
+      - eval_time: 25m
+        alertname: QuorateVoterUnreachable
+        exp_alerts:
+          - exp_labels: {job: quorate, severity: warning}
+            exp_annotations: {summary: "Voters that a member cannot reach: 1; quorate cluster names them"}
+      - {eval_time: 45m, alertname: QuorateVoterUnreachable}
   - name: every alert fires for faults from minute 10 to 30, and then resolves
     interval: 5s
     input_series:

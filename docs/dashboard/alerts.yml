@@ -9,6 +9,12 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} is down or cannot be scraped"}
+      - alert: QuorateVoterUnreachable
+        # A pod that cannot be scheduled is no scrape target, so only its peers report it.
+        expr: max by (job) (quorate_voters_unreachable) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "Voters that a member cannot reach: {{ $value }}; quorate cluster names them"}
       - alert: QuorateNoLeader
         # A member that is down exports no quorate_leader, and counts as a non-leader.
         # A cluster whose targets have all vanished is remembered for 1 h, because absent() does not fire while another cluster has any.

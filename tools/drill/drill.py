@@ -173,7 +173,7 @@ class Drill:
 
     def kill_leader(self) -> None:
         leader = self.source.leader()
-        with self.phase(f"killing the leader {leader.host}", "QuorateMemberDown"):
+        with self.phase(f"killing the leader {leader.host}", "QuorateMemberDown", "QuorateVoterUnreachable"):
             leader.stop(signal.SIGKILL)
             self.prometheus.await_alert("QuorateMemberDown", leader.host)
             leader.start()
@@ -186,14 +186,14 @@ class Drill:
     def partition(self) -> None:
         """Takes the members in turn, which affects the leader and every client."""
         for member in self.random.sample(self.source.members, len(self.source.members)):
-            with self.phase(f"partitioning {member.host} from its peers", "QuorateNotReady"):
+            with self.phase(f"partitioning {member.host} from its peers", "QuorateNotReady", "QuorateVoterUnreachable"):
                 drop_packets(member.host, [ADDRESSES[peer.host] for peer in self.source.members if peer is not member])
                 self.prometheus.await_alert("QuorateNotReady", member.host)
                 drop_packets(member.host, [])
 
     def replace_member(self) -> None:
         lost, name = self.choose_member()
-        with self.phase(f"replacing {name}", "QuorateMemberDown"):
+        with self.phase(f"replacing {name}", "QuorateMemberDown", "QuorateVoterUnreachable"):
             lost.stop(signal.SIGKILL)
             drop_packets(lost.host, ["0.0.0.0/0"])
             self.prometheus.await_alert("QuorateMemberDown", lost.host)

@@ -10,6 +10,7 @@ import io.quorate.migration.mirror.MirrorFollower;
 import io.quorate.migration.zookeeper.MigrationService;
 import io.quorate.server.Coordinator;
 import io.quorate.server.GuardedClock;
+import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.overload.ClientMemory;
 import io.quorate.server.overload.ClientMemory.Kind;
@@ -26,6 +27,7 @@ import org.springframework.stereotype.Component;
 @Component
 final class ServerGauges implements MeterBinder {
   private final Coordinator coordinator;
+  private final ClusterAdmin cluster;
   private final WatchTable watches;
   private final GuardedClock clock;
   private final TlsCredentials tls;
@@ -38,6 +40,7 @@ final class ServerGauges implements MeterBinder {
 
   ServerGauges(
       Coordinator coordinator,
+      ClusterAdmin cluster,
       WatchTable watches,
       GuardedClock clock,
       TlsCredentials tls,
@@ -52,6 +55,7 @@ final class ServerGauges implements MeterBinder {
     this.mirror = mirror;
     this.audit = audit;
     this.coordinator = coordinator;
+    this.cluster = cluster;
     this.watches = watches;
     this.clock = clock;
     this.clientMemory = clientMemory;
@@ -104,6 +108,9 @@ final class ServerGauges implements MeterBinder {
     Gauge.builder(
             "quorate.leader", coordinator, c -> c.replicator().leadership().localLeader() ? 1 : 0)
         .description("1 if this member is the leader, otherwise 0")
+        .register(registry);
+    Gauge.builder("quorate.voters.unreachable", cluster, c -> c.view().unreachableVoterCount())
+        .description("Voters that this member cannot reach")
         .register(registry);
     Gauge.builder("quorate.clock.difference", clock, GuardedClock::skewMs)
         .description("Clock skew between this host and the cluster time; 0 while within tolerance")

@@ -37,6 +37,7 @@ class FailureMetricsTest {
   static final List<Failure> FAILURES =
       List.of(
           member("quorate_leader", "'role':'follower','health':'ok'", "has no leader"),
+          member("quorate_voters_unreachable", "'health':'unreachable'", "is unreachable"),
           member("quorate_stalled", "'role':'leader','health':'stalled'", "cannot sync"),
           member("quorate_disk_free_bytes", "'role':'leader','health':'low-disk'", "low on disk"),
           member(
@@ -163,6 +164,13 @@ class FailureMetricsTest {
       assertThat(result.err()).contains(failure.text);
       assertThat(findings(result)).isEmpty();
     }
+  }
+
+  @Test
+  void memberWithoutAClusterIsNotTakenForAQuorumLoss() throws IOException {
+    Result result = doctor(CLUSTER, json("{'members':[]}"));
+
+    assertThat(result.out()).contains("the same quorate.members").doesNotContain("lost its data");
   }
 
   @Test

@@ -207,6 +207,11 @@ class ClusterIT {
 
     await().until(() -> thirdMember().path("health").asString().equals("unreachable"));
     assertThat(thirdMember().at("/addresses/http").asString("")).isNotEmpty().isEqualTo(address);
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(send(1, "GET", "/actuator/prometheus", "", Map.of()).body())
+                    .containsPattern("(?m)^quorate_voters_unreachable\\S* 1.0$"));
   }
 
   private JsonNode thirdMember() throws Exception {

@@ -69,6 +69,12 @@ public final class ClusterAdmin {
     public View {
       members = List.copyOf(members);
     }
+
+    public long unreachableVoterCount() {
+      return members.stream()
+          .filter(member -> member.role() != Role.OBSERVER && member.health() == Health.UNREACHABLE)
+          .count();
+    }
   }
 
   /**
@@ -422,7 +428,8 @@ public final class ClusterAdmin {
   public CompletableFuture<View> updateAddress(int id, String address) {
     if (!MemberAddress.isValid(address)) {
       return CompletableFuture.failedFuture(
-          new IllegalArgumentException("the address must be host:port, such as host:9641"));
+          new IllegalArgumentException(
+              "the address must be host:port, such as host:9641, and not 0.0.0.0"));
     }
     return coordinator
         .read(Consistency.LINEARIZABLE)
