@@ -50,6 +50,14 @@ final class OperatorCommands {
         description = "Raise the format level. Afterwards, no member can be rolled back.")
     boolean shouldFinalize;
 
+    @Option(
+        names = "--wait",
+        paramLabel = "DURATION",
+        converter = TimeOption.class,
+        description =
+            "Only wait up to this long until one of the servers is ready. Needs no permission.")
+    @Nullable String maxWait;
+
     private Request request() {
       if (leader == null) {
         // A member of format level 10 needs the parameter.
@@ -65,6 +73,13 @@ final class OperatorCommands {
 
     @Override
     public Integer call() {
+      if (maxWait != null) {
+        if (leader != null || shouldFinalize) {
+          throw CliException.failed("--wait cannot be combined with --lead or --finalize-upgrade");
+        }
+        ReadinessWait.awaitAny(client(), Duration.ofMillis(TimeOption.millis(maxWait)));
+        return Cli.EXIT_OK;
+      }
       JsonNode cluster = client().send(request()).json();
       if (shouldFinalize) {
         print(cluster, "the upgrade is finalized at format level " + cluster.path("formatLevel"));
