@@ -7,6 +7,7 @@ import contextlib
 import ssl
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -65,8 +66,12 @@ class Issuer:
         return context
 
 
+def certificates(release: Release) -> Any:
+    return release.plane.api(f"/apis/cert-manager.io/v1/namespaces/{NAMESPACE}/certificates")["items"]
+
+
 def issue_all(release: Release, issuer: Issuer) -> None:
-    for certificate in release.plane.api(f"/apis/cert-manager.io/v1/namespaces/{NAMESPACE}/certificates")["items"]:
+    for certificate in certificates(release):
         spec = certificate["spec"]
         check(spec["issuerRef"]["name"] == issuer.directory.name, f"{spec['secretName']} names the issuer", spec)
         release.store("Secret", spec["secretName"], issuer.issue(spec))
@@ -95,8 +100,11 @@ def main(jar: str, work: Path) -> None:
     old, new = Issuer(work / "old"), Issuer(work / "new")
     both = bundle_of(old, new)
     release.values += ["--set=closed=true", "--set=tls.issuer.name=old"]
-    release.upgrade(3)
-    issue_all(release, old)
+    with ThreadPoolExecutor() as background:
+        installation = background.submit(release.upgrade, 3)  # waits for a ready member, and so for the certificates
+        wait_for("both certificates are requested", lambda: len(certificates(release)) == 2)
+        issue_all(release, old)
+        installation.result()
     release.deploy(3)
     wait_for("the operator can write", lambda: accepting(release, old.admin(both)) == [1, 2, 3])
 

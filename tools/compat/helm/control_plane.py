@@ -45,8 +45,11 @@ class ControlPlane:
         self._start_store(jar)
         self._start_apiserver()
         self._spawn("kube-controller-manager", f"--kubeconfig={self.kubeconfig}", "--secure-port=0",
-                    "--controllers=statefulset,job,garbagecollector", "--leader-elect=false",
+                    "--controllers=statefulset,job,garbagecollector,persistentvolume-binder", "--leader-elect=false",
                     "--feature-gates=MaxUnavailableStatefulSet=false")
+
+    def start_scheduler(self) -> None:
+        self._spawn("kube-scheduler", f"--kubeconfig={self.kubeconfig}", "--secure-port=0", "--leader-elect=false")
 
     def _spawn(self, *command: str) -> None:
         with open(self.work / f"{command[0]}.log", "w") as log:
@@ -74,7 +77,7 @@ class ControlPlane:
                     "--service-account-issuer=test", f"--service-account-key-file={key}",
                     f"--service-account-signing-key-file={key}",
                     # Their controllers do not run.
-                    "--disable-admission-plugins=ServiceAccount,StorageObjectInUseProtection")
+                    "--disable-admission-plugins=ServiceAccount,StorageObjectInUseProtection,TaintNodesByCondition")
         wait_for("kube-apiserver is ready", lambda: self._text("/readyz") == "ok")
 
     def _text(self, path: str, method: str = "GET", body: object = None) -> str:

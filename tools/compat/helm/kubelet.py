@@ -131,7 +131,8 @@ class Kubelet:
         self.last_number = 1
         self.hosts = work / "hosts"
         self.launcher = work / "launcher"
-        self.launcher.write_text(Path("deploy/image/quorate").read_text().replace("$app/quorate.jar", f"'{jar}'"))
+        launcher = Path("deploy/image/quorate").read_text()
+        self.launcher.write_text(re.sub(r"-jar \S+/quorate\.jar", lambda _: f"-jar '{jar}'", launcher))
         subprocess.run(["mount", "-t", "tmpfs", "run", "/run"], check=True)  # for ip netns
         ip(f"link add {BRIDGE} up type bridge")
         ip(f"address add {SUBNET}.1/24 dev {BRIDGE}")
@@ -166,8 +167,10 @@ class Kubelet:
                 self.pods.pop(meta["uid"], None)
                 self.plane.api(path, "DELETE", {"gracePeriodSeconds": 0})
         elif pod["spec"]["restartPolicy"] == "Never":
-            if pod["status"]["phase"] == "Pending" and not self.pods:  # its anti-affinity to the members
-                self._run_to_completion(pod, path)
+            if "nodeName" not in pod["spec"] and self._satisfies_affinity(pod):
+                self.plane.api(f"{path}/binding", "POST",
+                               {"metadata": {"name": meta["name"]}, "target": {"name": "node"}})
+                threading.Thread(target=self._run_to_completion, args=(pod, path), daemon=True).start()
         elif running is None:
             self.plane.api(f"{path}/binding", "POST", {"metadata": {"name": meta["name"]}, "target": {"name": "node"}})
             self.last_number += 1  # a new pod has a new address
@@ -179,9 +182,13 @@ class Kubelet:
                          "lastTransitionTime": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}
             self.plane.api(f"{path}/status", "PATCH", {"status": {"phase": "Running", "conditions": [condition]}})
 
+    def _satisfies_affinity(self, job_pod: Any) -> bool:
+        """The affinities of the chart's Jobs refer only to members."""
+        forbidden = "podAntiAffinity" if self.pods else "podAffinity"
+        return forbidden not in job_pod["spec"].get("affinity", {})
+
     def _run_to_completion(self, pod: Any, path: str) -> None:
         meta = pod["metadata"]
-        self.plane.api(f"{path}/binding", "POST", {"metadata": {"name": meta["name"]}, "target": {"name": "node"}})
         arguments = [self._on_host(pod, each) for each in pod["spec"]["containers"][0]["args"]]
         with open(self.work / f"{meta['labels']['job-name']}.log", "w") as log:
             done = subprocess.run(["sh", str(self.launcher), *arguments], env=self._variables(pod), cwd=self.work,
@@ -196,7 +203,7 @@ class Kubelet:
             "JAVA_TOOL_OPTIONS": f"-XX:+IgnoreUnrecognizedVMOptions -Djdk.net.hosts.file={self.hosts}",
         }
         maps = {each["metadata"]["name"]: each for each in self.plane.api(f"{self.base}/configmaps")["items"]}
-        for source in (each["configMapRef"] for each in container["envFrom"]):
+        for source in (each["configMapRef"] for each in container.get("envFrom", [])):
             if source["name"] in maps or not source.get("optional"):
                 variables.update(maps[source["name"]].get("data", {}))
         for variable in container.get("env", []):
@@ -230,8 +237,8 @@ class Kubelet:
     def _on_host(self, pod: Any, text: str) -> str:
         """Translates a path in the container, also as the value of an option."""
         option, equals, path = text.rpartition("=")
-        volumes = {volume["name"]: volume for volume in pod["spec"]["volumes"]}
-        for mount in pod["spec"]["containers"][0]["volumeMounts"]:
+        volumes = {volume["name"]: volume for volume in pod["spec"].get("volumes", [])}
+        for mount in pod["spec"]["containers"][0].get("volumeMounts", []):
             if Path(path).is_relative_to(mount["mountPath"]):
                 inside = Path(path).relative_to(mount["mountPath"])
                 return f"{option}{equals}{self._directory(pod, volumes[mount['name']]) / inside}"
@@ -240,7 +247,7 @@ class Kubelet:
     def _project_files(self, pod: Any) -> bool:
         """Keeps the files of Secret and ConfigMap volumes up to date. False while a Secret is missing."""
         secrets = {each["metadata"]["name"]: each for each in self.plane.api(f"{self.base}/secrets")["items"]}
-        for volume in pod["spec"]["volumes"]:
+        for volume in pod["spec"].get("volumes", []):
             if source := volume.get("secret"):
                 if source["secretName"] not in secrets:
                     return False

@@ -132,7 +132,6 @@ def main(jar: str, work: Path) -> None:
                   "quorate.encryption.key-file", "keys.json")
     release.values.append("--set=archive.claim=archive")
     release.deploy(3)
-    release.deploy(3)  # turns the bootstrap off
 
     point_in_time(release, jar, keys)
     lost_majority(release)

@@ -23,9 +23,11 @@ def check(holds: object, what: str, seen: object = "") -> None:
     print(f"ok: {what}")
 
 
-class Release:
-    def __init__(self, plane: ControlPlane, kubelet: Kubelet) -> None:
-        self.plane, self.kubelet = plane, kubelet
+class Chart:
+    """Runs helm and kubectl for the release."""
+
+    def __init__(self, plane: ControlPlane) -> None:
+        self.plane = plane
         self.values = list(VALUES)
 
     def succeeds(self, program: str, *arguments: str) -> None:
@@ -36,6 +38,14 @@ class Release:
     def upgrade(self, members: int, *values: str) -> None:
         self.succeeds("helm", "upgrade", "--install", "quorate", CHART, *self.values, f"--set=members={members}",
                       *values)
+
+
+class Release(Chart):
+    """A release whose pods run."""
+
+    def __init__(self, plane: ControlPlane, kubelet: Kubelet) -> None:
+        super().__init__(plane)
+        self.kubelet = kubelet
 
     def deploy(self, members: int) -> None:
         self.upgrade(members)
@@ -87,7 +97,7 @@ class Release:
         self.kubelet.pod("quorate-1").call_locally("DELETE", f"/cluster/members/{member}")
 
 
-def start(jar: str, work: Path) -> Release:
+def start_control_plane(jar: str, work: Path) -> ControlPlane:
     if os.getpid() != 1:
         raise SystemExit("start this through tools/compat/helm/run: it requires private namespaces")
     for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
@@ -95,4 +105,9 @@ def start(jar: str, work: Path) -> Release:
     ip("link set lo up")
     plane = ControlPlane(jar, work)
     plane.api("/api/v1/namespaces", "POST", {"metadata": {"name": NAMESPACE}})
+    return plane
+
+
+def start(jar: str, work: Path) -> Release:
+    plane = start_control_plane(jar, work)
     return Release(plane, Kubelet(plane, NAMESPACE, jar, work))

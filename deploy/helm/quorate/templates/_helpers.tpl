@@ -152,15 +152,13 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 {{- end }}
 
-{{/* "true" if a pod of this release is ready or was at an earlier upgrade, or if the release is recovered; otherwise empty. */}}
+{{/* "true" if a pod of this release is ready or was earlier, or if the release is recovered; otherwise empty. */}}
 {{- define "quorate.hasFormed" -}}
 {{- $name := include "quorate.fullname" . }}
 {{- $settings := lookup "v1" "ConfigMap" .Release.Namespace $name }}
 {{- $hasFormed := dig "status" "readyReplicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
 {{- $hasFormed = or $hasFormed (dig "metadata" "annotations" "quorate.io/formed" "" $settings) }}
-{{- range dig "metadata" "ownerReferences" list (lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-formed" $name)) }}
-{{- $hasFormed = or $hasFormed (eq .uid (dig "metadata" "uid" "" $settings)) }}
-{{- end }}
+{{- $hasFormed = or $hasFormed (and $settings (lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-formed" $name))) }}
 {{- if or $hasFormed (include "quorate.recoveryJob" .) }}true{{ end }}
 {{- end }}
 

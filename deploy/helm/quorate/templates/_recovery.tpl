@@ -11,6 +11,11 @@ A Job does this rather than an init container, which would restore the old backu
 {{- end }}
 {{- end }}
 
+{{/* The ID of the member whose volume the recovery Job prepares. */}}
+{{- define "quorate.recoveredMember" -}}
+{{- int (default 1 .Values.recovery.survivor) }}
+{{- end }}
+
 {{/* Rejects a recovery that would stop a working cluster, and a start of the members that could form an empty one. */}}
 {{- define "quorate.checkRecovery" -}}
 {{- $recovery := default dict .Values.recovery }}

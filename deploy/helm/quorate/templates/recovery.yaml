@@ -2,7 +2,7 @@
 {{- if $job }}
 {{- $name := include "quorate.fullname" . }}
 {{- $recovery := .Values.recovery }}
-{{- $claim := printf "data-%s-%d" $name (int (default 1 $recovery.survivor)) }}
+{{- $claim := printf "data-%s-%s" $name (include "quorate.recoveredMember" .) }}
 {{- $command := list "recover" }}
 {{- if $recovery.restoreFrom }}
 {{- $command = list "restore" $recovery.restoreFrom }}

@@ -39,6 +39,7 @@ metadata:
   {{- with $recoveryJob }}
   annotations:
     quorate.io/recovery-job: {{ . }}
+    quorate.io/recovered-member: {{ include "quorate.recoveredMember" $ | quote }}
   {{- end }}
 spec:
   serviceName: {{ $name }}-members
@@ -125,9 +126,7 @@ spec:
               value: {{ . | quote }}
             {{- end }}
           envFrom: # a later source overrides an earlier one
-            {{- if gt (int .Values.members) 1 }}
             - configMapRef: {name: {{ $name }}-formed, optional: true}
-            {{- end }}
             - configMapRef: {name: {{ $name }}}
             {{- with .Values.settingsFrom }}
             {{- toYaml . | nindent 12 }}

@@ -36,7 +36,7 @@ import org.yaml.snakeyaml.Yaml;
 /**
  * Checks that the chart's values, schema and templates are consistent. If {@code helm} is
  * installed, the chart is also rendered and validated against the Kubernetes schema. {@code
- * tools/compat/helm/run} tests scaling, disaster recovery and a change of CA.
+ * tools/compat/helm/run} tests its hooks, scaling, disaster recovery and a change of CA.
  */
 class HelmChartTest {
   private static final Path CHART = Path.of("deploy/helm/quorate");
@@ -73,7 +73,9 @@ class HelmChartTest {
         ConfigKeys.all().stream()
             .collect(Collectors.toMap(ConfigKey::environmentVariable, ConfigKey::name));
     var chartManaged = new TreeSet<>(List.of("server.port", "quorate.members-listen"));
-    for (String variable : findInTemplates(VARIABLE, 0)) {
+    TreeSet<String> variables = findInTemplates(VARIABLE, 0);
+    variables.remove("QUORATE_TRUSTED"); // a variable of the CLI
+    for (String variable : variables) {
       assertThat(names).containsKey(variable);
       chartManaged.add(names.get(variable));
     }
@@ -268,6 +270,12 @@ class HelmChartTest {
   @Test
   void clusterThatIsFirstDeployedByAnUpgradeMayBootstrap() throws Exception {
     assertThat(template("", 0, "--is-upgrade")).doesNotContain("QUORATE_BOOTSTRAP");
+  }
+
+  /** {@code helm template | kubectl apply} would end the bootstrap before it has begun. */
+  @Test
+  void chartThatIsOnlyRenderedHasNoHelmHook() throws Exception {
+    assertThat(render("")).doesNotContain("helm.sh/hook", "QUORATE_BOOTSTRAP");
   }
 
   @Test

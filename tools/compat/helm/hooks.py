@@ -1,0 +1,97 @@
+"""Tests the chart's hooks with the real scheduler, and without members. Started by ./run."""
+
+import sys
+from pathlib import Path
+
+from control_plane import wait_for
+from nodes import STORAGE_CLASS, Nodes
+from release import CHART, NAMESPACE, Chart, check, start_control_plane
+
+STATEFUL_SET = f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets/quorate"
+
+
+def may_bootstrap(chart: Chart) -> bool:
+    """Whether a member that starts now could form a cluster."""
+    maps = {each["metadata"]["name"]: each.get("data", {})
+            for each in chart.plane.api(f"/api/v1/namespaces/{NAMESPACE}/configmaps")["items"]}
+    variables: dict[str, str] = {}
+    for source in chart.plane.api(STATEFUL_SET)["spec"]["template"]["spec"]["containers"][0]["envFrom"]:
+        variables.update(maps.get(source["configMapRef"]["name"], {}))
+    return variables.get("QUORATE_BOOTSTRAP") != "false"
+
+
+def upgrade_times_out(chart: Chart) -> bool:
+    done = chart.plane.run("helm", f"--namespace={NAMESPACE}", "upgrade", "--install", "quorate", CHART, *chart.values,
+                           "--timeout=5s")
+    return done.returncode != 0
+
+
+def uninstall(chart: Chart) -> None:
+    chart.succeeds("helm", "uninstall", "quorate")
+    wait_for("no ConfigMap or pod is left", lambda: not any(
+        chart.plane.api(f"/api/v1/namespaces/{NAMESPACE}/{kind}")["items"] for kind in ("configmaps", "pods")))
+    chart.succeeds("kubectl", "delete", "pvc", "--all")
+
+
+def installation(chart: Chart, nodes: Nodes) -> None:
+    chart.upgrade(1)
+    check(not may_bootstrap(chart), "after its installation, a single member forms no new cluster")
+    uninstall(chart)
+
+    nodes.completes_jobs = False
+    check(upgrade_times_out(chart) and may_bootstrap(chart), "a new installation may bootstrap until a member is ready")
+    nodes.completes_jobs = True
+    chart.upgrade(3)
+    check(not may_bootstrap(chart), "the repetition of an installation that timed out ends the bootstrap")
+    uninstall(chart)
+
+    chart.upgrade(3)
+    check(not may_bootstrap(chart), "after their installation, 3 members form no new cluster")
+    chart.upgrade(3)
+    chart.succeeds("helm", "rollback", "quorate", "1")
+    check(not may_bootstrap(chart), "an upgrade and a rollback keep that protection")
+
+
+def await_all_scheduled(nodes: Nodes) -> None:
+    wait_for("3 members have a node", lambda: sum(map(bool, nodes.members().values())) == 3)
+
+
+def recover(chart: Chart, survivor: int) -> None:
+    chart.upgrade(3, f"--set=recovery.survivor={survivor}", "--set=recovery.options={--yes}")
+    job = chart.plane.api(STATEFUL_SET)["metadata"]["annotations"]["quorate.io/recovery-job"]
+    chart.succeeds("kubectl", "wait", "--for=condition=Complete", "--timeout=280s", f"job/{job}")
+    chart.succeeds("kubectl", "delete", "pvc", *(f"data-quorate-{each}" for each in (1, 2, 3) if each != survivor))
+
+
+def survivor_starts_first(chart: Chart, nodes: Nodes) -> None:
+    chart.values.append("--set=settings.quorate\\.bootstrap=false")
+    await_all_scheduled(nodes)
+    home = nodes.members()["quorate-3"]
+    recover(chart, 3)
+    nodes.set_cordoned(home, True)
+    check(upgrade_times_out(chart) and nodes.members() == {"quorate-3": None},
+          "no empty member starts before the survivor has a node", nodes.members())
+    nodes.set_cordoned(home, False)
+    chart.upgrade(3)
+    await_all_scheduled(nodes)
+    print("ok: the repeated upgrade starts all members")
+
+    for survivor in 2, 3, 2, 3:
+        recover(chart, survivor)
+        chart.upgrade(3)
+        await_all_scheduled(nodes)
+    annotations = chart.plane.api(STATEFUL_SET)["metadata"]["annotations"]
+    check("quorate.io/recovered-member" not in annotations, "4 more recoveries end with all members", annotations)
+
+
+def main(jar: str, work: Path) -> None:
+    chart = Chart(start_control_plane(jar, work))
+    chart.values.append(f"--set=storage.class={STORAGE_CLASS}")
+    nodes = Nodes(chart.plane, NAMESPACE)
+    installation(chart, nodes)
+    survivor_starts_first(chart, nodes)
+    uninstall(chart)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1], Path(sys.argv[2]))
