@@ -3,6 +3,7 @@ package io.quorate.shedlock;
 import io.quorate.client.Quorate;
 import io.quorate.client.QuorateException;
 import io.quorate.client.Znode;
+import io.quorate.shedlock.RunningTasks.Task;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -22,9 +23,9 @@ import net.javacrumbs.shedlock.support.Utils;
  * provider uses the same format, so applications with either provider exclude each other. As
  * ShedLock expects, times come from the application hosts' clocks.
  *
- * <p>Thread-safe.
+ * <p>Thread-safe. Close it before its client.
  */
-public final class QuorateLockProvider implements ExtensibleLockProvider {
+public final class QuorateLockProvider implements ExtensibleLockProvider, AutoCloseable {
   /** The default parent znode, which has one child per lock. */
   public static final String DEFAULT_PATH = "/shedlock";
 
@@ -39,6 +40,7 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
   private final Quorate uninterruptible;
 
   private final String path;
+  private final RunningTasks tasks = new RunningTasks();
 
   /** Creates a provider that stores its locks under {@link #DEFAULT_PATH}. */
   public QuorateLockProvider(Quorate client) {
@@ -58,7 +60,7 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
   }
 
   /**
-   * Acquires a lock if it is free.
+   * Acquires a lock if it is free, and this provider is not closed.
    *
    * @throws QuorateException if the cluster is unavailable, in which case the task does not run
    */
@@ -69,7 +71,36 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
     if (existing.filter(QuorateLockProvider::isLocked).isPresent()) {
       return Optional.empty();
     }
-    return tryWrite(() -> write(lockPath, existing, configuration));
+    return tasks
+        .add(configuration.getLockAtMostUntil())
+        .flatMap(task -> acquire(task, lockPath, existing, configuration));
+  }
+
+  /**
+   * Stops the running tasks, so that they release their locks while the client is still open. After
+   * 2 s it interrupts the threads that hold a lock, and waits for another 5 s. A task that is still
+   * running then keeps its lock until {@code lockAtMostFor}. Does not close the client.
+   */
+  @Override
+  public void close() {
+    try {
+      tasks.close();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private Optional<SimpleLock> acquire(
+      Task task, String lockPath, Optional<Znode> existing, LockConfiguration configuration) {
+    Optional<SimpleLock> lock = Optional.empty();
+    try {
+      lock = tryWrite(() -> write(task, lockPath, existing, configuration));
+      return lock;
+    } finally {
+      if (lock.isEmpty()) {
+        tasks.remove(task);
+      }
+    }
   }
 
   private static boolean isLocked(Znode lock) {
@@ -83,7 +114,7 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
   }
 
   private SimpleLock write(
-      String lockPath, Optional<Znode> existing, LockConfiguration configuration) {
+      Task task, String lockPath, Optional<Znode> existing, LockConfiguration configuration) {
     String lockedUntil = Utils.toIsoString(configuration.getLockAtMostUntil());
     byte[] data = lockedUntil.getBytes(StandardCharsets.UTF_8);
     int version = 0;
@@ -92,7 +123,7 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
     } else {
       uninterruptible.create(lockPath, data);
     }
-    return new AcquiredLock(lockPath, version, lockedUntil, configuration);
+    return new AcquiredLock(task, lockPath, version, lockedUntil, configuration);
   }
 
   private interface Write<T> {
@@ -112,13 +143,19 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
 
   /** A lock that this provider acquired, with the version and expiry time that it wrote. */
   private final class AcquiredLock extends AbstractSimpleLock {
+    private final Task task;
     private final String lockPath;
     private final int version;
     private final String lockedUntil;
 
     AcquiredLock(
-        String lockPath, int version, String lockedUntil, LockConfiguration configuration) {
+        Task task,
+        String lockPath,
+        int version,
+        String lockedUntil,
+        LockConfiguration configuration) {
       super(configuration);
+      this.task = task;
       this.lockPath = lockPath;
       this.version = version;
       this.lockedUntil = lockedUntil;
@@ -138,15 +175,24 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
     protected void doUnlock() {
       byte[] unlockTime =
           Utils.toIsoString(lockConfiguration.getUnlockTime()).getBytes(StandardCharsets.UTF_8);
-      findIfOwned()
-          .ifPresent(lock -> tryWrite(() -> uninterruptible.set(lockPath, unlockTime, version)));
+      try {
+        findIfOwned()
+            .ifPresent(lock -> tryWrite(() -> uninterruptible.set(lockPath, unlockTime, version)));
+      } finally {
+        tasks.remove(task);
+      }
     }
 
     @Override
     protected Optional<SimpleLock> doExtend(LockConfiguration configuration) {
-      return findIfOwned()
-          .filter(QuorateLockProvider::isLocked)
-          .flatMap(lock -> tryWrite(() -> write(lockPath, Optional.of(lock), configuration)));
+      Optional<SimpleLock> extended =
+          findIfOwned()
+              .filter(QuorateLockProvider::isLocked)
+              .flatMap(
+                  lock -> tryWrite(() -> write(task, lockPath, Optional.of(lock), configuration)));
+      extended.ifPresentOrElse(
+          lock -> task.onExtended(configuration.getLockAtMostUntil()), () -> tasks.remove(task));
+      return extended;
     }
   }
 }

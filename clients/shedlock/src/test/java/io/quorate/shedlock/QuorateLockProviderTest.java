@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.client.Quorate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -78,6 +82,46 @@ class QuorateLockProviderTest extends AbstractExtensibleLockProviderIntegrationT
     }
 
     assertUnlocked(LOCK_NAME1);
+  }
+
+  @Test
+  void closeInterruptsARunningTaskWhichReleasesItsLock() throws InterruptedException {
+    var provider = new QuorateLockProvider(client, PATH);
+    var started = new CountDownLatch(1);
+    Thread.startVirtualThread(
+        () -> {
+          SimpleLock lock = provider.lock(lockConfig(LOCK_NAME1)).orElseThrow();
+          started.countDown();
+          try {
+            Thread.sleep(Long.MAX_VALUE);
+          } catch (InterruptedException e) {
+            lock.unlock();
+          }
+        });
+    assertThat(started.await(60, TimeUnit.SECONDS)).isTrue();
+
+    provider.close();
+
+    assertUnlocked(LOCK_NAME1);
+    assertThat(provider.lock(lockConfig(LOCK_NAME1))).isEmpty();
+  }
+
+  @Test
+  void closeKeepsTheLockOfATaskThatIgnoresTheInterrupt() {
+    var provider = new QuorateLockProvider(client, PATH);
+    var lock = new CompletableFuture<Optional<SimpleLock>>();
+    var end = new CompletableFuture<Void>();
+    Thread.startVirtualThread(
+        () -> {
+          lock.complete(provider.lock(lockConfig(LOCK_NAME1)));
+          end.join();
+        });
+    assertThat(lock.orTimeout(60, TimeUnit.SECONDS).join()).isPresent();
+
+    provider.close();
+
+    assertLocked(LOCK_NAME1);
+    end.complete(null);
   }
 
   @Test
