@@ -7,7 +7,7 @@
   <artifactId>quorate-spring-boot-starter</artifactId>
   <version>0.1.0-SNAPSHOT</version>
   <name>Quorate for Spring Boot</name>
-  <description>A client of Quorate as a bean of Spring Boot, with imported configuration, health, events of leadership and the locks of ShedLock.</description>
+  <description>A client of Quorate as a bean of Spring Boot, with imported configuration, health, metrics, events of leadership and the locks of ShedLock.</description>
   <url>https://quorate.io</url>
   <licenses>
     <license>
@@ -34,6 +34,9 @@
     <!-- The newest for that Spring Boot. -->
     <spring-cloud-context.version>5.0.5</spring-cloud-context.version>
     <spring-cloud-config.version>5.0.7</spring-cloud-config.version>
+    <!-- Those of that Spring Boot. -->
+    <micrometer.version>1.16.9</micrometer.version>
+    <micrometer-tracing.version>1.6.9</micrometer-tracing.version>
     <shedlock.version>7.10.1</shedlock.version>
     <japicmp.version>0.27.0</japicmp.version>
   </properties>
@@ -79,6 +82,18 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-core</artifactId>
+      <version>${micrometer.version}</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-tracing-bridge-otel</artifactId>
+      <version>${micrometer-tracing.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-spring</artifactId>
       <version>${shedlock.version}</version>
@@ -94,6 +109,24 @@
 
   <build>
     <plugins>
+      <!-- The only sources that may use the optional micrometer-core. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <version>3.6.2</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>add-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>src/metrics/java</source>
+              </sources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-resources-plugin</artifactId>

@@ -6,43 +6,78 @@ import io.quorate.client.Quorate;
 import io.quorate.client.QuorateException;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.core.NestedExceptionUtils;
 
-/** Joins the leader election of one group on a dedicated thread, and rejoins after each loss. */
+/**
+ * Joins the leader election of one group on a dedicated thread. It rejoins at once after a loss,
+ * and with a backoff after it has resigned, as when a {@link BecameLeader} listener threw.
+ * Thread-safe.
+ */
 final class Candidate {
   private static final Logger LOG = LoggerFactory.getLogger(Candidate.class);
   private static final long MAX_RETRY_DELAY_MS = 5_000;
+
+  /** A leadership that lasts longer than this also resets the backoff. */
+  private static final long MAX_REJOIN_DELAY_MS = 60_000;
+
+  /** The application may release the leadership itself, for which the client has no callback. */
+  private static final long RELEASE_POLL_MS = 1_000;
 
   /** How long an interrupted {@link BecameLeader} listener gets to return. */
   private static final long LISTENER_STOP_TIMEOUT_MS = 1_000;
 
   private final Quorate client;
   private final String group;
+  private final String address;
   private final ApplicationEventPublisher events;
   private final Thread thread;
+
+  // Confined to the thread.
+  private final Backoff retryBackoff = new Backoff(MAX_RETRY_DELAY_MS);
+  private final Backoff rejoinBackoff = new Backoff(MAX_REJOIN_DELAY_MS);
 
   /** Separate from the interrupt status, which a listener may clear or set. */
   private volatile boolean stopped;
 
   private volatile Optional<Holding> currentLeadership = Optional.empty();
 
-  Candidate(Quorate client, String group, ApplicationEventPublisher events) {
+  /** The way in which a leadership ends. */
+  private enum Ending {
+    LOST,
+    RESIGNED
+  }
+
+  /**
+   * Creates a candidate that joins on {@link #start}.
+   *
+   * @param address the data that other clients see; empty for none
+   */
+  Candidate(Quorate client, String group, String address, ApplicationEventPublisher events) {
     this.client = client;
     this.group = group;
+    this.address = address;
     this.events = events;
     this.thread =
-        Thread.ofPlatform().daemon().name("quorate-lead-" + group).start(this::electionLoop);
+        Thread.ofPlatform().daemon().name("quorate-lead-" + group).unstarted(this::electionLoop);
+  }
+
+  void start() {
+    thread.start();
+  }
+
+  boolean isLeader() {
+    return currentLeadership.filter(Holding::isHeld).isPresent();
   }
 
   private void electionLoop() {
     while (!stopped) {
-      try (Holding leadership = client.lead(group)) {
-        if (!stopped) {
-          lead(leadership);
+      try {
+        if (campaign() == Ending.RESIGNED) {
+          sleep(rejoinBackoff);
         }
       } catch (QuorateException e) {
         if (e.errorCode() == ErrorCode.CLOSED) {
@@ -50,18 +85,30 @@ final class Candidate {
         }
         if (e.errorCode() != ErrorCode.INTERRUPTED) {
           LOG.error("Cannot join the leader election: group={}. Retrying.", group, e);
-          sleepBeforeRetry();
+          sleep(retryBackoff);
         }
       }
       Thread.interrupted();
     }
   }
 
-  private void sleepBeforeRetry() {
+  /** Waits to be elected, leads, and leaves the group. */
+  private Ending campaign() {
+    try (Holding leadership = client.lead(group, client.owner(), address)) {
+      retryBackoff.reset();
+      long startNanos = System.nanoTime();
+      Ending ending = stopped ? Ending.RESIGNED : lead(leadership);
+      if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) > MAX_REJOIN_DELAY_MS) {
+        rejoinBackoff.reset();
+      }
+      return ending;
+    }
+  }
+
+  private void sleep(Backoff backoff) {
     try {
       if (!stopped) {
-        Thread.sleep(
-            ThreadLocalRandom.current().nextLong(MAX_RETRY_DELAY_MS / 2, MAX_RETRY_DELAY_MS));
+        Thread.sleep(backoff.nextDelayMs());
       }
     } catch (InterruptedException e) {
       // The caller checks the stopped flag.
@@ -69,47 +116,51 @@ final class Candidate {
   }
 
   /** Publishes the leadership events. Returns when the leadership is lost or must be released. */
-  private void lead(Holding leadership) {
-    var lost = new CountDownLatch(1);
+  private Ending lead(Holding leadership) {
+    var lossPublished = new CountDownLatch(1);
     leadership.onLost(
         () -> {
-          lost.countDown();
           LOG.warn("Lost leadership: group={}", group);
           publish(new LeadershipLost(group));
+          lossPublished.countDown();
         });
     LOG.info("Acquired leadership: group={}", group);
     currentLeadership = Optional.of(leadership);
     boolean isLossPublished = false;
     try {
-      boolean wasInterrupted = publish(new BecameLeader(group, leadership));
       // If the leadership is already lost, a listener may have started its work after it received
       // LeadershipLost, so that event is published again below.
-      if (!wasInterrupted && !stopped && lost.getCount() > 0) {
-        lost.await();
-        isLossPublished = true;
+      if (publish(new BecameLeader(group, leadership))) {
+        while (!stopped && !isLossPublished && leadership.isHeld()) {
+          isLossPublished = lossPublished.await(RELEASE_POLL_MS, TimeUnit.MILLISECONDS);
+        }
       }
     } catch (InterruptedException e) {
       // LeadershipLost is published below, and then the caller releases the leadership.
-    } finally {
-      currentLeadership = Optional.empty();
-      Thread.interrupted();
-      if (!isLossPublished) {
-        publish(new LeadershipLost(group));
-      }
     }
+    currentLeadership = Optional.empty();
+    Thread.interrupted();
+    if (!isLossPublished) {
+      publish(new LeadershipLost(group));
+    }
+    if (leadership.loss().isPresent()) {
+      return Ending.LOST;
+    }
+    LOG.info("Resigning leadership: group={}", group);
+    return Ending.RESIGNED;
   }
 
-  /** Logs any exception from a listener, but returns true for an {@link InterruptedException}. */
+  /** Returns false if a listener threw. */
   private boolean publish(Object event) {
     try {
       events.publishEvent(event);
-    } catch (RuntimeException e) {
-      if (NestedExceptionUtils.getRootCause(e) instanceof InterruptedException) {
-        return true;
+      return true;
+    } catch (Throwable e) { // also an Error, or a checked exception of another JVM language
+      if (!(NestedExceptionUtils.getMostSpecificCause(e) instanceof InterruptedException)) {
+        LOG.error("Event listener failed: event={}", event, e);
       }
-      LOG.error("Event listener failed: event={}", event, e);
+      return false;
     }
-    return false;
   }
 
   /** Starts leaving the election, without waiting. */
@@ -127,6 +178,7 @@ final class Candidate {
     thread.join(LISTENER_STOP_TIMEOUT_MS);
     currentLeadership.ifPresent(
         leadership -> {
+          currentLeadership = Optional.empty();
           publish(new LeadershipLost(group));
           leadership.release();
         });

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -28,9 +29,11 @@ final class ConfigImport extends ConfigDataResource {
   private final String path;
   private final boolean optional;
   private final Quorate.Connection connection;
+  private final ConfigOrigin origin;
   private final ConfigLayout layout;
   private volatile @Nullable Snapshot accepted;
   private volatile Set<String> loggedWarnings = Set.of();
+  private volatile Optional<String> rejection = Optional.empty();
 
   /**
    * The properties of one state of the subtree.
@@ -43,11 +46,17 @@ final class ConfigImport extends ConfigDataResource {
     static final Snapshot EMPTY = new Snapshot(List.of(), Set.of(), false);
   }
 
-  ConfigImport(String path, boolean optional, Quorate.Connection connection, ConfigLayout layout) {
+  ConfigImport(
+      String path,
+      boolean optional,
+      Quorate.Connection connection,
+      ConfigOrigin origin,
+      ConfigLayout layout) {
     super(optional);
     this.path = path;
     this.optional = optional;
     this.connection = connection;
+    this.origin = origin;
     this.layout = layout;
   }
 
@@ -57,6 +66,10 @@ final class ConfigImport extends ConfigDataResource {
 
   boolean optional() {
     return optional;
+  }
+
+  ConfigOrigin origin() {
+    return origin;
   }
 
   /** Names the empty property source that marks this import's position in the environment. */
@@ -114,6 +127,23 @@ final class ConfigImport extends ConfigDataResource {
 
   void accept(Snapshot snapshot) {
     accepted = snapshot;
+  }
+
+  /** Returns the reason why the subtree's latest state is not in effect. It quotes no value. */
+  Optional<String> rejection() {
+    return rejection;
+  }
+
+  void setRejection(Optional<String> reason) {
+    rejection = reason;
+  }
+
+  /**
+   * Rejects a file that may be meant for this application, but that none of its imports loads. This
+   * is not part of {@link #read}, because at startup the later imports are not yet known.
+   */
+  void requireNoStrayFile(Snapshot snapshot, Set<String> allImports) {
+    layout.requireNoStrayFile(snapshot.paths(), allImports);
   }
 
   /**

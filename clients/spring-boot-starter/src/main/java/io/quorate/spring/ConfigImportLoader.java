@@ -58,7 +58,8 @@ final class ConfigImportLoader implements ConfigDataLoader<ConfigImport> {
       }
       String reason =
           isUnavailable
-              ? "the cluster did not respond within quorate.timeout. Check quorate.url and, for HTTPS, quorate.ssl-bundle"
+              ? "the cluster at %s did not respond within quorate.timeout. Check quorate.url, which @DynamicPropertySource sets too late for an import, and for HTTPS, quorate.ssl-bundle"
+                  .formatted(String.join(",", configImport.origin().members()))
               : e.getMessage() + ". Check quorate.url, the credentials and their read permission";
       throw new IllegalStateException("Cannot import " + configImport + ": " + reason, e);
     }

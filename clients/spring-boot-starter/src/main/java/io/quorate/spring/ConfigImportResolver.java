@@ -4,25 +4,17 @@ import io.quorate.client.Quorate;
 import io.quorate.client.Reads;
 import java.util.List;
 import java.util.function.Supplier;
-import org.apache.commons.logging.Log;
 import org.springframework.boot.context.config.ConfigDataLocation;
 import org.springframework.boot.context.config.ConfigDataLocationResolver;
 import org.springframework.boot.context.config.ConfigDataLocationResolverContext;
 import org.springframework.boot.context.config.Profiles;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.io.ApplicationResourceLoader;
-import org.springframework.boot.logging.DeferredLogFactory;
 import org.springframework.boot.ssl.SslBundle;
 
 /** Resolves {@code spring.config.import=quorate:/path}, once the active profiles are known. */
 final class ConfigImportResolver implements ConfigDataLocationResolver<ConfigImport> {
   static final String PREFIX = "quorate:";
-
-  private final Log log;
-
-  ConfigImportResolver(DeferredLogFactory logs) {
-    this.log = logs.getLog(ConfigImportResolver.class);
-  }
 
   @Override
   public boolean isResolvable(
@@ -47,11 +39,17 @@ final class ConfigImportResolver implements ConfigDataLocationResolver<ConfigImp
     }
     var layout = new ConfigLayout(path, profiles.getAccepted(), context.getBinder());
     Supplier<ConfigImport> factory =
-        () -> new ConfigImport(path, location.isOptional(), connection(context, path), layout);
+        () ->
+            new ConfigImport(
+                path,
+                location.isOptional(),
+                connection(context),
+                ConfigOrigin.of(context.getBinder()),
+                layout);
     return List.of(ConfigImports.of(context.getBootstrapContext()).computeIfAbsent(path, factory));
   }
 
-  private Quorate.Connection connection(ConfigDataLocationResolverContext context, String path) {
+  private static Quorate.Connection connection(ConfigDataLocationResolverContext context) {
     Binder binder = context.getBinder();
     QuorateProperties properties = binder.bindOrCreate("quorate", QuorateProperties.class);
     var loader = ApplicationResourceLoader.get();
@@ -59,17 +57,6 @@ final class ConfigImportResolver implements ConfigDataLocationResolver<ConfigImp
     var bootstrap = context.getBootstrapContext();
     bootstrap.getOrElse(QuorateCustomizer.class, unchanged -> {}).customize(connection);
     connection.reads(Reads.LINEARIZABLE); // an application must not start with stale configuration
-    bootstrap.addCloseListener(
-        event -> {
-          Binder complete = Binder.get(event.getApplicationContext().getEnvironment());
-          var url = complete.bindOrCreate("quorate", QuorateProperties.class).url();
-          if (!url.equals(properties.url())) {
-            log.warn(
-                "The import does not use the quorate.url of a file that Spring loads after it: path="
-                    + path
-                    + ". Set quorate.url in the file with the import, or in the environment.");
-          }
-        });
     return connection;
   }
 

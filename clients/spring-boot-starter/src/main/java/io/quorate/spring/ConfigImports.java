@@ -4,9 +4,17 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import org.springframework.beans.factory.BeanFactoryInitializer;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.bootstrap.ConfigurableBootstrapContext;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.PropertySource;
@@ -15,7 +23,7 @@ import org.springframework.core.env.PropertySource;
  * The imports of one application. Created in the bootstrap context, and then registered as a bean.
  * Thread-safe.
  */
-final class ConfigImports {
+final class ConfigImports implements BeanFactoryInitializer<ListableBeanFactory> {
   private final Map<String, ConfigImport> byPath = new ConcurrentHashMap<>();
   private final EnvironmentUpdater updater = new EnvironmentUpdater(this);
 
@@ -25,6 +33,7 @@ final class ConfigImports {
       bootstrap.register(ConfigImports.class, context -> imports);
       bootstrap.addCloseListener(
           event -> {
+            imports.validate(event.getApplicationContext().getEnvironment());
             var beans = event.getApplicationContext().getBeanFactory();
             beans.registerSingleton("quorateConfigImports", imports);
           });
@@ -38,6 +47,31 @@ final class ConfigImports {
 
   List<ConfigImport> all() {
     return List.copyOf(byPath.values());
+  }
+
+  Set<String> paths() {
+    return Set.copyOf(byPath.keySet());
+  }
+
+  /** Runs after a test's {@code DynamicPropertyRegistrar} beans, and before ordinary beans. */
+  @Override
+  public void initialize(ListableBeanFactory beans) {
+    validate(
+        beans.getBean(
+            ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, ConfigurableEnvironment.class));
+  }
+
+  /** Makes the checks that need all imports and all local property sources. */
+  private void validate(ConfigurableEnvironment environment) {
+    List<PropertySource<?>> local =
+        environment.getPropertySources().stream().filter(source -> !isImported(source)).toList();
+    var placeholders = new PropertySourcesPlaceholdersResolver(environment);
+    var origin =
+        ConfigOrigin.of(new Binder(ConfigurationPropertySources.from(local), placeholders));
+    for (ConfigImport each : all()) {
+      each.origin().requireSameAs(origin, each.path());
+      each.requireNoStrayFile(each.accepted(), paths());
+    }
   }
 
   EnvironmentUpdater updater() {

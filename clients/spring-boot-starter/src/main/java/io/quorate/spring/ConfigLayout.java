@@ -8,9 +8,11 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.cloud.CloudPlatform;
 import org.springframework.boot.context.properties.bind.BindException;
@@ -71,15 +73,31 @@ final class ConfigLayout {
         && (selection.isFile(path) || (znode.data().length > 0 && !path.equals(root)));
   }
 
+  /** See {@link ConfigImport#requireNoStrayFile}. */
+  void requireNoStrayFile(Set<String> paths, Set<String> allImports) {
+    Set<String> inner =
+        allImports.stream().filter(path -> path.startsWith(root + "/")).collect(Collectors.toSet());
+    Optional<String> stray =
+        selection
+            .strayFiles(paths, inner)
+            .filter(file -> inner.stream().noneMatch(path -> (file + "/").startsWith(path + "/")))
+            .min(Comparator.naturalOrder());
+    if (stray.isPresent()) {
+      throw new InvalidConfigException(
+          "The import of %s would skip %s, for its subfolder or for a hyphen that starts no known profile. To load it, add quorate:%2$s to spring.config.import. Otherwise move it out of the import, or name it application-PROFILE.yml"
+              .formatted(root, stray.get()));
+    }
+  }
+
   /** Describes the probable mistakes in a subtree, given the result of {@link #parse}. */
   Set<String> warnings(Set<String> paths, List<ConfigDocument> documents) {
     var warnings = new TreeSet<String>();
     for (String path : paths) {
       if (selection.isUnexpectedSkip(path)) {
         warnings.add(
-            "Skipping a file in a subfolder, or named for an inactive profile: path="
+            "Skipping a file whose name ends in an inactive profile: path="
                 + path
-                + ". To load it, import its path.");
+                + ". If the suffix is no profile, import the file's path.");
       }
     }
     var files = documents.stream().filter(document -> !document.path().equals(root)).toList();

@@ -3,6 +3,8 @@ package io.quorate.spring;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.springframework.util.StringUtils;
 
 /** Selects the files that Spring Cloud Config Server would serve to the application. Immutable. */
@@ -52,11 +54,26 @@ final class ConfigServerSelection implements FileSelection {
     return Comparator.comparingInt(files::indexOf);
   }
 
-  /** Detects a repository that relies on the search path {@code {application}}. */
+  /**
+   * Detects a repository that relies on a search path: {@code {application}}, or a folder with a
+   * file of this application's name.
+   */
   @Override
-  public boolean isUnexpectedSkip(String path) {
-    return isFile(path)
-        && names.stream().anyMatch(name -> path.startsWith(root + "/" + name + "/"));
+  public Stream<String> strayFiles(Set<String> paths, Set<String> imports) {
+    return paths.stream().filter(path -> isFile(path) && isSkipped(path) && isOwn(path));
+  }
+
+  private boolean isOwn(String path) {
+    String fileName = path.substring(path.lastIndexOf('/') + 1);
+    boolean isInOwnFolder =
+        names.stream().anyMatch(name -> path.startsWith(root + "/" + name + "/"));
+    if (files.contains(root + "/" + fileName)) {
+      boolean hasOwnName =
+          names.stream().anyMatch(name -> !name.equals(SHARED_NAME) && fileName.startsWith(name));
+      return isInOwnFolder || hasOwnName;
+    }
+    boolean isForInactiveProfile = names.stream().anyMatch(name -> fileName.startsWith(name + "-"));
+    return isInOwnFolder && !isForInactiveProfile;
   }
 
   private List<String> pathsWithSuffix(String suffix) {

@@ -1,13 +1,15 @@
 package io.quorate.spring;
 
 import io.quorate.client.Cache;
+import io.quorate.client.ErrorCode;
 import io.quorate.client.Event;
 import io.quorate.client.Quorate;
+import io.quorate.client.QuorateException;
 import io.quorate.client.RecipeData;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,7 +23,6 @@ final class ConfigWatcher implements SmartLifecycle {
   private static final long BATCH_DELAY_MS = 100;
 
   private static final long MAX_RETRY_DELAY_MS = 5_000;
-  private static final long MIN_REFRESH_BACKOFF_MS = 1_000;
   private static final long MAX_REFRESH_BACKOFF_MS = 60_000;
   private static final long STOP_TIMEOUT_MS = 10_000;
 
@@ -68,6 +69,7 @@ final class ConfigWatcher implements SmartLifecycle {
 
   private void watchLoop(ConfigImport configImport) {
     String loggedFailure = "";
+    var backoff = new Backoff(MAX_RETRY_DELAY_MS);
     try (Quorate client = configImport.connect()) {
       while (running) {
         try (Cache cache = client.cache(configImport.path())) {
@@ -81,6 +83,7 @@ final class ConfigWatcher implements SmartLifecycle {
           while (running) {
             refresh(configImport, client, cache, changes);
             loggedFailure = "";
+            backoff.reset();
             if (running) {
               changes.acquire();
               Thread.sleep(BATCH_DELAY_MS);
@@ -96,12 +99,19 @@ final class ConfigWatcher implements SmartLifecycle {
             String event = "Cannot read configuration; keeping the last good values and retrying";
             LOG.warn("{}: path={}, reason={}", event, configImport.path(), loggedFailure);
           }
-          Thread.sleep(withJitter(MAX_RETRY_DELAY_MS));
+          if (!isOutage(e)) {
+            configImport.setRejection(Optional.of(loggedFailure));
+          }
+          Thread.sleep(backoff.nextDelayMs());
         }
       }
     } catch (InterruptedException e) {
       // The application is stopping.
     }
+  }
+
+  private static boolean isOutage(RuntimeException failure) {
+    return failure instanceof QuorateException e && e.errorCode() == ErrorCode.CONNECTIONLOSS;
   }
 
   /** A busy lock must neither cause reads, nor cut short the backoff of a rejected change. */
@@ -115,30 +125,33 @@ final class ConfigWatcher implements SmartLifecycle {
       throws InterruptedException {
     String path = configImport.path();
     ConfigImport.Snapshot snapshot = null;
-    long backoffMs = MIN_REFRESH_BACKOFF_MS;
+    var backoff = new Backoff(MAX_REFRESH_BACKOFF_MS);
     while (running) {
       try {
-        snapshot = snapshot == null ? configImport.read(client, cache, LOG::warn) : snapshot;
+        snapshot = snapshot == null ? read(configImport, client, cache) : snapshot;
         int count = rebinder.apply(configImport, snapshot).size();
+        configImport.setRejection(Optional.empty());
         if (count > 0) { // no names: a stray line of a secret properties file is parsed as one
           LOG.info("Refreshed configuration: path={}, changedProperties={}", path, count);
         }
         return;
       } catch (InvalidConfigException e) {
+        configImport.setRejection(Optional.of(e.getMessage()));
         String event = "Invalid configuration; keeping the last good values";
         LOG.error("{}: path={}, reason={}", event, path, e.getMessage());
       }
       if (snapshot == null || !running) {
         return;
-      } else if (changes.tryAcquire(withJitter(backoffMs), TimeUnit.MILLISECONDS)) {
+      } else if (changes.tryAcquire(backoff.nextDelayMs(), TimeUnit.MILLISECONDS)) {
         changes.release(); // for the watch loop
         return;
       }
-      backoffMs = Math.min(2 * backoffMs, MAX_REFRESH_BACKOFF_MS);
     }
   }
 
-  private static long withJitter(long delayMs) {
-    return ThreadLocalRandom.current().nextLong(delayMs / 2, delayMs);
+  private ConfigImport.Snapshot read(ConfigImport configImport, Quorate client, Cache cache) {
+    ConfigImport.Snapshot snapshot = configImport.read(client, cache, LOG::warn);
+    configImport.requireNoStrayFile(snapshot, imports.paths());
+    return snapshot;
   }
 }

@@ -3,6 +3,8 @@ package io.quorate.spring;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /** Selects all one-value znodes, and all top-level files except those of inactive profiles. */
 record DefaultSelection(String root, List<String> profiles, String applicationName)
@@ -37,7 +39,14 @@ record DefaultSelection(String root, List<String> profiles, String applicationNa
 
   @Override
   public boolean isUnexpectedSkip(String path) {
-    return isSkipped(path) && !path.startsWith(root + "/" + SHARED_NAME + "-");
+    boolean isTopLevel = path.lastIndexOf('/') == root.length();
+    return isSkipped(path) && isTopLevel && !baseName(path).equals(SHARED_NAME);
+  }
+
+  @Override
+  public Stream<String> strayFiles(Set<String> paths, Set<String> imports) {
+    var skipped = new SkippedFiles(this, paths, imports);
+    return paths.stream().filter(this::isSkipped).filter(file -> !skipped.belongsElsewhere(file));
   }
 
   @Override
@@ -48,20 +57,20 @@ record DefaultSelection(String root, List<String> profiles, String applicationNa
   }
 
   /** Returns the profile in {@code NAME-PROFILE.yml}, unless the file itself is the import. */
-  private Optional<String> profile(String path) {
+  Optional<String> profile(String path) {
     String suffix = stem(path).substring(baseName(path).length());
     boolean hasNone = suffix.isEmpty() || path.equals(root);
     return hasNone ? Optional.empty() : Optional.of(suffix.substring(1));
   }
 
-  private String baseName(String path) {
+  String baseName(String path) {
     String stem = stem(path) + "-";
     return stem.startsWith(applicationName + "-")
         ? applicationName
         : stem.substring(0, stem.indexOf('-'));
   }
 
-  private static String stem(String path) {
+  static String stem(String path) {
     return path.substring(path.lastIndexOf('/') + 1, path.lastIndexOf('.'));
   }
 }

@@ -3,6 +3,8 @@ package io.quorate.spring;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.springframework.boot.context.properties.bind.Binder;
 
 /**
@@ -14,9 +16,9 @@ sealed interface FileSelection permits DefaultSelection, ConfigServerSelection {
 
   static FileSelection of(String root, List<String> profiles, Binder binder) {
     String name = binder.bind("spring.application.name", String.class).orElse(SHARED_NAME);
-    String layout = binder.bind("quorate.config.layout", String.class).orElse("default");
+    String layout = layout(binder);
     var all = new DefaultSelection(root, profiles, name);
-    return switch (layout.strip().toLowerCase(Locale.ROOT).replace('_', '-')) {
+    return switch (layout) {
       case "default" -> all;
       case "config-server" ->
           all.isFile(root) ? all : new ConfigServerSelection(root, profiles, name);
@@ -26,6 +28,11 @@ sealed interface FileSelection permits DefaultSelection, ConfigServerSelection {
                   + layout
                   + "'. Use default or config-server");
     };
+  }
+
+  static String layout(Binder binder) {
+    String layout = binder.bind("quorate.config.layout", String.class).orElse("default");
+    return layout.strip().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   /** Returns the extension in lower case, with its dot. */
@@ -44,8 +51,17 @@ sealed interface FileSelection permits DefaultSelection, ConfigServerSelection {
   /** Orders the loaded files by ascending precedence. */
   Comparator<String> precedence();
 
-  /** Returns true for a skipped file that was probably meant to be loaded. */
-  boolean isUnexpectedSkip(String path);
+  /**
+   * Returns the skipped files that are not evidently for another profile or application.
+   *
+   * @param imports the paths of the application's other imports below the root
+   */
+  Stream<String> strayFiles(Set<String> paths, Set<String> imports);
+
+  /** Returns true for a file that is skipped for a suffix that need not be a profile. */
+  default boolean isUnexpectedSkip(String path) {
+    return false;
+  }
 
   /** Returns true if the first file is the application's own, and the second may be another's. */
   default boolean isUnexpectedOverride(String overridden, String overriding) {

@@ -1,9 +1,11 @@
 package io.quorate.spring;
 
+import io.micrometer.observation.ObservationRegistry;
 import io.quorate.client.Quorate;
 import io.quorate.shedlock.QuorateLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -20,14 +22,17 @@ import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration.RefreshP
 import org.springframework.cloud.context.properties.ConfigurationPropertiesBeans;
 import org.springframework.cloud.context.properties.ConfigurationPropertiesRebinder;
 import org.springframework.cloud.context.refresh.ContextRefresher;
-import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportSelector;
+import org.springframework.core.type.AnnotationMetadata;
 
 /**
- * Auto-configures a Quorate client, its health indicator and leader election. If ShedLock is on the
- * class path, also configures a {@link LockProvider}, unless the application defines its own.
+ * Auto-configures a Quorate client, its health indicator, metrics and leader election. If ShedLock
+ * is on the class path, also configures a {@link LockProvider}, unless the application defines its
+ * own.
  */
 @AutoConfiguration(
     beforeName =
@@ -52,8 +57,34 @@ public class QuorateAutoConfiguration {
 
   @Bean
   Candidacies quorateCandidacies(
-      Quorate client, QuorateProperties properties, ApplicationEventPublisher events) {
-    return new Candidacies(client, properties.lead(), events);
+      Quorate client, QuorateProperties properties, ConfigurableApplicationContext context) {
+    return new Candidacies(client, properties.lead(), context);
+  }
+
+  @Bean
+  ShutdownOrder quorateShutdownOrder(ConfigurableApplicationContext context) {
+    return new ShutdownOrder(context, Quorate.class);
+  }
+
+  /** Runs late, because the registry's handlers depend on meters, and those on the client. */
+  @Bean
+  SmartInitializingSingleton quorateCallObserver(
+      Quorate client, ObjectProvider<ObservationRegistry> registries) {
+    return () -> registries.ifUnique(registry -> new CallObserver(registry).observe(client));
+  }
+
+  /** Applies if Micrometer's metrics are on the class path. */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(name = "io.micrometer.core.instrument.MeterRegistry")
+  @Import(GaugeSelector.class)
+  static class MetricsConfiguration {}
+
+  /** Names the class in {@code src/metrics}, so that {@code src/main} needs no micrometer-core. */
+  static final class GaugeSelector implements ImportSelector {
+    @Override
+    public String[] selectImports(AnnotationMetadata importer) {
+      return new String[] {"io.quorate.spring.QuorateGauges"};
+    }
   }
 
   /** Applies if the application imports configuration from Quorate. */
@@ -97,8 +128,8 @@ public class QuorateAutoConfiguration {
     @Bean
     @ConditionalOnEnabledHealthIndicator("quorate")
     @ConditionalOnMissingBean(name = "quorateHealthIndicator")
-    HealthIndicator quorateHealthIndicator(Quorate client) {
-      return new QuorateHealthIndicator(client);
+    HealthIndicator quorateHealthIndicator(Quorate client, ObjectProvider<ConfigImports> imports) {
+      return new QuorateHealthIndicator(client, imports.getIfAvailable(ConfigImports::new));
     }
   }
 
@@ -110,6 +141,12 @@ public class QuorateAutoConfiguration {
     @ConditionalOnMissingBean
     LockProvider quorateLockProvider(Quorate client, QuorateProperties properties) {
       return new QuorateLockProvider(client, properties.shedlock());
+    }
+
+    /** Closing the provider interrupts tasks, so a scheduler first waits as it is configured to. */
+    @Bean
+    ShutdownOrder quorateLockProviderShutdownOrder(ConfigurableApplicationContext context) {
+      return new ShutdownOrder(context, QuorateLockProvider.class);
     }
   }
 }

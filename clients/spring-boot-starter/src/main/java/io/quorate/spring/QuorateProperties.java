@@ -2,6 +2,7 @@ package io.quorate.spring;
 
 import io.quorate.client.ClientTlsFiles;
 import io.quorate.client.Quorate;
+import io.quorate.client.Reads;
 import java.io.File;
 import java.time.Duration;
 import java.util.List;
@@ -20,7 +21,8 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.core.io.ResourceLoader;
 
 /**
- * The {@code quorate.*} configuration properties.
+ * The {@code quorate.*} configuration properties. The canonical constructor is public API, so
+ * others are bound where they are used, and described in the additional configuration metadata.
  *
  * @param url Comma-separated URLs of some or all cluster members.
  * @param user User name for password authentication.
@@ -57,7 +59,34 @@ public record QuorateProperties(
         .to(name -> connection.user(name, Objects.requireNonNullElse(password, "")));
     map.from(token).whenHasText().to(connection::token);
     map.from(sslBundle).whenHasText().to(name -> connection.tls(tls(binder, loader, name, others)));
+    binder.bind("quorate.reads", Reads.class).ifBound(connection::reads);
+    map.from(binder.bind("quorate.prefer", String.class).orElse(""))
+        .whenHasText()
+        .as(this::requireMember)
+        .to(connection::prefer);
     return connection;
+  }
+
+  /** Returns the addresses without credentials, in a form for comparisons and messages. */
+  List<String> members() {
+    return url.stream().map(QuorateProperties::normalize).toList();
+  }
+
+  /**
+   * The client would add a missing address. A test or a profile that overrides only {@code
+   * quorate.url} would then still use the other cluster.
+   */
+  private String requireMember(String address) {
+    if (!members().contains(normalize(address))) {
+      throw new InvalidConfigException(
+          "quorate.prefer=%s is not in quorate.url=%s. Add it there, or leave quorate.prefer empty"
+              .formatted(normalize(address), String.join(",", members())));
+    }
+    return address;
+  }
+
+  private static String normalize(String address) {
+    return address.strip().replaceFirst("^(\\w+://)?.*@", "$1").replaceFirst("/+$", "");
   }
 
   /** Builds the bundle from its properties: the {@code SslBundles} bean names no files. */

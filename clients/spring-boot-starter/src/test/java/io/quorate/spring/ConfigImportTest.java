@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.quorate.client.Acl;
 import io.quorate.client.Quorate;
 import java.io.IOException;
@@ -30,15 +31,22 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.health.actuate.endpoint.StatusAggregator;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.cloud.context.config.annotation.RefreshScope;
 import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.cloud.context.scope.refresh.RefreshScopeRefreshedEvent;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.EventListener;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.env.Environment;
+import org.springframework.test.context.DynamicPropertyRegistrar;
+import org.springframework.test.context.support.DynamicPropertyRegistrarBeanInitializer;
 
 /**
  * Starts applications that import their configuration from the members at {@code -Dquorate.url}.
@@ -122,7 +130,7 @@ class ConfigImportTest {
   }
 
   @Test
-  void filesProfilesAndValuesApplyInOrderOfPrecedence(CapturedOutput log) {
+  void filesProfilesAndValuesApplyInOrderOfPrecedence() {
     set("application.yml", "{a: yml, b: yml, c: yml, d: yml, e: yml, f: yml, g: yml}");
     set("application.properties", "b=properties\nc=properties");
     set("web-shop.yaml", "{c: named, d: named}");
@@ -131,13 +139,93 @@ class ConfigImportTest {
     set("f", "value\n");
     set("g", "value");
     set("application-pre-prod.yml", "{broken");
-    set("old/application.yml", "a: old");
 
     start("--spring.profiles.active=prod,eu", "--spring.application.name=web-shop", "--g=argument");
 
     assertThat(resolve("${a} ${b} ${c} ${d} ${e} ${f} ${g}"))
         .isEqualTo("yml properties named prod eu value argument");
-    assertThat(log).contains("path=" + root + "/old/application.yml");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"feature-flags.yml", "flags/application.yml"})
+  void skippedFileFailsTheStartupUnlessItIsImportedToo(String name) {
+    set("pool/size", "2");
+    set(name, "a: flag");
+    String location = "quorate:" + root + "/" + name;
+
+    assertThatThrownBy(this::start).hasMessageContaining("add " + location);
+    startWithImport("quorate:" + root + "," + location);
+
+    refreshAfter(() -> set("pool/size", "3"));
+    assertThat(resolve("${a} ${pool.size}")).isEqualTo("flag 3");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "application.yml, {broken: hunter2, is not valid YAML",
+    "application.yml, limit: hunter2, cannot create the bean",
+    "feature-flags.yml, a: hunter2, would skip"
+  })
+  void rejectedConfigurationDegradesHealthButFailsNoProbe(
+      String name, String value, String reason) {
+    set("pool/size", "2");
+    start();
+    var meters = new SimpleMeterRegistry();
+    context.getBean(QuorateGauges.class).bindTo(meters);
+    var rejected = meters.get("quorate.client.config.rejected").tag("path", root).gauge();
+
+    set(name, value);
+
+    awaitTrue(() -> health().getStatus().getCode().equals("DEGRADED"));
+    assertThat(health().getDetails().toString()).contains(root, reason).doesNotContain("hunter2");
+    assertThat(StatusAggregator.getDefault().getAggregateStatus(health().getStatus(), Status.UP))
+        .isEqualTo(Status.UP);
+    assertThat(rejected.value()).isEqualTo(1);
+    admin.delete(root + "/" + name);
+    awaitTrue(() -> health().getStatus().equals(Status.UP));
+    assertThat(rejected.value()).isZero();
+  }
+
+  /** A {@code @DynamicPropertySource} adds its source in an initializer too. */
+  @ParameterizedTest
+  @CsvSource({
+    "quorate.url, http://ann:hunter2@127.0.0.1:1, sets it to http://127.0.0.1:1",
+    "quorate.config.layout, config-server, sets it to config-server"
+  })
+  void originThatChangesAfterTheImportFailsTheStartup(String key, String value, String reason) {
+    set("pool/size", "2");
+    application.addInitializers(
+        starting -> TestPropertyValues.of(key + "=" + value).applyTo(starting));
+
+    assertThatThrownBy(this::start)
+        .hasMessageContainingAll(root + " used " + key, reason)
+        .hasMessageNotContaining("hunter2");
+  }
+
+  @Test
+  void urlOfADynamicPropertyRegistrarFailsTheStartup() {
+    set("pool/size", "2");
+    DynamicPropertyRegistrar registrar =
+        properties -> properties.add("quorate.url", () -> "http://127.0.0.1:1");
+    application.addInitializers(
+        (GenericApplicationContext starting) -> {
+          starting.registerBean(DynamicPropertyRegistrar.class, () -> registrar);
+          starting.registerBean(DynamicPropertyRegistrarBeanInitializer.class);
+        });
+
+    assertThatThrownBy(this::start).hasMessageContainingAll(URLS, "http://127.0.0.1:1");
+  }
+
+  @Test
+  void laterUrlMayAddMembers() {
+    set("pool/size", "2");
+    application.addInitializers(
+        starting ->
+            TestPropertyValues.of("quorate.url=http://127.0.0.1:1," + URLS).applyTo(starting));
+
+    start();
+
+    assertThat(pool.getSize()).isEqualTo(2);
   }
 
   @Test
@@ -398,6 +486,7 @@ class ConfigImportTest {
     admin.setAcl(root + "/pool/size", List.of(Acl.creator()));
 
     awaitTrue(() -> log.getAll().contains("Cannot read configuration"));
+    awaitTrue(() -> health().getStatus().getCode().equals("DEGRADED"));
     assertThat(pool.getSize()).isEqualTo(3);
   }
 
@@ -433,6 +522,10 @@ class ConfigImportTest {
 
   private String resolve(String text) {
     return context.getEnvironment().resolvePlaceholders(text);
+  }
+
+  private Health health() {
+    return context.getBean(QuorateHealthIndicator.class).health();
   }
 
   private Object limit() {

@@ -1,12 +1,17 @@
 package io.quorate.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.quorate.client.Leader;
 import io.quorate.client.Quorate;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,6 +27,7 @@ import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.event.EventListener;
+import org.springframework.core.annotation.Order;
 
 /**
  * Tests applications that use the starter. Some tests need the members at {@code -Dquorate.url}.
@@ -38,6 +44,7 @@ class QuorateAutoConfigurationTest {
     private final BlockingQueue<Object> events = new LinkedBlockingQueue<>();
 
     @EventListener
+    @Order(0)
     void onBecameLeader(BecameLeader event) {
       events.add(event);
     }
@@ -210,6 +217,136 @@ class QuorateAutoConfigurationTest {
               assertThat(worker.threads.poll(30, TimeUnit.SECONDS)).isNotNull();
               assertThat(worker.losses).hasValue(1);
             });
+  }
+
+  /** A listener whose first leadership ends in the given way. */
+  record Failing(String failure, AtomicInteger terms) {
+    @EventListener
+    @Order(1)
+    void onBecameLeader(BecameLeader event) throws IOException {
+      if (terms.incrementAndGet() == 1) {
+        switch (failure) {
+          case "unchecked" -> throw new IllegalStateException("expected by the test");
+          case "checked" -> throw new IOException("expected by the test");
+          case "error" -> throw new NoClassDefFoundError("expected by the test");
+          default -> event.leadership().release();
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"unchecked", "checked", "error", "release"})
+  @EnabledIfSystemProperty(named = "quorate.url", matches = ".+")
+  void leaderWhoseListenerFailsResignsAndRejoins(String failure) {
+    var listener = new Listener();
+
+    contextRunner
+        .withPropertyValues("quorate.lead=/tests/failing")
+        .withBean(Listener.class, () -> listener)
+        .withBean(Failing.class, () -> new Failing(failure, new AtomicInteger()))
+        .run(
+            context -> {
+              var first = (BecameLeader) listener.next();
+
+              assertThat(listener.next()).isEqualTo(new LeadershipLost("/tests/failing"));
+              var second = (BecameLeader) listener.next();
+              assertThat(first.leadership().isHeld()).isFalse();
+              assertThat(second.leadership().fence()).isGreaterThan(first.leadership().fence());
+            });
+  }
+
+  @Test
+  void backoffDoublesUpToItsMaximum() {
+    var backoff = new Backoff(4_000);
+
+    for (long delayMs : new long[] {1_000, 2_000, 4_000, 4_000}) {
+      assertThat(backoff.nextDelayMs()).isBetween(delayMs / 2, delayMs);
+    }
+    backoff.reset();
+    assertThat(backoff.nextDelayMs()).isLessThan(1_000);
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "quorate.url", matches = ".+")
+  void onlyTheElectedInstanceLeadsAndPublishesItsAddress() {
+    String group = "/tests/address";
+    var listener = new Listener();
+    var candidate =
+        contextRunner.withPropertyValues(
+            "quorate.lead=" + group, "quorate.lead-address=http://${quorate.owner}:9000");
+
+    candidate
+        .withPropertyValues("quorate.owner=a")
+        .withBean(Listener.class, () -> listener)
+        .run(
+            first -> {
+              assertThat(listener.next()).isInstanceOf(BecameLeader.class);
+              candidate
+                  .withPropertyValues("quorate.owner=b")
+                  .run(
+                      second -> {
+                        Leader leader = second.getBean(Quorate.class).leader(group).orElseThrow();
+                        Elections elections = second.getBean(Elections.class);
+
+                        assertThat(leader.id()).isEqualTo("a");
+                        assertThat(leader.data()).isEqualTo("http://a:9000");
+                        assertThat(first.getBean(Elections.class).isLeader(group)).isTrue();
+                        assertThat(elections.isLeader(group)).isFalse();
+                        assertThatThrownBy(() -> elections.isLeader("/other"))
+                            .hasMessageContaining("quorate.lead");
+                      });
+            });
+  }
+
+  @Test
+  void unresolvedPlaceholderInTheLeadAddressFailsTheStartup() {
+    contextRunner
+        .withPropertyValues(UNREACHABLE_URL, "quorate.lead=/a", "quorate.lead-address=${unset}")
+        .run(context -> assertThat(context).getFailure().hasStackTraceContaining("'unset'"));
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "quorate.url", matches = ".+")
+  void clientStartsAtThePreferredMember() {
+    String preferred = System.getProperty("quorate.url").split(",")[0];
+    String others = "http://127.0.0.1:1/a,http://127.0.0.1:1/b,http://127.0.0.1:1/c,";
+
+    contextRunner
+        .withPropertyValues("quorate.url=" + others + preferred, "quorate.prefer=" + preferred)
+        .run(
+            context -> {
+              var members = new CopyOnWriteArrayList<String>();
+              Quorate client = context.getBean(Quorate.class);
+              client.onCall(attempt -> members.add(attempt.member()));
+
+              client.get("/");
+
+              assertThat(members).startsWith(preferred);
+            });
+  }
+
+  @Test
+  void readsSetsTheConsistencyOfRequests() throws IOException {
+    var queries = new CopyOnWriteArrayList<String>();
+    try (var member =
+        new RejectingMember(request -> queries.add(request.getRequestURI().getQuery()))) {
+      contextRunner
+          .withPropertyValues("quorate.url=" + member.url(), "quorate.reads=local")
+          .run(context -> catchThrowable(() -> context.getBean(Quorate.class).get("/a")));
+    }
+
+    assertThat(queries).singleElement().asString().contains("consistency=local");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"quorate.prefer=http://127.0.0.2:1", "quorate.reads=stale"})
+  void invalidOptionFailsTheStartup(String property) {
+    contextRunner
+        .withPropertyValues(UNREACHABLE_URL, property)
+        .run(
+            context ->
+                assertThat(context).getFailure().hasStackTraceContaining(property.split("=")[0]));
   }
 
   @Test
