@@ -32,6 +32,14 @@ class EmbeddedDocsIT {
         .endsWith(javaBlocks().getFirst());
   }
 
+  /** {@code tools/compat/maven/run} runs that test. */
+  @Test
+  void documentedSpringBootTestMatchesTheSampleApplications() throws Exception {
+    Path test = Path.of("tools/compat/maven/program/src/test/java/shop/ShopTest.java");
+
+    assertThat(Files.readString(test)).endsWith(javaBlocks().get(1));
+  }
+
   /** The class path has only the embedded jar and the ZooKeeper client, and no Spring. */
   @Test
   void documentedProgramRuns(@TempDir Path directory) throws Exception {

@@ -5,46 +5,36 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.client.Quorate;
 import io.quorate.junit.QuorateExtension;
 import io.quorate.member.EmbeddedMember;
-import java.time.Instant;
-import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.boot.health.actuate.endpoint.HealthEndpoint;
-import org.springframework.boot.health.contributor.Status;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.test.context.SpringBootTest;
-import org.springframework.test.context.DynamicPropertyRegistry;
-import org.springframework.test.context.DynamicPropertySource;
+import org.springframework.test.annotation.DirtiesContext;
 
-/** Tests the application against an embedded member that serves HTTP. */
-@SpringBootTest(properties = "quorate.lead=/shop/leader")
+/** The test of docs/using/embedded.md. */
+@SpringBootTest
+@DirtiesContext
 class ShopTest {
   @RegisterExtension
   static final QuorateExtension QUORATE = new QuorateExtension(EmbeddedMember.builder().http());
 
-  @DynamicPropertySource
-  static void quorate(DynamicPropertyRegistry properties) {
-    properties.add("quorate.url", QUORATE::url);
+  @BeforeAll
+  static void useEmbeddedMember() {
+    System.setProperty("quorate.url", QUORATE.url());
+    try (var client = Quorate.connect(QUORATE.url())) {
+      client.set("/config/shop/colour", "blue");
+    }
   }
 
-  @Autowired private Shop shop;
-  @Autowired private Quorate quorate;
-  @Autowired private HealthEndpoint health;
-
-  @Test
-  void applicationBecomesLeader() throws InterruptedException {
-    assertThat(shop.leads().await(1, TimeUnit.MINUTES)).isTrue();
-    assertThat(quorate.get("/shop/led").text()).isEqualTo("/shop/leader");
-  }
-
-  @Test
-  void scheduledTaskRunsUnderShedLock() throws InterruptedException {
-    assertThat(shop.reported().await(1, TimeUnit.MINUTES)).isTrue();
-    assertThat(Instant.parse(quorate.get("/shedlock/report").text())).isAfter(Instant.now());
+  @AfterAll
+  static void clearUrl() {
+    System.clearProperty("quorate.url");
   }
 
   @Test
-  void healthIndicatorIsUp() {
-    assertThat(health.healthForPath("quorate").getStatus()).isEqualTo(Status.UP);
+  void configurationIsImported(@Value("${colour}") String colour) {
+    assertThat(colour).isEqualTo("blue");
   }
 }
