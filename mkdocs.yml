@@ -86,6 +86,7 @@ nav:
       - Python: clients/python/README.md
       - Spring Boot starter: clients/spring-boot-starter/README.md
       - ShedLock: clients/shedlock/README.md
+      - Examples: examples/README.md
       - Client rules: clients/RULES.md
       - Test scenarios: clients/scenarios/README.md
   - Operator guides:
