@@ -23,7 +23,7 @@ export function announceAttempt(listeners, { method, resource, query, member, nu
     requireHeader(name, value);
     headers[name.toLowerCase()] = value.trim();
   };
-  const results = listeners.notifyNow(Object.freeze({ method, route, path: pathOf(rest, query), member, number, setHeader }));
+  const results = listeners.notifyNow(Object.freeze({ method, route, path: pathOf(rest, query ?? {}), member, number, setHeader }));
   const callbacks = results.filter((result) => typeof result === 'function');
   const begunMs = performance.now();
   const end = (status, error) => {
@@ -35,9 +35,9 @@ export function announceAttempt(listeners, { method, resource, query, member, nu
 
 /**
  * @param {string} rest the URL's path after the route
- * @param {{path?: string, name?: string}} [query] `name` is that of a child to create
+ * @param {{path?: string, name?: string}} query `name` is that of a child to create
  */
-function pathOf(rest, { path, name } = {}) {
+function pathOf(rest, { path, name }) {
   if (path !== undefined) {
     return name === undefined ? String(path) : `${path === '/' ? '' : path}/${name}`;
   }
