@@ -91,7 +91,7 @@ public final class QuorateExtension
   @Override
   public void afterEach(ExtensionContext context) {
     if (owner == null) {
-      closeMember();
+      closeWith(context);
     }
   }
 
@@ -99,6 +99,26 @@ public final class QuorateExtension
   public void afterAll(ExtensionContext context) {
     if (context.getRequiredTestClass().equals(owner)) {
       owner = null;
+      closeWith(context);
+    }
+  }
+
+  /**
+   * JUnit closes a context's store after the callbacks of all extensions. Spring's extension runs
+   * later than this one, and its application needs the member to shut down.
+   */
+  private void closeWith(ExtensionContext context) {
+    context
+        .getStore(ExtensionContext.Namespace.create(QuorateExtension.class))
+        .put(this, new MemberCloser());
+  }
+
+  /** JUnit before 5.13 closes only a {@code CloseableResource}. */
+  @SuppressWarnings("deprecation")
+  private final class MemberCloser
+      implements AutoCloseable, ExtensionContext.Store.CloseableResource {
+    @Override
+    public void close() {
       closeMember();
     }
   }

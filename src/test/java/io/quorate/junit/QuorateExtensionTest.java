@@ -1,6 +1,7 @@
 package io.quorate.junit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.member.EmbeddedMember;
 import java.nio.charset.StandardCharsets;
@@ -16,13 +17,25 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@ExtendWith(QuorateExtensionTest.OuterExtension.class)
 class QuorateExtensionTest {
   @RegisterExtension static final QuorateExtension SHARED = new QuorateExtension();
   @RegisterExtension final QuorateExtension perTest = new QuorateExtension();
+  private static QuorateExtension firstTestsExtension = SHARED;
+
+  /** Ends after the {@link QuorateExtension}, as Spring's extension does. */
+  static final class OuterExtension implements AfterAllCallback {
+    @Override
+    public void afterAll(ExtensionContext context) throws Exception {
+      assertThat(exists(SHARED.connectString())).isTrue();
+    }
+  }
 
   static ZooKeeper connect(String connectString) throws Exception {
     var connected = new CountDownLatch(1);
@@ -57,6 +70,7 @@ class QuorateExtensionTest {
   void clientWritesToBothMembers() throws Exception {
     create(SHARED.connectString());
     create(perTest.connectString());
+    firstTestsExtension = perTest;
   }
 
   @Test
@@ -64,6 +78,7 @@ class QuorateExtensionTest {
   void staticMemberKeepsDataAndPerTestMemberIsFresh() throws Exception {
     assertThat(exists(SHARED.connectString())).isTrue();
     assertThat(exists(perTest.connectString())).isFalse();
+    assertThatThrownBy(firstTestsExtension::member).hasMessageContaining("no member is running");
   }
 
   @Nested
