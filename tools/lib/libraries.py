@@ -156,7 +156,7 @@ def build_application(library: str) -> list[str]:
     if library == "kazoo":
         return python_command("kazoo", install_python(f"kazoo=={KAZOO_VERSION}"))
     if library == "pyetcd":
-        return python_command("pyetcd", install_python(f"etcd-sdk-python=={PYETCD_VERSION}"))
+        return python_command("pyetcd", install_python(f"etcd-sdk-python=={PYETCD_VERSION}", "grpcio", "protobuf"))
     if not (shutil.which("node") and shutil.which("npm")):
         sys.exit("The JavaScript library requires Node.js and npm: install them, or pass --libraries java python.")
     application = ["node", str(SOURCES / "javascript/application.mjs")]
@@ -168,11 +168,12 @@ def build_application(library: str) -> list[str]:
     return [*application, "quorate"]
 
 
-def install_python(requirement: str) -> Path:
+def install_python(requirement: str, *undeclared_dependencies: str) -> Path:
     packages = BUILD / requirement.replace("==", "-")
     if not packages.exists():
         pip = [sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check"]
-        subprocess.run([*pip, "--target", str(packages), requirement], stdout=sys.stderr, check=True)
+        requirements = [requirement, *undeclared_dependencies]
+        subprocess.run([*pip, "--target", str(packages), *requirements], stdout=sys.stderr, check=True)
     return packages
 
 
