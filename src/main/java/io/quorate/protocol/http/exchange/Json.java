@@ -12,8 +12,6 @@ import io.quorate.state.tree.Bytes;
 import io.swagger.v3.oas.annotations.media.Schema;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,12 +119,10 @@ public final class Json {
 
   /** Decodes {@code data} as UTF-8; empty if it is not valid UTF-8. */
   public static Optional<String> text(Bytes data) {
-    try {
-      ByteBuffer bytes = data.buffer();
-      return Optional.of(StandardCharsets.UTF_8.newDecoder().decode(bytes).toString());
-    } catch (CharacterCodingException e) {
-      return Optional.empty();
-    }
+    // Several times as fast as a decoder that reports errors. It replaces them with U+FFFD.
+    String text = new String(data.backingArray(), StandardCharsets.UTF_8);
+    boolean isValid = text.indexOf('\uFFFD') < 0 || Bytes.utf8(text).equals(data);
+    return isValid ? Optional.of(text) : Optional.empty();
   }
 
   @Schema(name = "AclEntry")

@@ -35,6 +35,15 @@ class ListingHttpTest extends ZnodeTestBase {
   }
 
   @Test
+  void storedReplacementCharacterIsText() {
+    String target = uniqueTarget();
+    http().put(target, "a\uFFFD");
+
+    assertThat(http().get(target + "?view=node").json().path("data").asString())
+        .isEqualTo("a\uFFFD");
+  }
+
+  @Test
   void trailingSlashErrorExplainsHowToListChildren() {
     RawResponse response = http().get("/znodes/my%20app/");
 
