@@ -97,8 +97,10 @@ class ServiceController implements ServiceApi {
     }
     Predicate<ServiceInstance> filter = filter(request);
     Optional<Long> since = RequestTarget.of(request).zxid("since");
+    HttpCaller caller = httpAuthenticator.authenticate(request);
     Function<State, Optional<List<ZPath>>> changed =
-        state -> since.flatMap(zxid -> ChangedChildren.since(zxid, state, path));
+        state ->
+            since.flatMap(zxid -> ChangedChildren.since(zxid, state, path, caller.identities()));
     return listing(
         request,
         path,

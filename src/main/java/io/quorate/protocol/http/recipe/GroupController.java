@@ -147,7 +147,7 @@ class GroupController implements GroupApi {
             return LockNodeDocuments.groups(state, path, caller);
           }
           return since
-              .flatMap(zxid -> ChangedChildren.since(zxid, state, path))
+              .flatMap(zxid -> ChangedChildren.since(zxid, state, path, caller.identities()))
               .map(group::groupChanges)
               .orElseGet(group::group);
         });
