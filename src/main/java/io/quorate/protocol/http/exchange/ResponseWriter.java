@@ -180,9 +180,8 @@ public final class ResponseWriter implements HandlerMethodReturnValueHandler {
   }
 
   private static Response overBudgetResponse(ApiRequest request) {
-    boolean isRead = request.getMethod().equals("GET") || request.getMethod().equals("HEAD");
     Problem problem =
-        isRead
+        Problems.isRead(request)
             ? Problems.throttled("this client has too many large responses that it has not read")
             : Problems.throttled(
                     "the request was processed, but its result was dropped because this client has"

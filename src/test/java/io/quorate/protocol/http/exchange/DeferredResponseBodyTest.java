@@ -1,11 +1,15 @@
 package io.quorate.protocol.http.exchange;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.testing.ClientMemories;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -54,6 +58,28 @@ class DeferredResponseBodyTest {
 
     assertThat(buildCount).hasValue(1);
     assertThat(response.body()).isNotNull();
+  }
+
+  @Test
+  void droppedResponseOfAMultiGetIsNoUnknownWrite() throws IOException {
+    int size = 1 << 20;
+    var budget = ClientMemories.withShare(size);
+    try (ClientMemoryBudget.Account otherRequests = budget.open("10.0.0.7", Kind.REQUESTS);
+        ClientMemoryBudget.Account account = budget.open("10.0.0.7", Kind.REQUESTS)) {
+      assertThat(otherRequests.tryReserve(size / 2)).isTrue();
+
+      Response sent =
+          ResponseWriter.reserveAndBuild(
+              Response.of(200).json(size, this::document),
+              ApiRequest.of(new MockHttpServletRequest("POST", "/get")),
+              account,
+              64 << 10);
+
+      assertThat(sent.status()).isEqualTo(429);
+      var body = new ByteArrayOutputStream();
+      requireNonNull(sent.body()).writeTo(body);
+      assertThat(body.toString(UTF_8)).contains("large responses").doesNotContain("was processed");
+    }
   }
 
   /** JSON escapes a control character as 6 bytes. */
