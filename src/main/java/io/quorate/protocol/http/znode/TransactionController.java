@@ -393,7 +393,8 @@ class TransactionController implements TransactionApi {
 
   private static String remedy(Outcome.Rejected rejection, @Nullable RequestedOp operation) {
     String op = operation == null ? "" : operation.op;
-    if (op.equals("create") && rejection.code() == ErrorCode.NONODE) {
+    boolean creates = op.equals("create") || op.equals("upsert");
+    if (creates && rejection.code() == ErrorCode.NONODE) {
       return "; \"parents\":true creates missing parents";
     }
     return op.equals("delete") && rejection.code() == ErrorCode.NOTEMPTY

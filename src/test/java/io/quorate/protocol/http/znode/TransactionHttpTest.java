@@ -29,6 +29,16 @@ class TransactionHttpTest extends ZnodeTestBase {
   }
 
   @Test
+  void upsertWithoutItsParentNamesTheRemedy() {
+    String body = "{\"then\":[{\"upsert\":\"%s/a\"}]}".formatted(path(uniqueTarget()));
+
+    RawResponse response = http().post("/txn", body);
+
+    assertThat(response.code()).isEqualTo("NONODE");
+    assertThat(response.text()).contains("creates missing parents");
+  }
+
+  @Test
   void dryRunAppliesNothing() {
     String target = uniqueTarget();
 
