@@ -120,6 +120,18 @@ public final class AuditLog {
     }
   }
 
+  /** Logs the znodes that one request has read, like the operations of a transaction. */
+  public void logReads(
+      Protocol protocol, List<Identity> identities, String operation, List<ZPath> paths) {
+    for (ZPath path : paths.subList(0, Math.min(paths.size(), MAX_OPERATIONS))) {
+      logRequest(protocol, identities, 0, operation, path.toString(), OK);
+    }
+    if (paths.size() > MAX_OPERATIONS) {
+      String rest = "and " + (paths.size() - MAX_OPERATIONS) + " more operations";
+      logRequest(protocol, identities, 0, operation, rest, OK);
+    }
+  }
+
   /** Logs an administrative request, such as a membership change or a backup, like a write. */
   public void logAdminRequest(
       Protocol protocol, List<Identity> identities, String operation, String path, String outcome) {

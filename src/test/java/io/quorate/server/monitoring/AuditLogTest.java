@@ -10,7 +10,9 @@ import io.quorate.state.Submission;
 import io.quorate.state.mvcc.Txn;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
+import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -27,6 +29,16 @@ class AuditLogTest {
       new AuditLog(
           AuditLevel.WRITES,
           event -> lines.add(event.operation() + " " + event.path() + " " + event.outcome()));
+
+  @Test
+  void readOfManyZnodesIsSummarizedAfter1000() {
+    var all = new AuditLog(AuditLevel.ALL, event -> lines.add(event.path()));
+
+    all.logReads(
+        AuditLog.Protocol.HTTP, List.of(), "POST /get", Collections.nCopies(20_000, ZPath.ROOT));
+
+    assertThat(lines).hasSize(1_001).startsWith("/").endsWith("and 19000 more operations");
+  }
 
   @Test
   void failedKeyTransactionIsAlwaysLogged() {

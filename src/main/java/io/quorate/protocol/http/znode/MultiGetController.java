@@ -16,7 +16,6 @@ import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.history.ReadView;
 import io.quorate.server.monitoring.AuditLog;
-import io.quorate.state.Precondition.Etags;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
@@ -81,7 +80,8 @@ class MultiGetController implements MultiGetApi {
         dataBytes += node.dataLength();
       }
     }
-    audit(caller, found);
+    // The request's own audit record names no path, because the paths are in its body.
+    auditLog.logReads(AuditLog.Protocol.HTTP, caller.identities(), "POST /get", found);
     Response response = Response.of(200).zxid(state.zxid());
     if (pathBytes + dataBytes <= STREAMING_THRESHOLD_BYTES) {
       List<Value> values = found.stream().map(path -> value(view, path)).toList();
@@ -107,16 +107,6 @@ class MultiGetController implements MultiGetApi {
     return paths;
   }
 
-  /** The request's own audit record names no path, because the paths are in its body. */
-  private void audit(HttpCaller caller, List<ZPath> paths) {
-    if (auditLog.logsReads()) {
-      for (ZPath path : paths) {
-        auditLog.logRequest(
-            AuditLog.Protocol.HTTP, caller.identities(), 0, "POST /get", path.toString(), "OK");
-      }
-    }
-  }
-
   private static Value value(ReadView view, ZPath path) {
     Znode node = ReadViews.require(view, path);
     var data = TextOrBase64.of(node.data().orElse(null));
@@ -126,7 +116,7 @@ class MultiGetController implements MultiGetApi {
         data.base64(),
         RecipeZnodes.valueType(node).orElse(null),
         node.version(),
-        Etags.data(node));
+        ViewEtags.data(path, node));
   }
 
   /** Streams {@link Values}. */

@@ -231,7 +231,7 @@ final class ZnodeViews {
         isMasked ? true : null,
         hasData ? contentType.orElse(null) : null,
         hasData && !hasStat ? node.version() : null,
-        hasData && !hasStat ? Etags.data(node) : null,
+        hasData && !hasStat ? ViewEtags.data(path, node) : null,
         hasStat ? StatDocument.of(node.stat()) : null,
         hasAcl ? Json.acl(visibleAcl(view, path, node, caller)) : null,
         hasAcl ? !view.canRead(List.of(), path, node) : null,
