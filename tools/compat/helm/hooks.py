@@ -20,9 +20,9 @@ def may_bootstrap(chart: Chart) -> bool:
     return variables.get("QUORATE_BOOTSTRAP") != "false"
 
 
-def upgrade_times_out(chart: Chart) -> bool:
+def upgrade_times_out(chart: Chart, *values: str) -> bool:
     done = chart.plane.run("helm", f"--namespace={NAMESPACE}", "upgrade", "--install", "quorate", CHART, *chart.values,
-                           "--timeout=5s")
+                           *values, "--timeout=5s")
     return done.returncode != 0
 
 
@@ -36,6 +36,13 @@ def uninstall(chart: Chart) -> None:
 def installation(chart: Chart, nodes: Nodes) -> None:
     chart.upgrade(1)
     check(not may_bootstrap(chart), "after its installation, a single member forms no new cluster")
+    # Earlier charts lack this annotation.
+    chart.succeeds("kubectl", "annotate", "configmap/quorate", "quorate.io/protects-sole-voter-")
+    chart.upgrade(1)
+    check(may_bootstrap(chart), "the image of an earlier chart does not get a setting that it rejects")
+    for _ in range(2):
+        chart.upgrade(1, "--set=image.tag=next")
+        check(not may_bootstrap(chart), "the next image is protected")
     uninstall(chart)
 
     nodes.completes_jobs = False
@@ -56,8 +63,8 @@ def await_all_scheduled(nodes: Nodes) -> None:
     wait_for("3 members have a node", lambda: sum(map(bool, nodes.members().values())) == 3)
 
 
-def recover(chart: Chart, survivor: int) -> None:
-    chart.upgrade(3, f"--set=recovery.survivor={survivor}", "--set=recovery.options={--yes}")
+def recover(chart: Chart, survivor: int, *values: str) -> None:
+    chart.upgrade(3, f"--set=recovery.survivor={survivor}", "--set=recovery.options={--yes}", *values)
     job = chart.plane.api(STATEFUL_SET)["metadata"]["annotations"]["quorate.io/recovery-job"]
     chart.succeeds("kubectl", "wait", "--for=condition=Complete", "--timeout=280s", f"job/{job}")
     chart.succeeds("kubectl", "delete", "pvc", *(f"data-quorate-{each}" for each in (1, 2, 3) if each != survivor))
@@ -66,15 +73,14 @@ def recover(chart: Chart, survivor: int) -> None:
 def survivor_starts_first(chart: Chart, nodes: Nodes) -> None:
     chart.values.append("--set=settings.quorate\\.bootstrap=false")
     await_all_scheduled(nodes)
-    home = nodes.members()["quorate-3"]
-    recover(chart, 3)
-    nodes.set_cordoned(home, True)
-    check(upgrade_times_out(chart) and nodes.members() == {"quorate-3": None},
+    recover(chart, 3, "--set=archive.bucket=s3://production/archive")
+    check(upgrade_times_out(chart, "--set=resources.requests.cpu=3") and nodes.members() == {"quorate-3": None},
           "no empty member starts before the survivor has a node", nodes.members())
-    nodes.set_cordoned(home, False)
+    pod = chart.plane.api(f"/api/v1/namespaces/{NAMESPACE}/pods/quorate-3")
+    check("s3://production" not in str(pod), "the survivor starts without the archive that only the recovery had")
     chart.upgrade(3)
     await_all_scheduled(nodes)
-    print("ok: the repeated upgrade starts all members")
+    print("ok: an upgrade with values that fit the node starts all members")
 
     for survivor in 2, 3, 2, 3:
         recover(chart, survivor)

@@ -36,9 +36,6 @@ class Nodes:
         return {pod["metadata"]["name"]: pod["spec"].get("nodeName") for pod in self._list("pods")
                 if pod["spec"]["restartPolicy"] == "Always"}
 
-    def set_cordoned(self, node: str, is_cordoned: bool) -> None:
-        self.plane.api(f"/api/v1/nodes/{node}", "PATCH", {"spec": {"unschedulable": is_cordoned}})
-
     def _list(self, kind: str) -> Any:
         return self.plane.api(f"{self.base}/{kind}")["items"]
 

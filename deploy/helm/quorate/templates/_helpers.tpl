@@ -162,6 +162,22 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- if or $hasFormed (include "quorate.recoveryJob" .) }}true{{ end }}
 {{- end }}
 
+{{/*
+"true" unless the release still has the image that an earlier chart gave it. A sole voter of such an image may reject
+quorate.bootstrap=false.
+*/}}
+{{- define "quorate.protectsSoleVoter" -}}
+{{- $name := include "quorate.fullname" . }}
+{{- $wasProtected := dig "metadata" "annotations" "quorate.io/protects-sole-voter" "" (lookup "v1" "ConfigMap" .Release.Namespace $name) }}
+{{- $liveImage := "" }}
+{{- range dig "spec" "template" "spec" "containers" list (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
+{{- if eq .name "quorate" }}
+{{- $liveImage = .image }}
+{{- end }}
+{{- end }}
+{{- if or $wasProtected (ne $liveImage (include "quorate.image" .)) }}true{{ end }}
+{{- end }}
+
 {{- define "quorate.scheme" -}}
 {{- ternary "HTTPS" "HTTP" (ne (include "quorate.certificate" .) "") }}
 {{- end }}

@@ -8,10 +8,11 @@ metadata:
   name: {{ $name }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
-  {{- if $hasFormed }}
   annotations:
+    quorate.io/protects-sole-voter: {{ include "quorate.protectsSoleVoter" . | quote }}
+    {{- if $hasFormed }}
     quorate.io/formed: "true" # for upgrades while no pod is ready
-  {{- end }}
+    {{- end }}
 data:
   {{- range $key, $value := $settings }}
   {{- if kindIs "slice" $value }}

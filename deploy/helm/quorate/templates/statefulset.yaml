@@ -126,7 +126,9 @@ spec:
               value: {{ . | quote }}
             {{- end }}
           envFrom: # a later source overrides an earlier one
+            {{- if or (gt (int .Values.members) 1) (include "quorate.protectsSoleVoter" .) }}
             - configMapRef: {name: {{ $name }}-formed, optional: true}
+            {{- end }}
             - configMapRef: {name: {{ $name }}}
             {{- with .Values.settingsFrom }}
             {{- toYaml . | nindent 12 }}
