@@ -234,7 +234,7 @@ class MemberConfigurationTest {
         "quorate.allowed-hosts | quorate.example:8080",
         "quorate.allowed-hosts | https://quorate.example",
         "quorate.listen | 192.0.2.1",
-        "quorate.listen | no.such.host.invalid",
+        "quorate.listen | [no:such:host]",
         "quorate.log.segment-size | 1B",
         "quorate.tls.key | /nowhere/key.pem",
       })
