@@ -64,10 +64,11 @@ final class BatchProgress {
     if (zxids.isEmpty()) {
       return failure;
     }
+    String remedy = failure.httpStatus() == 410 ? "" : ". Run the command again to continue";
     return new CliException(
         failure.exitStatus(),
-        "stopped after %d transactions from zxid %s on, which stay applied: %s. Run the command again to continue"
-            .formatted(count(), zxids.getFirst(), failure.getMessage()));
+        "stopped after %d transactions from zxid %s on, which stay applied: %s%s"
+            .formatted(count(), zxids.getFirst(), failure.getMessage(), remedy));
   }
 
   /** Prints the result of several transactions. */
@@ -90,19 +91,23 @@ final class BatchProgress {
   void printWithUndo(String verb, String path, String undoOptions) {
     String zxid = zxids.getFirst();
     long previousZxid = Long.decode(zxid) - 1;
-    String undoHint =
-        previousZxid == 0
-            ? ""
-            : "; to undo: quorate restore %s --at 0x%x %s%s"
-                .formatted(
-                    SubtreePlan.shellQuote(RemoteZnode.normalizePath(path)),
-                    previousZxid,
-                    count() == 1 ? "--changed-in " + zxid : "--in-batches",
-                    undoOptions);
     if (count() == 1) {
-      command.print(Map.of("zxid", zxid), "%s at zxid %s%s".formatted(verb, zxid, undoHint));
+      String hint = undoHint(path, previousZxid, "--changed-in " + zxid + undoOptions);
+      command.print(Map.of("zxid", zxid), "%s at zxid %s%s".formatted(verb, zxid, hint));
     } else {
-      print(verb, undoHint);
+      printWithUndoTo(previousZxid, verb, path, undoOptions);
     }
+  }
+
+  /** Prints the result, and the command that restores the whole subtree to {@code zxid}. */
+  void printWithUndoTo(long zxid, String verb, String path, String undoOptions) {
+    print(verb, undoHint(path, zxid, "--in-batches" + undoOptions));
+  }
+
+  private static String undoHint(String path, long zxid, String options) {
+    return zxid == 0
+        ? ""
+        : "; to undo: quorate restore %s --at 0x%x %s"
+            .formatted(SubtreePlan.shellQuote(RemoteZnode.normalizePath(path)), zxid, options);
   }
 }

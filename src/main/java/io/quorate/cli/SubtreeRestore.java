@@ -43,10 +43,8 @@ record SubtreeRestore(
   void run(Secrets secrets, boolean yes) {
     Response atomic = send(widerAccess.ifSet("/restore"), true, false);
     boolean isSplit = inBatches.isSet && atomic.status() == 413;
-    JsonNode plan =
-        (isSplit ? send(widerAccess.ifSet("/restore"), true, true) : atomic)
-            .requireSuccess()
-            .json();
+    Response dryRun = isSplit ? send(widerAccess.ifSet("/restore"), true, true) : atomic;
+    JsonNode plan = dryRun.requireSuccess().json();
     preview(plan, secrets);
     for (JsonNode recipe : plan.path("skipped")) {
       command.warn(
@@ -68,13 +66,15 @@ record SubtreeRestore(
     } catch (CliException e) {
       throw progress.interruptedBy(e);
     }
+    String verb = skipsKeys ? "restored the znodes only" : "restored";
+    String undoOptions = restoresAcls ? " --restore-acls" : "";
     if (progress.count() == 0) {
       command.warn("nothing left to restore at " + at);
+    } else if (isSplit) {
+      // The first transactions are unknown if their response was lost.
+      progress.printWithUndoTo(Long.decode(dryRun.header("Quorate-Zxid")), verb, root, undoOptions);
     } else {
-      progress.printWithUndo(
-          skipsKeys ? "restored the znodes only" : "restored",
-          root,
-          restoresAcls ? " --restore-acls" : "");
+      progress.printWithUndo(verb, root, undoOptions);
     }
   }
 

@@ -2,9 +2,15 @@ package io.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
@@ -47,6 +53,62 @@ class RestoreInBatchesTest extends RecipeTestBase {
 
     assertThat(restored.path("transactions")).hasSize(3);
     assertThat(restored.path("changes")).hasSize(5);
+    assertThat(restored.path("remainingTransactions").asInt()).isZero();
+  }
+
+  @Test
+  void restoreThatHasDisplacedItsHistorySurvivesAConflict() {
+    createFolder("/busy", 15_100);
+    String at = set("/shop", "");
+    deleteInBatches("/busy");
+    JsonNode retention = server.http().get("/cluster/settings").json().path("historyEvents");
+    send("PATCH", "/cluster/settings", "{'historyEvents':16000}");
+    try {
+      var restore =
+          CompletableFuture.supplyAsync(
+              () -> runLine("restore /busy --yes --in-batches --at " + at));
+      while (!restore.isDone() && !exists("/busy")) {
+        Thread.onSpinWait();
+      }
+      set("/busy/n9999", "v"); // in the last batch
+
+      assertThat(restore.join().status()).as(restore.join().err()).isZero();
+      assertThat(childCount("/busy")).isEqualTo(15_100);
+    } finally {
+      send("PATCH", "/cluster/settings", "{'historyEvents':" + retention + "}");
+    }
+  }
+
+  @Test
+  void undoIncludesTheBatchesOfALostResponse() throws IOException {
+    createFolder("/lost", 10_100);
+    String at = set("/shop", "");
+    deleteInBatches("/lost");
+    HttpServer proxy = proxyThatLosesTheFirstWriteResponse();
+    Result restored;
+    try {
+      String address = "http://127.0.0.1:" + proxy.getAddress().getPort();
+      restored = runAt(address, "restore", "/lost", "--yes", "--in-batches", "--at", at);
+    } finally {
+      proxy.stop(0);
+    }
+    assertThat(restored.status()).as(restored.err()).isZero();
+
+    Result undone = runLine(restored.out().split("to undo: quorate ", 2)[1].strip() + " --yes");
+
+    assertThat(undone.status()).as(undone.err()).isZero();
+    assertThat(exists("/lost")).isFalse();
+  }
+
+  @Test
+  void queueAtTheRootReturnsInOneRequest() {
+    createQueue("/orders", 5_100);
+    String at = set("/shop", "");
+    deleteInBatches("/orders");
+
+    JsonNode restored = restoreOnce("/orders", at);
+
+    assertThat(restored.path("transactions")).hasSize(2);
     assertThat(restored.path("remainingTransactions").asInt()).isZero();
   }
 
@@ -134,15 +196,43 @@ class RestoreInBatchesTest extends RecipeTestBase {
     return at;
   }
 
+  private static HttpServer proxyThatLosesTheFirstWriteResponse() throws IOException {
+    var hasLostOne = new AtomicBoolean();
+    var proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    proxy.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            RawResponse response =
+                server
+                    .http()
+                    .with("Content-Type", "application/json")
+                    .send(
+                        exchange.getRequestMethod(),
+                        exchange.getRequestURI().toString(),
+                        exchange.getRequestBody().readAllBytes());
+            if (!response.text().contains("\"transactions\"") || hasLostOne.getAndSet(true)) {
+              exchange.getResponseHeaders().add("Quorate-Zxid", response.header("Quorate-Zxid"));
+              exchange.sendResponseHeaders(response.status(), response.body().length);
+              exchange.getResponseBody().write(response.body());
+            }
+          }
+        });
+    proxy.start();
+    return proxy;
+  }
+
   private static long retainedAfter() {
     return server.member.coordinator().state().history().retainedAfter();
   }
 
   private static void createQueue(String path, int furtherItems) {
     String name = runOk("put", path, "first").strip();
+    String prefix = name.substring(0, name.length() - 10);
+    long first = Long.parseLong(name.substring(prefix.length()), 16);
     var items = new ArrayList<String>();
     for (int i = 1; i <= furtherItems; i++) {
-      items.add("/" + name.substring(0, name.length() - 10) + "%010d".formatted(i));
+      items.add("/" + prefix + "%010x".formatted(first + i));
     }
     createAll(path + "/ready", items);
   }

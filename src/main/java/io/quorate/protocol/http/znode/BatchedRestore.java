@@ -14,23 +14,30 @@ import io.quorate.server.access.AccessChange;
 import io.quorate.server.access.AccessChange.Origin;
 import io.quorate.server.access.GainReport;
 import io.quorate.state.Command;
+import io.quorate.state.ItemQueue;
 import io.quorate.state.State;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.BiConsumer;
+import java.util.Set;
 
 /**
  * One request of a restore in several transactions. It checks all that remain, and applies the
  * first of them. The client repeats the request, which is planned anew, so the member keeps nothing
- * in between. Immutable.
+ * in between. If a new plan would be impossible or wrong, the request applies all transactions, and
+ * recovers from their failures itself. Immutable.
  */
 final class BatchedRestore {
   /** A request applies 1/4 of the batches, so that the repeated checks have a linear total cost. */
   private static final int APPLIED_SHARE_DIVISOR = 4;
+
+  /** Maximum number of consecutive failures in a request that must finish. */
+  private static final int MAX_FAILURES = 10;
 
   private final CommandSubmitter submitter;
   private final WiderAccessGuard accessGuard;
@@ -40,7 +47,12 @@ final class BatchedRestore {
   private final List<Transfer> batches;
 
   /** The transactions of one request, and the gains that it has permitted for all batches. */
-  record Applied(List<WriteResult> results, GainReport gains) {}
+  record Applied(List<WriteResult> results, int remainingCount, GainReport gains) {}
+
+  /** Plans the restore of some paths from the latest state and the request's old state. */
+  interface Planner {
+    Transfer plan(Set<ZPath> paths);
+  }
 
   BatchedRestore(
       CommandSubmitter submitter,
@@ -54,10 +66,13 @@ final class BatchedRestore {
     // A key stands for one transaction, and a new plan omits what has been applied.
     this.options = options.withKey(null);
     this.whole = whole;
-    this.batches =
-        RestoreBatches.split(whole.change().operations(), whole.change().root()).stream()
-            .map(batch -> partOf(whole, batch))
-            .toList();
+    this.batches = split(whole);
+  }
+
+  private static List<Transfer> split(Transfer plan) {
+    return RestoreBatches.split(plan.change().operations(), plan.change().root()).stream()
+        .map(batch -> partOf(plan, batch))
+        .toList();
   }
 
   private static Transfer partOf(Transfer whole, List<Command.Op> batch) {
@@ -80,7 +95,12 @@ final class BatchedRestore {
 
   /** Returns the gains, which are unknown if the caller lacks the permission to write. */
   GainReport dryRun(ApiRequest request) {
-    return check(
+    return accessGuard
+        .checkInBatches(
+            target,
+            options,
+            whole,
+            batches,
             (state, command) ->
                 SubtreeTransaction.requireApplied(
                     submitter.dryRun(request, state, command), SubtreeTransaction.DRY_RUN_FAILED))
@@ -91,26 +111,72 @@ final class BatchedRestore {
    * @param at the zxid that is restored
    * @throws Problem if a batch would be rejected, or the first one fails
    */
-  Applied apply(long at) {
-    GainReport gains = check(this::requireApplicable).orElseThrow();
-    int share = Math.ceilDiv(batches.size(), APPLIED_SHARE_DIVISOR);
+  Applied apply(long at, Planner planner) {
+    GainReport gains = check(whole, batches);
+    // A new plan would return the items that consumers have finished since.
+    int share =
+        refillsQueue() ? Integer.MAX_VALUE : Math.ceilDiv(batches.size(), APPLIED_SHARE_DIVISOR);
     var results = new ArrayList<WriteResult>();
-    for (Transfer batch : batches) {
-      if (results.size() >= share && canBePlannedAgain(at, results.getLast().state())) {
+    var pending = new ArrayDeque<>(batches);
+    int failures = 0;
+    while (!pending.isEmpty() && failures < MAX_FAILURES) {
+      boolean hasDoneItsShare = results.size() >= share;
+      if (hasDoneItsShare && canBePlannedAgain(at, results.getLast().state())) {
         break;
       }
       try {
-        WriteResult result = accessGuard.submitChecked(options, batch);
-        SubtreeTransaction.requireApplied(result, SubtreeTransaction.BATCH_NOT_APPLIED);
-        results.add(result);
+        if (failures > 0) {
+          pending = new ArrayDeque<>(planAgain(pending, planner));
+        }
+        if (!pending.isEmpty()) {
+          WriteResult result = accessGuard.submitChecked(options, pending.getFirst());
+          SubtreeTransaction.requireApplied(result, SubtreeTransaction.BATCH_NOT_APPLIED);
+          results.add(result);
+          pending.removeFirst();
+          failures = 0;
+        }
       } catch (Problem | NotAppliedException | IndeterminateException e) {
         if (results.isEmpty()) {
           throw e;
         }
-        break; // an error would deny the earlier batches; the next request meets a lasting one
+        failures++; // an error would deny the earlier batches; the next request meets a lasting one
       }
     }
-    return new Applied(results, gains);
+    return new Applied(results, pending.size(), gains);
+  }
+
+  /** Whether items return to a queue that is not below the root, and so takes several batches. */
+  private boolean refillsQueue() {
+    ZPath root = whole.change().root();
+    return whole.change().operations().stream()
+        .anyMatch(
+            operation ->
+                operation instanceof Command.Create
+                    && ItemQueue.isItem(operation.path())
+                    && root.isWithin(operation.path().parent().parent()));
+  }
+
+  /**
+   * Returns checked batches that replace {@code pending}. The history may no longer have the
+   * drained queues and the last ACLs, so the first plan decides on the paths and their readers.
+   */
+  private List<Transfer> planAgain(Collection<Transfer> pending, Planner planner) {
+    var paths = new HashSet<ZPath>();
+    for (Transfer batch : pending) {
+      for (Command.Op operation : batch.change().operations()) {
+        paths.add(operation.path());
+        RestorePlan.addAncestors(operation.path(), paths);
+      }
+    }
+    Transfer planned = planner.plan(paths);
+    var origins = new HashMap<>(planned.change().origins());
+    origins.replaceAll(whole.change().origins()::getOrDefault);
+    var change =
+        new AccessChange.OfZnodes(planned.change().root(), planned.change().operations(), origins);
+    var rest = new Transfer(planned.state(), change, planned.prevention());
+    List<Transfer> parts = split(rest);
+    check(rest, parts);
+    return parts;
   }
 
   private void requireApplicable(State state, Command command) {
@@ -122,8 +188,10 @@ final class BatchedRestore {
     }
   }
 
-  private Optional<GainReport> check(BiConsumer<State, Command> validator) {
-    return accessGuard.checkInBatches(target, options, whole, batches, validator);
+  private GainReport check(Transfer plan, List<Transfer> parts) {
+    return accessGuard
+        .checkInBatches(target, options, plan, parts, this::requireApplicable)
+        .orElseThrow();
   }
 
   /**

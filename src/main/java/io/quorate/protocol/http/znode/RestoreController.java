@@ -223,7 +223,13 @@ class RestoreController implements RestoreApi {
               });
     }
     if (batched != null) {
-      return applyBatches(batched, state, path, keys, at, skipped(plan));
+      BatchedRestore.Applied applied =
+          batched.apply(
+              at,
+              paths ->
+                  planAgain(
+                      transfer, targetView, new RestoreScope.OnlyPaths(scope, paths), caller));
+      return toResponse(applied, state, path, keys, at, skipped(plan));
     }
     Transferred restored =
         accessGuard.submit(
@@ -254,14 +260,27 @@ class RestoreController implements RestoreApi {
     return accessGuard.check(target, options, transfer).orElse(GainReport.UNKNOWN);
   }
 
-  private static Response applyBatches(
-      BatchedRestore batched,
+  /** Plans {@code scope} of a restore in batches from the latest state. */
+  private Transfer planAgain(
+      Transfer first, ReadView firstView, RestoreScope scope, HttpCaller caller) {
+    State state = stateReader.linearizableState();
+    var view = new ReadView(firstView.tree(), firstView.zxid(), state);
+    ZPath root = first.change().root();
+    var mode = RestorePlan.Mode.IN_BATCHES;
+    RestorePlan plan =
+        LargeResponseLimiter.runLimited(
+            state.history().weightBytes(),
+            () -> RestorePlan.of(view, state, root, scope, mode, caller, clock.wallMs()));
+    return new Transfer(state, plan.accessChange(view, root), first.prevention());
+  }
+
+  private static Response toResponse(
+      BatchedRestore.Applied applied,
       State state,
       ZPath path,
       @Nullable String keys,
       long at,
       @Nullable List<String> skipped) {
-    BatchedRestore.Applied applied = batched.apply(at);
     var changes = new ArrayList<RestoreChange>();
     var zxids = new ArrayList<String>();
     long zxid = state.zxid();
@@ -283,7 +302,7 @@ class RestoreController implements RestoreApi {
                 skipped,
                 GainSchemas.document(applied.gains()),
                 zxids,
-                batched.batchCount() - zxids.size(),
+                applied.remainingCount(),
                 zxids.isEmpty() ? null : zxids.getLast()));
   }
 
