@@ -12,7 +12,7 @@ from ._errors import HistoryError, NotAllowedError, QuorateError, UnavailableErr
 from ._members import JSON, backoff, target
 from ._messages import Request, Response
 from ._runtime import Deadline, Signal, sleep
-from ._znodes import DEFAULT_CONTENT_TYPE, Znode
+from ._znodes import Znode
 
 PAGE = 10_000
 
@@ -40,11 +40,7 @@ async def _read_pages(read: Read, path: str, deadline: Deadline) -> dict[str, Zn
         # A listing would otherwise mask the secrets that `get` returns.
         resource = target("/znodes", path, view="children", include="data", reveal=True, limit=PAGE, page=token)
         page = (await read(Request("GET", resource), deadline.left)).json("children")
-        for child in page["children"]:
-            name = child["name"]
-            if "version" not in child:
-                raise _incomplete(prefix + name, child)
-            znodes[name] = _znode(prefix + name, child)
+        _add_znodes(znodes, page["children"], "name", prefix)
         token = page.get("next")
         if token is None:
             return znodes
@@ -64,10 +60,19 @@ async def get_all(read: Read, paths: Iterable[str], timeout: Optional[float]) ->
     body = json.dumps({"paths": list(map(str, paths))}, separators=(",", ":"), ensure_ascii=False).encode()
     response = await read(Request("POST", "/get", body, [JSON]), timeout)
     found = response._replace(method="GET").field("znodes")  # so that a malformed response has no unknown outcome
-    return {each["path"]: _znode(each["path"], each) for each in found}
+    znodes: dict[str, Znode] = {}
+    _add_znodes(znodes, found, "path", "")
+    return znodes
 
 
-def _znode(path: str, fields: dict[str, Any]) -> Znode:
-    text = fields.get("data")
-    data = binascii.a2b_base64(fields.get("dataBase64", "")) if text is None else text.encode()
-    return Znode(path, data, fields["version"], fields.get("contentType", DEFAULT_CONTENT_TYPE))
+def _add_znodes(znodes: dict[str, Znode], entries: list[dict[str, Any]], key_field: str, prefix: str) -> None:
+    """A hot loop: it calls no Python function per entry, not even the constructor of `Znode`."""
+    new_tuple = tuple.__new__
+    for entry in entries:
+        key = entry[key_field]
+        if "version" not in entry:
+            raise _incomplete(prefix + key, entry)
+        data = entry["data"].encode() if "data" in entry else binascii.a2b_base64(entry.get("dataBase64", ""))
+        znode = znodes[key] = new_tuple(Znode, (prefix + key, data, entry["version"]))
+        if "contentType" in entry:
+            znode.content_type = entry["contentType"]
