@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import json
+import logging
 import queue
 import unittest
 from collections.abc import Iterator
 from typing import Any
+from unittest import mock
 from urllib.parse import parse_qs, urlsplit
 
 import quorate
@@ -97,6 +99,21 @@ class IncrementalListTest(unittest.TestCase):
 
         self.assertEqual(self.change("0x6.0", problem(403, "NOAUTH"), listing("0x6", "a")), "a:80")
         self.assertEqual(self.since, ["none", "0x5", "none"])
+
+    def test_member_that_rejects_since_causes_no_warning(self) -> None:
+        self.open()
+
+        with mock.patch.object(logging.getLogger("quorate"), "warning") as warning:
+            self.assertEqual(self.change("0x6.0", problem(400, "BADARGUMENTS"), listing("0x6", "a")), "a:80")
+
+        warning.assert_not_called()
+
+    def test_changes_of_another_cluster_are_not_merged(self) -> None:
+        self.open()
+        headers = (("Quorate-Zxid", "0x9"), ("Quorate-Cluster", "other"))
+        replies = [listing("0x9", "a", removed=[]), listing("0x9", "a", "z")]
+
+        self.assertEqual(self.change("0x6.0", *(each._replace(headers=headers) for each in replies)), "a:80 z:80")
 
     def test_whole_list_is_requested_after_an_access_change_without_an_event(self) -> None:
         self.open()

@@ -46,11 +46,13 @@ class _Listing(NamedTuple):
     """A response, and the state that it describes."""
 
     document: dict[str, Any]
+    cluster: Optional[str]
     zxid: int
 
     @classmethod
     def of(cls, response: Response, format: Format[object]) -> _Listing:
-        return cls(response.json(format.entries_field), zxid_of(response.header("Quorate-Zxid")))
+        document, cluster = response.json(format.entries_field), response.headers.get("quorate-cluster")
+        return cls(document, cluster, zxid_of(response.header("Quorate-Zxid")))
 
 
 class _SortedEntries(Generic[T]):
@@ -110,6 +112,7 @@ class AsyncLiveList(Generic[T]):
         self._leader: Optional[dict[str, Any]] = None  # only a group has one
         # The rest is confined to the background loop, once the list is open.
         self._sorted = _SortedEntries(format)
+        self._cluster: Optional[str] = None  # of the last response
         self._zxid = 0  # of the last response
         self._since = 0  # at least `_zxid`; nothing has changed between the two
         self._signalled_zxid = 0  # of the cache's last change; the list is up to date if `_zxid` has reached it
@@ -169,11 +172,10 @@ class AsyncLiveList(Generic[T]):
         self._signalled.set()
 
     async def _refresh(self) -> None:
-        since = None if self._needs_whole_list else hex(self._since)
-        expected_zxid, self._needs_whole_list = self._signalled_zxid, False
-        call = Call(self._members, Request("GET", self._resource + query({"since": since})), stop=[self._closed])
+        expected_zxid, needs_whole_list, self._needs_whole_list = self._signalled_zxid, self._needs_whole_list, False
         try:
-            self._apply(_Listing.of(await call.send(), self._format))
+            changes = None if needs_whole_list else await self._fetch_changes()
+            self._apply(changes or await self._fetch(None))
         except (QuorateError, Interrupted) as e:
             if self._failures == 0 and not self._closed.is_set and not self._members.closed.is_set:
                 log.warning("Cannot update the list; retrying: resource=%s, reason=%s", self._resource, e)
@@ -183,7 +185,22 @@ class AsyncLiveList(Generic[T]):
         # A response can precede the event that caused its request, which must then be repeated.
         self._failures = 0 if self._zxid >= expected_zxid else self._failures + 1
 
+    async def _fetch_changes(self) -> Optional[_Listing]:
+        """Returns ``None`` if the member cannot report the changes to this list."""
+        try:
+            changes = await self._fetch(hex(self._since))
+        except QuorateError as e:
+            if e.code != "BADARGUMENTS":  # from a member of format level 10
+                raise
+            return None
+        return changes if changes.cluster == self._cluster else None
+
+    async def _fetch(self, since: Optional[str]) -> _Listing:
+        call = Call(self._members, Request("GET", self._resource + query({"since": since})), stop=[self._closed])
+        return _Listing.of(await call.send(), self._format)
+
     def _apply(self, listing: _Listing) -> None:
+        self._cluster = listing.cluster
         self._zxid = self._since = listing.zxid
         leader = listing.document.get("leader")
         if self._sorted.apply(listing.document) or leader != self._leader:
