@@ -60,6 +60,18 @@ class UpdateFailuresTest(unittest.TestCase):
 
         self.assertEqual((znode, znode.content_type), (("/a", b"1", 2), JSON))
 
+    def test_event_stays_a_tuple_of_6(self) -> None:
+        event = pickle.loads(pickle.dumps(quorate.Event("created", "/a", b"1", 2, "0x5.0", False, JSON)))
+
+        self.assertEqual((event, event.content_type), (("created", "/a", b"1", 2, "0x5.0", False), JSON))
+
+    def test_etag_that_a_proxy_has_weakened_is_sent_as_a_strong_one(self) -> None:
+        reply = READ._replace(headers=(("Quorate-Version", "0"), ("ETag", 'W/"0x5"')))
+        with FakeMember(lambda _: reply) as member, quorate.connect(member.address) as client:
+            client.update("/a", lambda _: "new")
+
+        self.assertEqual(member.requests[-1].headers["If-Match"], '"0x5"')
+
     def test_content_type_with_a_line_break_is_rejected(self) -> None:
         with quorate.connect() as client, self.assertRaisesRegex(ValueError, "content_type must be"):
             client.set("/a", "x", content_type="text/plain\r\nX: 1")
@@ -144,6 +156,34 @@ class UpdatesTest(WithMembers):
             {name: (znode.text, znode.content_type) for name, znode in self.client.list(self.path).items()},
             {"else": ("e", JSON), "kept": ("new", "application/octet-stream")},
         )
+
+    def test_upsert_does_not_replace_a_deleted_ephemeral_with_a_persistent_znode(self) -> None:
+        self.client = self.connect(session=60)  # A heartbeat would end the tracking.
+        self.client.create(self.path, ephemeral=True)
+        self.connect().delete(self.path)
+        transaction = self.client.transaction()
+        transaction.upsert(self.path, "new")
+
+        self.assertRaises(quorate.NoNodeError, transaction.execute)
+
+    def test_upsert_creates_a_persistent_znode_after_a_delete_in_its_branch(self) -> None:
+        self.client.create(self.path, ephemeral=True)
+
+        with self.client.transaction() as transaction:
+            transaction.delete(self.path, recursive=True)
+            transaction.upsert(self.path, "new")
+
+        self.assertEqual(self.client.stat(self.path).ephemeral_owner, 0)
+
+    def test_cache_listener_gets_the_content_type(self) -> None:
+        changes: list[quorate.Event] = []
+        with self.client.cache(self.path) as cache:
+            cache.on_change(changes.append)
+
+            self.client.create(self.path, "[]", content_type=JSON)
+
+            self.assertTrue(eventually(lambda: changes))
+        self.assertEqual(changes[0].content_type, JSON)
 
     def test_item_is_acknowledged_only_by_the_branch_that_was_applied(self) -> None:
         queue = self.client.queue(self.path)

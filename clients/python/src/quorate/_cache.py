@@ -60,6 +60,11 @@ class _Tree:
                 self.children.setdefault(parent, set()).add(name)
 
 
+def _as_change(event: Event) -> Event:
+    """To a cache's listeners, a znode that is new in a later snapshot has been created."""
+    return Event(event.kind, event.path, event.data, event.version, event.position, False, event.content_type)
+
+
 async def _position_of(read: Awaitable[Response]) -> Position:
     """Returns the state that a read has seen, also if its znode is absent or unreadable."""
     try:
@@ -169,7 +174,7 @@ class _Replica(Observer):
             self.on_reloaded(self.zxid)
         if self._is_loaded:
             for event in events:
-                self.change_listeners.notify(event._replace(initial=False))
+                self.change_listeners.notify(_as_change(event))
         self._is_loaded = True
 
     def on_reload(self) -> None:

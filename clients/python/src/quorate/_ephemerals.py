@@ -7,7 +7,7 @@ import itertools
 import json
 import os
 import re
-from collections.abc import AsyncIterator, Awaitable, Sequence
+from collections.abc import AsyncIterator, Awaitable, Iterator, Sequence
 from typing import Any, Callable, Literal, Optional
 
 from ._errors import QuorateError, UnavailableError, closed_error, not_sent
@@ -27,6 +27,10 @@ Send = Callable[[list[Operation], Headers, float], Awaitable[Response]]
 def _written_path(operation: Operation) -> str:
     """Returns the path whose data or ACL the operation replaces, if any."""
     return str(operation.get("set") or operation.get("upsert") or "")
+
+
+def _as_set(upsert: Operation) -> Operation:
+    return {"set": upsert["upsert"], **{name: upsert[name] for name in upsert.keys() - {"upsert", "parents"}}}
 
 
 def _is_takeover(operation: Operation) -> bool:
@@ -114,7 +118,7 @@ class Ephemerals:
                 try:
                     for ephemeral in changed:
                         await self._recreate(ephemeral, deadline)
-                    resolved = [self._resolve(each) for each in operations]
+                    resolved = [*self._resolve(operations[:then_count]), *self._resolve(operations[then_count:])]
                     return await self._send(resolved, then_count, session, deadline, send)
                 except QuorateError as e:
                     if e.code != "SESSIONEXPIRED" or session is None:
@@ -168,8 +172,17 @@ class Ephemerals:
         ephemeral = self._owned.get(_written_path(operation) or operation.get("delete") or "")
         return [] if ephemeral is None else [ephemeral]
 
-    def _resolve(self, operation: Operation) -> Operation:
-        for kind in ("set", "upsert", "delete", "check"):
+    def _resolve(self, branch: list[Operation]) -> Iterator[Operation]:
+        """Turns an upsert of an ephemeral into a set, which cannot leave a persistent znode in its place."""
+        deleted: set[_Ephemeral] = set()
+        for operation in branch:
+            if "delete" in operation:
+                deleted.update(self._affected(operation))
+            is_ephemeral_upsert = "upsert" in operation and not deleted.issuperset(self._affected(operation))
+            yield self._with_current_path(_as_set(operation) if is_ephemeral_upsert else operation)
+
+    def _with_current_path(self, operation: Operation) -> Operation:
+        for kind in ("set", "delete", "check"):
             ephemeral = self._owned.get(operation.get(kind, ""))
             if ephemeral is not None:
                 return {**operation, kind: ephemeral.path}

@@ -28,20 +28,39 @@ RENEWAL_TIMEOUT_SECONDS = 5.0
 SNAPSHOT_START = ".1073741823"
 
 
-class Event(NamedTuple):
-    """A change to a znode.
-
-    ``kind`` is ``created``, ``changed``, ``deleted``, or ``children`` for a change to the child list with ``depth=0``.
-    ``initial`` marks the events of a snapshot. A watch opened with ``since=position`` resumes after this event.
-    """
-
+class _EventFields(NamedTuple):
     kind: str
     path: str
     data: bytes
     version: int
     position: str
     initial: bool
-    content_type: str = DEFAULT_CONTENT_TYPE
+
+
+class Event(_EventFields):
+    """A change to a znode.
+
+    ``kind`` is ``created``, ``changed``, ``deleted``, or ``children`` for a change to the child list with ``depth=0``.
+    ``initial`` marks the events of a snapshot. A watch opened with ``since=position`` resumes after this event.
+    As in a `Znode`, ``content_type`` is not part of the tuple.
+    """
+
+    content_type = DEFAULT_CONTENT_TYPE
+
+    def __new__(
+        cls,
+        kind: str,
+        path: str,
+        data: bytes,
+        version: int,
+        position: str,
+        initial: bool,
+        content_type: str = DEFAULT_CONTENT_TYPE,
+    ) -> Event:
+        event = tuple.__new__(cls, (kind, path, data, version, position, initial))
+        if content_type != DEFAULT_CONTENT_TYPE:
+            event.content_type = content_type
+        return event
 
     @property
     def text(self) -> str:

@@ -95,7 +95,10 @@ class Operations:
         self._operations.append({"set": path, "version": version, **value_fields(data, content_type)})
 
     def upsert(self, path: str, data: Data, *, content_type: Optional[str] = None) -> None:
-        """Replaces the data of a znode, or creates the znode and any missing parents."""
+        """Replaces the data of a znode, or creates the znode and any missing parents.
+
+        For an ephemeral znode of this client, it is a `set`, so that the znode cannot become persistent.
+        """
         self._operations.append({"upsert": path, "parents": True, **value_fields(data, content_type)})
 
     def delete(self, path: str, *, version: int = -1, recursive: bool = False) -> None:

@@ -39,7 +39,8 @@ class Update:
         conflicts, retry_seconds = itertools.count(), min(ATTEMPT_SECONDS, RETRY_FRACTION * self._deadline.left)
         while True:
             response = await self._read()
-            before, etag = znode_of(self._path, response), response.header("ETag")
+            before = znode_of(self._path, response)
+            etag = response.header("ETag").removeprefix("W/")  # A compressing proxy weakens it.
             data = as_bytes(await _result_of(function, before))
             if self._deadline.left == 0:
                 raise QuorateError(f"timed out before writing {self._path}: raise the timeout", "TIMEOUT")
