@@ -13,8 +13,8 @@ import quorate
 
 def percentage(znode: Optional[quorate.Znode]) -> int:
     """An absent or malformed flag is off."""
-    text = znode.text.strip() if znode else ""
-    return int(text) if text.isascii() and text.isdigit() else 0
+    data = znode.data.strip() if znode else b""
+    return int(data) if data.isdigit() else 0
 
 
 class Flags:

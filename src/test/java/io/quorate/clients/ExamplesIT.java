@@ -51,6 +51,7 @@ class ExamplesIT {
     try (var cluster = new LocalCluster(3, directory, List.of());
         Quorate q = connect(cluster)) {
       q.set("/flags/checkout", "0");
+      q.set("/flags/malformed", new byte[] {(byte) 0xff});
       List<Player> flagReaders =
           List.of(
               start(cluster, EXAMPLES.resolve("feature-flags/flags.py")),
@@ -58,6 +59,7 @@ class ExamplesIT {
       Player crashing = startConsumer(cluster, consumer);
       startConsumer(cluster, consumer);
       assertAllRespond(flagReaders, "check checkout ann", "off");
+      assertAllRespond(flagReaders, "check malformed ann", "off");
       var producer = new FutureTask<>(() -> produce(q));
       Thread.startVirtualThread(producer);
       await().atMost(Player.RESPONSE_TIMEOUT).until(() -> !totals(q).contains(0L));
