@@ -195,7 +195,7 @@ export type Operation =
       contentType?: string;
     }
   | { set: string; data?: Data; version?: number; contentType?: string }
-  /** Replaces the data, or creates a persistent znode. */
+  /** Replaces the data, or creates a persistent znode. For one of this client's ephemeral znodes, it is a `set`. */
   | { upsert: string; data?: Data; parents?: boolean; contentType?: string }
   | { delete: string; version?: number; recursive?: boolean }
   | { check: string; version: number }

@@ -159,7 +159,7 @@ export class Presence {
     request.signal?.throwIfAborted();
     let result;
     try {
-      result = await send((operation) => this.#resolve(operation), request);
+      result = await send((operation) => this.#resolve(this.#keepEphemeral(operation, write)), request);
     } catch (e) {
       const operations = [...write.then, ...(write.else ?? [])];
       const absent = e?.code === 'NONODE' && operations.length === 1 ? operations[0].delete : undefined;
@@ -182,6 +182,24 @@ export class Presence {
       return [...this.#owned].filter(([path]) => `${path}/`.startsWith(below)).map(([, ephemeral]) => ephemeral);
     }
     return [this.#owned.get(set ?? upsert ?? deleted)].filter(Boolean);
+  }
+
+  /**
+   * Turns an upsert of an ephemeral into a `set`, unless its branch deletes it. The upsert would create a persistent znode
+   * if the ephemeral is missing, as after an expiry that a write in a lock's session does not notice.
+   *
+   * @param {object} operation
+   * @param {Write} write
+   * @returns {object}
+   */
+  #keepEphemeral(operation, write) {
+    const ephemeral = this.#owned.get(operation.upsert);
+    if (!ephemeral) {
+      return operation;
+    }
+    const branch = write.then.includes(operation) ? write.then : write.else;
+    const isDeleted = branch.some((each) => each.delete !== undefined && this.#affected(each).includes(ephemeral));
+    return isDeleted ? operation : { ...operation, set: operation.upsert, upsert: undefined, parents: undefined };
   }
 
   #resolve(operation) {

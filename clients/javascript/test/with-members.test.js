@@ -381,6 +381,19 @@ withMembers('an ephemeral znode is re-created with its content type and its last
   assert.deepEqual(znodes.map(({ text, contentType }) => `${text} ${contentType}`), ['abc text/csv', 'a text/plain;charset=UTF-8', 'b text/html']);
 });
 
+withMembers('an upsert does not replace an ephemeral znode with a persistent one', async ({ q, other, path, expire }) => {
+  const [own, deleted] = [`${path}/own`, `${path}/deleted`];
+  await q.create(own, 'a', { ephemeral: true });
+  await q.create(deleted, 'a', { ephemeral: true });
+
+  await q.transaction([{ delete: deleted }, { upsert: deleted, data: 'b' }]);
+  await expire();
+  await q.transaction([{ upsert: own, data: 'b', parents: true }]);
+
+  assert.equal((await other.stat(own)).ephemeralOwner, q.session);
+  assert.equal((await other.stat(deleted)).ephemeralOwner, undefined);
+});
+
 withMembers('sync shows earlier writes, over server-sent events and a WebSocket', async ({ q, other, path }) => {
   const caches = [await q.cache(`${path}/cached`), await other.cache(`${path}/cached`)];
   const states = [];

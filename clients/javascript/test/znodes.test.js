@@ -1,7 +1,7 @@
 // Tests of `list`, `getAll` and `update` under failures. with-members.test.js covers their results.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SESSION, client, json, stoppedClock } from './support/fake.js';
+import { HELD, SESSION, client, json, stoppedClock } from './support/fake.js';
 
 const child = (name, data) => ({ name, data, version: 0, etag: '0x1' });
 const page = (children, next) => json(200, { path: '/f', children, next });
@@ -105,4 +105,22 @@ test('update writes nothing if its function throws or returns no value', async (
   await assert.rejects(q.update('/a', () => {}), /data must be a string or a Uint8Array/);
 
   assert.deepEqual(requests.map(({ method }) => method), ['GET', 'GET']);
+});
+
+test("an upsert of the client's ephemeral znode is a set, since a lock's session does not guard it", async (t) => {
+  let sent;
+  const { q } = await client(({ method, path, body }) => {
+    if (path === '/txn') {
+      sent = JSON.parse(body).then;
+    }
+    const document = { '/sessions': SESSION, '/locks': HELD }[path] ?? { path: '/own', results: [] };
+    return method === 'DELETE' ? new Response(null, { status: 204 }) : json(201, document);
+  });
+  t.after(() => q.close());
+  await q.create('/own', 'a', { ephemeral: true });
+  const lock = await q.lock('/lock');
+
+  await lock.transaction([{ create: '/held', mode: 'ephemeral' }, { upsert: '/own', data: 'b', parents: true }]);
+
+  assert.deepEqual(sent[1], { set: '/own', data: 'b' });
 });

@@ -12,12 +12,12 @@ export function hang({ signal }) {
   return new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
 }
 
-/** Connects to two fake members, served by `handler`, which receives `{method, path, query, headers, member, signal}`. */
+/** Connects to two fake members, served by `handler`, which receives `{method, path, query, headers, body, member, signal}`. */
 export async function client(handler, options) {
   const requests = [];
-  const fetch = async (address, { method, headers, signal, keepalive }) => {
+  const fetch = async (address, { method, headers, body, signal, keepalive }) => {
     const url = new URL(address);
-    const request = { method, path: url.pathname, query: url.searchParams, search: url.search, headers, member: url.host, signal, keepalive };
+    const request = { method, path: url.pathname, query: url.searchParams, search: url.search, headers, body, member: url.host, signal, keepalive };
     if (method === 'GET' && url.searchParams.get('consistency') === 'local') {
       return json(200, {});
     }
