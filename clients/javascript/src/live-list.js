@@ -108,7 +108,7 @@ export class LiveList {
     let outdatedResponses = 0;
     for (let query = this.#nextQuery(); query; query = this.#nextQuery()) {
       try {
-        this.#apply(await this.#members.send('GET', this.#resource, { query, signal }));
+        this.#apply(await this.#fetch(query));
         this.#failures = 0;
         if (this.#zxid < this.#expectedZxid) {
           this.#needsWholeList = true;
@@ -126,6 +126,18 @@ export class LiveList {
       }
     }
     this.#isRefreshing = false;
+  }
+
+  /**
+   * A member of format level 10 rejects `since`, which is no failure of the list.
+   *
+   * @param {{since?: string}} query
+   * @returns {Promise<import('./http.js').BufferedResponse>}
+   */
+  async #fetch(query) {
+    const accept = query.since ? [400] : [];
+    const response = await this.#members.send('GET', this.#resource, { query, accept, signal: this.#closed.signal });
+    return response.status === 400 ? this.#fetch({}) : response;
   }
 
   /**

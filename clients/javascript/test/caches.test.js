@@ -101,12 +101,27 @@ test('a service requests only the changes, from just before the first uncovered 
 test('a service requests the whole list after an error', async (t) => {
   const { member, sinces, ids } = await following(t);
   member.zxid = '0x50';
-  member.respond = ({ search }) => (search ? Promise.reject(new Error('rejected')) : { instances: [{ id: 'c' }] });
+  member.respond = ({ search }) => (search ? Promise.reject({ status: 403, code: 'NOAUTH' }) : { instances: [{ id: 'c' }] });
 
   member.create('/f/c', '0x50');
 
   await eventually(() => ids() === 'c');
   assert.deepEqual(sinces(), ['0x4f', null]);
+});
+
+test('a service stays current with a member that rejects the parameter since', async (t) => {
+  const { member, service, ids } = await following(t);
+  const states = [];
+  member.zxid = '0x50';
+  member.respond = ({ search }) => {
+    states.push(service.current);
+    return search ? Promise.reject({ status: 400, code: 'BADARGUMENTS' }) : { instances: [{ id: 'c' }] };
+  };
+
+  member.create('/f/c', '0x50');
+
+  await eventually(() => ids() === 'c');
+  assert.deepEqual(states, [true, true]);
 });
 
 test('a service repeats a request whose response is older than the event', async (t) => {

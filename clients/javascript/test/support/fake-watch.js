@@ -11,7 +11,7 @@ export class FakeWatchMember {
   clusterId = 'first';
   /** The zxid of reads, and of later snapshots. */
   zxid = '0x10';
-  /** @type {(url: URL) => object | Promise<object>} the body of a response; a rejection gives a 400 */
+  /** @type {(url: URL) => object | Promise<object>} the body of a response; a rejection is its problem, with `status` and `code` */
   respond = () => ({});
   #send;
 
@@ -56,8 +56,8 @@ export class FakeWatchMember {
     try {
       const body = JSON.stringify(await this.respond(url));
       response.writeHead(200, headers).end(body);
-    } catch {
-      response.writeHead(400).end('{"code":"BADARGUMENTS"}');
+    } catch (problem) {
+      response.writeHead(problem.status).end(JSON.stringify(problem));
     }
   }
 
