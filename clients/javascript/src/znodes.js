@@ -144,7 +144,7 @@ export class Znodes {
       const currentPath = this.#presence.currentPath(path);
       const response = await this.#members.reads.readLinearizably({ query: { path: currentPath }, ...limits() });
       const znode = znodeOf(currentPath, response, response.bytes, response.headers.get('Content-Type'));
-      const expected = { path: currentPath, contentType: znode.contentType, etag: response.header('ETag') };
+      const expected = { path, contentType: znode.contentType, etag: response.header('ETag') };
       const value = await change(znode);
       requireData(value);
       try {
@@ -176,8 +176,9 @@ export class Znodes {
     const operation = { set: path, data, contentType: contentType === UNTYPED ? undefined : contentType, etag };
     const { znode } = await this.#write({ then: [operation] }, { timeout: withinMs, signal }, async (resolve, request) => {
       const conditional = { ...request, headers: { ...request.headers, 'If-Match': etag } };
-      const response = await this.#send('PUT', '/znodes', conditional, operation.contentType, { query: { path: resolve(operation).set }, body: data });
-      return { znode: znodeOf(path, response, data, contentType) };
+      const currentPath = resolve(operation).set;
+      const response = await this.#send('PUT', '/znodes', conditional, operation.contentType, { query: { path: currentPath }, body: data });
+      return { znode: znodeOf(currentPath, response, data, contentType) };
     });
     return znode;
   }

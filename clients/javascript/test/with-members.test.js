@@ -381,6 +381,21 @@ withMembers('an ephemeral znode is re-created with its content type and its last
   assert.deepEqual(znodes.map(({ text, contentType }) => `${text} ${contentType}`), ['abc text/csv', 'a text/plain;charset=UTF-8', 'b text/html']);
 });
 
+withMembers('update follows a sequential ephemeral that is re-created while its function runs', async ({ q, path, expire, expireAndRecover }) => {
+  const first = await q.create(`${path}/s/n-`, 'a', { ephemeral: true, sequential: true });
+  await expireAndRecover();
+  const paths = [];
+
+  const updated = await q.update(first, async (znode) => {
+    if (paths.push(znode.path) === 1) {
+      await expire();
+    }
+    return `${znode.text}b`;
+  });
+
+  assert.deepEqual([updated.text, updated.path, new Set(paths).size], ['ab', paths[1], 2]);
+});
+
 withMembers('an upsert does not replace an ephemeral znode with a persistent one', async ({ q, other, path, expire }) => {
   const [own, deleted] = [`${path}/own`, `${path}/deleted`];
   await q.create(own, 'a', { ephemeral: true });
