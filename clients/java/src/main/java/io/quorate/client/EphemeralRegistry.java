@@ -58,6 +58,9 @@ final class EphemeralRegistry {
     CreateArgs createArgs;
     Session owner;
 
+    /** The position of the write that set the value in {@link #createArgs}. */
+    LogPosition valuePosition = new LogPosition(Optional.empty(), 0);
+
     /** Number of updates made by this client. */
     long updateCount;
 
@@ -81,6 +84,16 @@ final class EphemeralRegistry {
       this.path = path;
       this.createArgs = createArgs;
       this.owner = owner;
+    }
+
+    /** Keeps the value that was applied last, since concurrent writes may return in any order. */
+    void onWritten(ZnodeValue value, Response response) {
+      var position =
+          new LogPosition(response.headers().firstValue("Quorate-Cluster"), mzxid(response));
+      if (!position.isInClusterOf(valuePosition) || position.zxid() >= valuePosition.zxid()) {
+        createArgs = createArgs.withValue(value);
+        valuePosition = position;
+      }
     }
   }
 
@@ -250,14 +263,14 @@ final class EphemeralRegistry {
   }
 
   /** Records that {@code owner} now owns a znode, which may be tracked already. */
-  synchronized void onTakenOver(String path, ZnodeValue value, Session owner) {
+  synchronized void onTakenOver(String path, ZnodeValue value, Response response, Session owner) {
     Optional<Ephemeral> tracked = find(path);
     if (tracked.isEmpty()) {
       onCreated(path, new CreateArgs(path, value, CreateMode.EPHEMERAL, Optional.empty()), owner);
       return;
     }
     Ephemeral ephemeral = tracked.get();
-    ephemeral.createArgs = ephemeral.createArgs.withValue(value);
+    ephemeral.onWritten(value, response);
     ephemeral.updateCount++;
     ephemeral.owner = owner;
     if (owner.isExpired()) {
@@ -278,8 +291,8 @@ final class EphemeralRegistry {
     return find(path).map(ephemeral -> ephemeral.path).orElse(path);
   }
 
-  synchronized void onDataChanged(String path, ZnodeValue value) {
-    find(path).ifPresent(tracked -> tracked.createArgs = tracked.createArgs.withValue(value));
+  synchronized void onDataChanged(String path, ZnodeValue value, Response response) {
+    find(path).ifPresent(tracked -> tracked.onWritten(value, response));
   }
 
   synchronized void onAclChanged(String path, List<Acl> acl) {
@@ -333,7 +346,7 @@ final class EphemeralRegistry {
     }
     synchronized (this) {
       if (ephemeral.path.equals(path)) {
-        ephemeral.createArgs = ephemeral.createArgs.withValue(value);
+        ephemeral.onWritten(value, response);
         ephemeral.updateCount++;
         if (isNew) {
           ephemeral.owner = owner;

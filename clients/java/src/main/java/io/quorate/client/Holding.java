@@ -368,7 +368,7 @@ public final class Holding extends Znodes implements AutoCloseable {
 
   /** Does nothing, like {@link #onEphemeralCreated}. */
   @Override
-  void onTakenOver(String path, ZnodeValue value, Session owner) {}
+  void onTakenOver(String path, ZnodeValue value, Response response, Session owner) {}
 
   /** Releases the lock, so that the next waiter can acquire it. Idempotent. */
   public void release() {

@@ -7,6 +7,7 @@ import io.quorate.client.internal.retry.Credentials;
 import io.quorate.client.internal.retry.IdempotencyKeys;
 import io.quorate.client.internal.retry.PreferredMemberProbe;
 import io.quorate.client.internal.retry.Request;
+import io.quorate.client.internal.retry.Response;
 import io.quorate.client.internal.session.ClusterClient;
 import io.quorate.client.internal.session.ReadPolicy;
 import io.quorate.client.internal.session.Session;
@@ -494,8 +495,8 @@ public final class Quorate extends Znodes implements AutoCloseable {
   }
 
   @Override
-  void onTakenOver(String path, ZnodeValue value, Session owner) {
-    ephemeralRegistry.onTakenOver(path, value, owner);
+  void onTakenOver(String path, ZnodeValue value, Response response, Session owner) {
+    ephemeralRegistry.onTakenOver(path, value, response, owner);
   }
 
   /**

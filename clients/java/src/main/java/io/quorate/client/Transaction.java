@@ -255,7 +255,7 @@ public final class Transaction {
     }
     TransactionBranch applied = succeeded ? thenBranch : elseBranch;
     List<Applied> results = applied.isEmpty() ? List.of() : resultsOf(response);
-    applied.onApplied(results, owner);
+    applied.onApplied(results, response, owner);
     return new Result(succeeded, results);
   }
 

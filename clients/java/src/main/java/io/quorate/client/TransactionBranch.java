@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import io.quorate.client.internal.retry.Response;
 import io.quorate.client.internal.session.Session;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -115,7 +116,7 @@ final class TransactionBranch {
   }
 
   /** Records the effects on the client's ephemeral znodes and items. */
-  void onApplied(List<Transaction.Applied> results, Optional<Session> owner) {
+  void onApplied(List<Transaction.Applied> results, Response response, Optional<Session> owner) {
     items.forEach(Item::markSettled);
     var created = new LinkedHashMap<String, EphemeralRegistry.CreateArgs>();
     for (int i = 0; i < operations.size(); i++) {
@@ -127,7 +128,7 @@ final class TransactionBranch {
         }
         case Write write -> {
           created.computeIfPresent(write.path(), (path, args) -> args.withValue(write.value()));
-          ephemerals.onDataChanged(write.path(), write.value());
+          ephemerals.onDataChanged(write.path(), write.value(), response);
         }
         case Delete delete -> created.remove(delete.path());
         case Other other -> {}

@@ -68,8 +68,9 @@ final class ZnodeUpdate {
             .headers(Map.of("If-Match", etag))
             .fencedBy(znodes.holder().map(Holding::asFence));
     try {
-      int version = Znodes.version(send(value.addTo(write)));
-      znodes.ephemeralRegistry.onDataChanged(path, value);
+      Response written = send(value.addTo(write));
+      int version = Znodes.version(written);
+      znodes.ephemeralRegistry.onDataChanged(path, value, written);
       return Optional.of(value.toZnode(currentPath, version));
     } catch (QuorateException e) {
       boolean isConflict =

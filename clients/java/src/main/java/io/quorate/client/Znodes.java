@@ -49,7 +49,7 @@ public abstract sealed class Znodes permits Quorate, Holding {
   abstract void onEphemeralCreated(
       String path, EphemeralRegistry.CreateArgs createArgs, Session owner);
 
-  abstract void onTakenOver(String path, ZnodeValue value, Session owner);
+  abstract void onTakenOver(String path, ZnodeValue value, Response response, Session owner);
 
   /**
    * Reads a znode.
@@ -189,8 +189,9 @@ public abstract sealed class Znodes permits Quorate, Holding {
         Request.of("PUT", "/znodes")
             .with("path", ephemeralRegistry.resolve(path))
             .with("version", version);
-    int newVersion = version(write(request, value));
-    ephemeralRegistry.onDataChanged(path, value);
+    Response response = write(request, value);
+    int newVersion = version(response);
+    ephemeralRegistry.onDataChanged(path, value, response);
     return newVersion;
   }
 
@@ -240,8 +241,9 @@ public abstract sealed class Znodes permits Quorate, Holding {
                   .with("parents", true)
                   .with("mode", CreateMode.EPHEMERAL.lifetime)
                   .headers(owner.headers());
-          int version = version(write(request, value));
-          onTakenOver(currentPath, value, owner);
+          Response response = write(request, value);
+          int version = version(response);
+          onTakenOver(currentPath, value, response, owner);
           return version;
         });
   }

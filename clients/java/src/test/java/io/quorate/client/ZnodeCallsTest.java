@@ -35,6 +35,12 @@ class ZnodeCallsTest {
     return Map.of("Quorate-Version", "0", "ETag", etag, "Content-Type", "text/csv");
   }
 
+  private static void openSession(FakeMember.ReceivedRequest request, int number)
+      throws IOException {
+    String id = "s" + number;
+    request.respond(201, Map.of(), Json.write(Map.of("id", id, "token", id, "timeoutMs", 60_000)));
+  }
+
   @Test
   void listRestartsWhenItsSnapshotIsGone() throws IOException {
     var count = new AtomicInteger();
@@ -137,17 +143,55 @@ class ZnodeCallsTest {
   }
 
   @Test
+  void ephemeralIsRecreatedWithItsLastValueAfterALateResponse() throws Exception {
+    var sessions = new AtomicInteger();
+    var firstIsApplied = new CompletableFuture<Boolean>();
+    var secondHasReturned = new CompletableFuture<Boolean>();
+    var recreated = new CompletableFuture<String>();
+    FakeMember.Handler handler =
+        request -> {
+          switch (request.method() + " " + request.path()) {
+            case "POST /sessions" -> openSession(request, sessions.incrementAndGet());
+            case "POST /znodes" -> {
+              if (sessions.get() > 1) {
+                recreated.complete(request.body());
+              }
+              request.respond(201, Map.of(), "{\"path\":\"/e\"}");
+            }
+            case "GET /znodes" -> request.respond(200, read("\"0x1\""), "");
+            case "PUT /znodes" -> {
+              boolean isFirst = firstIsApplied.complete(true);
+              if (isFirst) {
+                secondHasReturned.join();
+              }
+              request.respond(200, read(isFirst ? "\"0x2\"" : "\"0x3\""), "{}");
+            }
+            default -> request.respond(204, Map.of(), "");
+          }
+        };
+    try (var member = new FakeMember(handler);
+        var q = QuorateTest.to(member).connect()) {
+      q.create("/e", "", CreateMode.EPHEMERAL);
+      CompletableFuture<Znode> first = q.async().update("/e", old -> "first");
+      Waits.result(firstIsApplied);
+      q.update("/e", old -> "second");
+      secondHasReturned.complete(true);
+      Waits.result(first);
+
+      q.ephemeralRegistry.currentSession().orElseThrow().markExpired();
+
+      assertEquals("second", Waits.result(recreated));
+    }
+  }
+
+  @Test
   void ephemeralOfTheElseBranchIsRecreatedWithItsContentType() throws Exception {
     var sessions = new AtomicInteger();
     var recreated = new CompletableFuture<String>();
     FakeMember.Handler handler =
         request -> {
           switch (request.path()) {
-            case "/sessions" -> {
-              String id = "s" + sessions.incrementAndGet();
-              request.respond(
-                  201, Map.of(), Json.write(Map.of("id", id, "token", id, "timeoutMs", 60_000)));
-            }
+            case "/sessions" -> openSession(request, sessions.incrementAndGet());
             case "/txn" -> {
               Object created = Map.of("path", "/else", "stat", Map.of("version", 0));
               request.respond(
