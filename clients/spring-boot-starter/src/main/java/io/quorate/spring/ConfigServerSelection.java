@@ -13,6 +13,7 @@ final class ConfigServerSelection implements FileSelection {
   private static final List<String> EXTENSIONS = List.of(".yaml", ".yml", ".xml", ".properties");
 
   private final String root;
+  private final List<String> profiles;
   private final List<String> names;
 
   /** In ascending order of precedence. */
@@ -22,6 +23,7 @@ final class ConfigServerSelection implements FileSelection {
 
   ConfigServerSelection(String root, List<String> profiles, String applicationNames) {
     this.root = root;
+    this.profiles = profiles;
     this.names =
         List.of(StringUtils.tokenizeToStringArray(SHARED_NAME + "," + applicationNames, ","));
     files.addAll(pathsWithSuffix(""));
@@ -60,7 +62,11 @@ final class ConfigServerSelection implements FileSelection {
    */
   @Override
   public Stream<String> strayFiles(Set<String> paths, Set<String> imports) {
-    return paths.stream().filter(path -> isFile(path) && isSkipped(path) && isOwn(path));
+    var skipped =
+        new SkippedFiles(new DefaultSelection(root, profiles, names.getLast()), paths, imports);
+    return paths.stream()
+        .filter(path -> isFile(path) && isSkipped(path) && isOwn(path))
+        .filter(file -> !skipped.isInOthersFolder(file));
   }
 
   private boolean isOwn(String path) {

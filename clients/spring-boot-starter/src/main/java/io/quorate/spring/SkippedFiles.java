@@ -4,12 +4,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /**
- * Decides whether a file that the default layout skips belongs to another profile or application.
- * Its name alone cannot say so: {@code db-eu.yml} and {@code feature-flags.yml} have the same form.
- * Immutable.
+ * Decides whether a skipped file belongs to another profile or application. Its name alone cannot
+ * say so: {@code db-eu.yml} and {@code feature-flags.yml} have the same form. Immutable.
  */
 final class SkippedFiles {
   private static final Set<String> CONVENTIONAL_PROFILES =
@@ -27,14 +25,16 @@ final class SkippedFiles {
           "production");
 
   private final DefaultSelection selection;
-
-  /** The base names that evidently take a profile as their suffix. */
-  private final Set<String> baseNames = new HashSet<>();
-
   private final Set<String> inactiveProfiles = new HashSet<>(CONVENTIONAL_PROFILES);
+
+  /** The names of this application and its active profiles. */
+  private final Set<String> ownNames = new HashSet<>();
 
   /** Whether the subfolders are per application or profile, as the import of one of them shows. */
   private final boolean hasOwnSubfolder;
+
+  /** Whether the files are per application: one has this application's name, and no folder does. */
+  private final boolean isSharedFolder;
 
   /**
    * Collects the evidence of a subtree.
@@ -43,43 +43,57 @@ final class SkippedFiles {
    */
   SkippedFiles(DefaultSelection selection, Set<String> paths, Set<String> imports) {
     this.selection = selection;
+    String application = selection.applicationName();
+    ownNames.add(application);
+    ownNames.addAll(selection.profiles());
     List<String> files = paths.stream().filter(selection::isFile).toList();
-    var ownNames = List.of(FileSelection.SHARED_NAME, selection.applicationName());
-    baseNames.addAll(ownNames);
-    for (String file : files) {
-      if (!selection.isSkipped(file)) {
-        baseNames.add(selection.baseName(file));
-      } else if (ownNames.contains(selection.baseName(file))) {
-        selection.profile(file).ifPresent(inactiveProfiles::add);
-      }
-    }
+    var baseNames = new HashSet<>(List.of(FileSelection.SHARED_NAME, application));
+    files.stream()
+        .filter(file -> !selection.isSkipped(file))
+        .forEach(file -> baseNames.add(selection.baseName(file)));
+    files.stream()
+        .filter(file -> baseNames.contains(selection.baseName(file)))
+        .forEach(file -> selection.profile(file).ifPresent(inactiveProfiles::add));
     selection.profiles().forEach(inactiveProfiles::remove);
-    Set<String> subfolders =
-        imports.stream()
-            .map(path -> path.substring(selection.root().length() + 1))
-            .collect(Collectors.toSet());
     hasOwnSubfolder =
-        subfolders.contains(selection.applicationName())
-            || selection.profiles().stream().anyMatch(subfolders::contains);
+        imports.stream().flatMap(path -> segments(path).stream()).anyMatch(ownNames::contains);
+    boolean hasOwnFile =
+        !application.equals(FileSelection.SHARED_NAME)
+            && files.stream().anyMatch(file -> selection.baseName(file).equals(application));
+    isSharedFolder = hasOwnFile && !List.of(selection.root().split("/")).contains(application);
   }
 
   boolean belongsElsewhere(String file) {
-    List<String> segments = List.of(file.substring(selection.root().length() + 1).split("/"));
-    boolean isInOthersFolder =
-        segments.subList(0, segments.size() - 1).stream()
-            .anyMatch(folder -> hasOwnSubfolder || inactiveProfiles.contains(folder));
-    return isInOthersFolder || isNamedForInactiveProfile(file);
+    boolean isOtherApplications = isSharedFolder && folders(file).isEmpty();
+    return isOtherApplications || isInOthersFolder(file) || isNamedForInactiveProfile(file);
+  }
+
+  boolean isInOthersFolder(String file) {
+    List<String> folders = folders(file);
+    boolean isInOwnFolder = folders.stream().allMatch(ownNames::contains);
+    return (hasOwnSubfolder && !isInOwnFolder)
+        || folders.stream().anyMatch(inactiveProfiles::contains);
   }
 
   private boolean isNamedForInactiveProfile(String file) {
     String stem = DefaultSelection.stem(file);
     Predicate<String> endsStem = profile -> stem.endsWith("-" + profile);
     boolean hasInactiveSuffix =
-        selection.profile(file).filter(name -> !selection.profiles().contains(name)).isPresent();
-    boolean endsInKnownProfile =
-        inactiveProfiles.stream().anyMatch(endsStem)
+        selection.profile(file).filter(inactiveProfiles::contains).isPresent();
+    boolean endsInInactiveProfile =
+        selection.profile(file).isPresent()
+            && inactiveProfiles.stream().anyMatch(endsStem)
             && selection.profiles().stream().noneMatch(endsStem);
-    return hasInactiveSuffix
-        && (baseNames.contains(selection.baseName(file)) || endsInKnownProfile);
+    return hasInactiveSuffix || endsInInactiveProfile;
+  }
+
+  private List<String> folders(String file) {
+    List<String> segments = segments(file);
+    return segments.subList(0, segments.size() - 1);
+  }
+
+  /** Returns the segments below the root. */
+  private List<String> segments(String path) {
+    return List.of(path.substring(selection.root().length() + 1).split("/"));
   }
 }

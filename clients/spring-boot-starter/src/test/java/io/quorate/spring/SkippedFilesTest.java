@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -21,11 +22,14 @@ class SkippedFilesTest {
     "default, feature-flags.yml, feature-toggles.yml, ''",
     "default, feature-flags-pre-prod.yml, feature-flags.yml, feature-flags.yml",
     "default, db/pool.yml, '', ''",
+    "default, db/pool.yml, shop.yml, ''",
+    "default, db/pool.yml, '', shop.yml",
     "default, db/application.yml, '', flags",
     "default, db2/application.yml, '', db",
     "default, pre-prod/application.yml, '', ''",
     "config-server, shop/application.yml, '', ''",
     "config-server, shop/db.yml, '', ''",
+    "config-server, shop/shop.yml, '', pre-prod",
     "config-server, services/shop-pre-prod.yml, '', ''"
   })
   void fileThatMayBeThisApplicationsIsRejected(
@@ -48,6 +52,15 @@ class SkippedFilesTest {
     "default, db/prod/application.yml, '', ''",
     "default, stock/application.yml, shop/application.yml, shop",
     "default, eu/application.yml, pre-prod/application.yml, pre-prod",
+    "default, apps/stock/application.yml, '', apps/shop",
+    "default, regions/eu/db.yml, '', regions/pre-prod",
+    "default, stock/application.yml, '', shop/application.yml",
+    "default, order-service.yml, shop.yml, ''",
+    "default, order-service-eu.yml, shop-eu.yml, ''",
+    "default, kafka-eu.yml, db.yml db-eu.yml, ''",
+    "config-server, dev/shop.yml, '', ''",
+    "config-server, shop/dev/application.yml, '', shop",
+    "config-server, eu/shop.yml, pre-prod/shop.yml, pre-prod",
     "config-server, order-service.yml, '', ''",
     "config-server, stock/application.yml, '', ''",
     "config-server, shop/shop-eu.yml, '', ''",
@@ -58,11 +71,24 @@ class SkippedFilesTest {
     assertThatCode(() -> validate(layout, file, sibling, otherImport)).doesNotThrowAnyException();
   }
 
-  private static void validate(String layout, String file, String sibling, String otherImport) {
+  @Test
+  void folderNamedForTheApplicationHasNoFilesOfOthers() {
+    ConfigLayout layout = layout("/c/shop", "default");
+    Set<String> paths = Set.of("/c/shop/shop.yml", "/c/shop/feature-flags.yml");
+
+    assertThatThrownBy(() -> layout.requireNoStrayFile(paths, Set.of("/c/shop")))
+        .hasMessageContaining("would skip /c/shop/feature-flags.yml");
+  }
+
+  private static void validate(String layout, String file, String siblings, String otherImport) {
+    layout("/c", layout)
+        .requireNoStrayFile(withRoot((file + " " + siblings).split(" ")), withRoot(otherImport));
+  }
+
+  private static ConfigLayout layout(String root, String layout) {
     var properties = Map.of("spring.application.name", "shop", "quorate.config.layout", layout);
     var binder = new Binder(new MapConfigurationPropertySource(properties));
-    new ConfigLayout("/c", List.of("pre-prod"), binder)
-        .requireNoStrayFile(withRoot(file, sibling), withRoot(otherImport));
+    return new ConfigLayout(root, List.of("pre-prod"), binder);
   }
 
   private static Set<String> withRoot(String... names) {
