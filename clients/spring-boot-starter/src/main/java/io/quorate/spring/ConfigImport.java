@@ -14,10 +14,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.config.ConfigDataResource;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.core.env.MapPropertySource;
 
@@ -28,9 +30,10 @@ import org.springframework.core.env.MapPropertySource;
 final class ConfigImport extends ConfigDataResource {
   private final String path;
   private final boolean optional;
-  private final Quorate.Connection connection;
-  private final ConfigOrigin origin;
+  private final Function<Binder, Quorate.Connection> connections;
   private final ConfigLayout layout;
+  private volatile Quorate.Connection connection;
+  private volatile ConfigOrigin origin;
   private volatile @Nullable Snapshot accepted;
   private volatile Set<String> loggedWarnings = Set.of();
   private volatile Optional<String> rejection = Optional.empty();
@@ -49,15 +52,16 @@ final class ConfigImport extends ConfigDataResource {
   ConfigImport(
       String path,
       boolean optional,
-      Quorate.Connection connection,
-      ConfigOrigin origin,
+      Binder binder,
+      Function<Binder, Quorate.Connection> connections,
       ConfigLayout layout) {
     super(optional);
     this.path = path;
     this.optional = optional;
-    this.connection = connection;
-    this.origin = origin;
+    this.connections = connections;
     this.layout = layout;
+    this.connection = connections.apply(binder);
+    this.origin = ConfigOrigin.of(binder);
   }
 
   String path() {
@@ -70,6 +74,12 @@ final class ConfigImport extends ConfigDataResource {
 
   ConfigOrigin origin() {
     return origin;
+  }
+
+  /** Switches to the binder's cluster. Only for an import that has loaded nothing. */
+  void reconnect(Binder binder) {
+    connection = connections.apply(binder);
+    origin = new ConfigOrigin(ConfigOrigin.of(binder).members(), origin.layout());
   }
 
   /** Names the empty property source that marks this import's position in the environment. */

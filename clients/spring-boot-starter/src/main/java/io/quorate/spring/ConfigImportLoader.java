@@ -28,7 +28,7 @@ final class ConfigImportLoader implements ConfigDataLoader<ConfigImport> {
   @Override
   public ConfigData load(ConfigDataLoaderContext context, ConfigImport configImport) {
     if (!configImport.isLoaded()) {
-      configImport.accept(fetch(configImport));
+      configImport.accept(fetch(configImport, log));
     }
     var sources = new ArrayList<>(configImport.sources());
     sources.add(new MapPropertySource(configImport.markerName(), Map.of()));
@@ -41,7 +41,7 @@ final class ConfigImportLoader implements ConfigDataLoader<ConfigImport> {
   }
 
   /** Closes its client, because nothing else would if the application then fails to start. */
-  private ConfigImport.Snapshot fetch(ConfigImport configImport) {
+  static ConfigImport.Snapshot fetch(ConfigImport configImport, Log log) {
     String path = configImport.path();
     try (Quorate client = configImport.connect();
         Cache cache = client.cache(path)) {

@@ -4,6 +4,7 @@ import io.quorate.client.Quorate;
 import io.quorate.client.Reads;
 import java.util.List;
 import java.util.function.Supplier;
+import org.springframework.boot.bootstrap.ConfigurableBootstrapContext;
 import org.springframework.boot.context.config.ConfigDataLocation;
 import org.springframework.boot.context.config.ConfigDataLocationResolver;
 import org.springframework.boot.context.config.ConfigDataLocationResolverContext;
@@ -38,23 +39,23 @@ final class ConfigImportResolver implements ConfigDataLocationResolver<ConfigImp
               + " Separate imports with commas, and set the members' addresses in quorate.url");
     }
     var layout = new ConfigLayout(path, profiles.getAccepted(), context.getBinder());
+    ConfigurableBootstrapContext bootstrap = context.getBootstrapContext();
     Supplier<ConfigImport> factory =
         () ->
             new ConfigImport(
                 path,
                 location.isOptional(),
-                connection(context),
-                ConfigOrigin.of(context.getBinder()),
+                context.getBinder(),
+                binder -> connection(binder, bootstrap),
                 layout);
-    return List.of(ConfigImports.of(context.getBootstrapContext()).computeIfAbsent(path, factory));
+    return List.of(ConfigImports.of(bootstrap).computeIfAbsent(path, factory));
   }
 
-  private static Quorate.Connection connection(ConfigDataLocationResolverContext context) {
-    Binder binder = context.getBinder();
+  private static Quorate.Connection connection(
+      Binder binder, ConfigurableBootstrapContext bootstrap) {
     QuorateProperties properties = binder.bindOrCreate("quorate", QuorateProperties.class);
     var loader = ApplicationResourceLoader.get();
     var connection = properties.toConnection(binder, loader, ConfigImportResolver::unknownBundle);
-    var bootstrap = context.getBootstrapContext();
     bootstrap.getOrElse(QuorateCustomizer.class, unchanged -> {}).customize(connection);
     connection.reads(Reads.LINEARIZABLE); // an application must not start with stale configuration
     return connection;

@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryInitializer;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.bootstrap.ConfigurableBootstrapContext;
@@ -33,8 +35,8 @@ final class ConfigImports implements BeanFactoryInitializer<ListableBeanFactory>
       bootstrap.register(ConfigImports.class, context -> imports);
       bootstrap.addCloseListener(
           event -> {
-            imports.validate(event.getApplicationContext().getEnvironment());
             var beans = event.getApplicationContext().getBeanFactory();
+            imports.complete(event.getApplicationContext().getEnvironment(), beans);
             beans.registerSingleton("quorateConfigImports", imports);
           });
     }
@@ -56,19 +58,26 @@ final class ConfigImports implements BeanFactoryInitializer<ListableBeanFactory>
   /** Runs after a test's {@code DynamicPropertyRegistrar} beans, and before ordinary beans. */
   @Override
   public void initialize(ListableBeanFactory beans) {
-    validate(
-        beans.getBean(
-            ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, ConfigurableEnvironment.class));
+    String name = ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME;
+    complete(beans.getBean(name, ConfigurableEnvironment.class), beans);
   }
 
-  /** Makes the checks that need all imports and all local property sources. */
-  private void validate(ConfigurableEnvironment environment) {
+  /**
+   * Makes the checks that need all imports and all local property sources. An optional import that
+   * has loaded nothing has decided nothing either, so it can still follow a later URL.
+   */
+  private void complete(ConfigurableEnvironment environment, BeanFactory beans) {
     List<PropertySource<?>> local =
         environment.getPropertySources().stream().filter(source -> !isImported(source)).toList();
     var placeholders = new PropertySourcesPlaceholdersResolver(environment);
-    var origin =
-        ConfigOrigin.of(new Binder(ConfigurationPropertySources.from(local), placeholders));
+    var binder = new Binder(ConfigurationPropertySources.from(local), placeholders);
+    var origin = ConfigOrigin.of(binder);
     for (ConfigImport each : all()) {
+      if (each.accepted().paths().isEmpty() && !each.origin().isSameCluster(origin)) {
+        each.reconnect(binder);
+        each.accept(ConfigImportLoader.fetch(each, LogFactory.getLog(ConfigImportLoader.class)));
+        updater.install(updater.prepare(environment), environment, beans);
+      }
       each.origin().requireSameAs(origin, each.path());
       each.requireNoStrayFile(each.accepted(), paths());
     }

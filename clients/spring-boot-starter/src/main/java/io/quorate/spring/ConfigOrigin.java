@@ -16,13 +16,17 @@ record ConfigOrigin(List<String> members, String layout) {
     return new ConfigOrigin(members, FileSelection.layout(binder));
   }
 
+  /** A common member proves that the cluster is the same. */
+  boolean isSameCluster(ConfigOrigin other) {
+    return !Collections.disjoint(members, other.members);
+  }
+
   /**
    * Rejects values that Spring applied after the import had used these. The application would run
-   * with the configuration of one cluster and the data of another. A common member proves that the
-   * cluster is the same.
+   * with the configuration of one cluster and the data of another.
    */
   void requireSameAs(ConfigOrigin later, String path) {
-    if (Collections.disjoint(members, later.members)) {
+    if (!isSameCluster(later)) {
       throw changed(
           path, "quorate.url", String.join(",", members), String.join(",", later.members));
     }

@@ -99,7 +99,8 @@ final class ConfigRebinder implements BeanPostProcessor {
     boolean isRetry = failure != null;
     try {
       snapshots.forEach(ConfigImport::accept);
-      replaced = updater.install(updater.prepare(context.getEnvironment()), context);
+      MutablePropertySources next = updater.prepare(context.getEnvironment());
+      replaced = updater.install(next, context.getEnvironment(), context);
       if (isRetry) {
         rebind(before, true);
         isRetry = false; // the failure is gone, so the other beans follow
@@ -130,7 +131,7 @@ final class ConfigRebinder implements BeanPostProcessor {
   /** Returns a sentence to append to the reason if the rollback fails, and else an empty string. */
   private String rollBack(MutablePropertySources sources, boolean isRetry) {
     var before = ImportChangeEvent.propertiesOf(context.getEnvironment());
-    updater.install(sources, context);
+    updater.install(sources, context.getEnvironment(), context);
     try {
       rebind(before, isRetry);
       return "";

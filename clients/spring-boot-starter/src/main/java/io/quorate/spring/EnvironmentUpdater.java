@@ -19,7 +19,6 @@ import org.springframework.boot.support.EnvironmentPostProcessorApplicationListe
 import org.springframework.boot.support.EnvironmentPostProcessorsFactory;
 import org.springframework.cloud.bootstrap.encrypt.DecryptEnvironmentPostProcessor;
 import org.springframework.context.ApplicationListener;
-import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
@@ -119,8 +118,8 @@ final class EnvironmentUpdater {
    * down, then removes from the lowest up, so a concurrent reader sees only old and new values.
    */
   synchronized MutablePropertySources install(
-      MutablePropertySources next, ConfigurableApplicationContext context) {
-    MutablePropertySources live = context.getEnvironment().getPropertySources();
+      MutablePropertySources next, ConfigurableEnvironment environment, BeanFactory beans) {
+    MutablePropertySources live = environment.getPropertySources();
     MutablePropertySources previous = output;
     var replacements = new HashMap<String, PropertySource<?>>();
     String predecessor = null;
@@ -131,12 +130,12 @@ final class EnvironmentUpdater {
         continue; // the application removed it
       }
       if (current == null && predecessor == null) {
-        live.addFirst(decrypting(source, context));
+        live.addFirst(decrypting(source, beans));
       } else if (current == null) {
-        live.addAfter(predecessor, decrypting(source, context));
+        live.addAfter(predecessor, decrypting(source, beans));
       } else if (!hasSameContent(source, previous.get(name))) {
-        live.replace(name, decrypting(overlay(source, current), context));
-        replacements.put(name, decrypting(source, context));
+        live.replace(name, decrypting(overlay(source, current), beans));
+        replacements.put(name, decrypting(source, beans));
       }
       predecessor = name;
     }

@@ -217,6 +217,22 @@ class ConfigImportTest {
   }
 
   @Test
+  void optionalImportThatLoadedNothingFollowsTheLaterUrl() {
+    set("pool/size", "2");
+    application.addInitializers(
+        starting ->
+            TestPropertyValues.of("quorate.url=" + URLS, "quorate.timeout=30s").applyTo(starting));
+
+    startWithImport(
+        "optional:quorate:" + root, "--quorate.url=http://127.0.0.1:1", "--quorate.timeout=200ms");
+
+    assertThat(pool.assignedSizes).containsExactly(2);
+    assertThat(refreshes()).isEmpty();
+    refreshAfter(() -> set("pool/size", "3"));
+    assertThat(pool.getSize()).isEqualTo(3);
+  }
+
+  @Test
   void laterUrlMayAddMembers() {
     set("pool/size", "2");
     application.addInitializers(
