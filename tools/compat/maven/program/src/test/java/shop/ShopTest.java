@@ -14,7 +14,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.test.annotation.DirtiesContext;
 
 /** The test of docs/using/embedded.md. */
-@SpringBootTest
+@SpringBootTest(properties = "quorate.owner=ShopTest")
 @DirtiesContext
 class ShopTest {
   @RegisterExtension
