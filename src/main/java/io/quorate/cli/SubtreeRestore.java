@@ -34,11 +34,12 @@ record SubtreeRestore(
   /** Maximum number of consecutive requests that do not reduce the remaining transactions. */
   private static final int MAX_ATTEMPTS = 10;
 
-  /** One request may have to apply all batches. */
+  /** One request applies all batches of a queue. */
   private static final Duration BATCHES_TIMEOUT = Duration.ofMinutes(10);
 
   /** The errors of a plan that a concurrent write has outdated. Nothing was applied. */
-  private static final Set<String> CONFLICT_CODES = Set.of("NOTEMPTY", "NONODE", "NODEEXISTS");
+  private static final Set<String> CONFLICT_CODES =
+      Set.of("NOTEMPTY", "NONODE", "NODEEXISTS", "BADVERSION");
 
   void run(Secrets secrets, boolean yes) {
     Response atomic = send(widerAccess.ifSet("/restore"), true, false);

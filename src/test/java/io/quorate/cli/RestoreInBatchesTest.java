@@ -4,14 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import io.quorate.protocol.http.exchange.HttpCaller;
+import io.quorate.protocol.http.znode.RestorePlans;
+import io.quorate.server.history.ReadView;
+import io.quorate.state.Command;
+import io.quorate.state.ErrorCode;
+import io.quorate.state.Outcome;
+import io.quorate.state.State;
+import io.quorate.state.Submission;
+import io.quorate.state.apply.StateMachine;
+import io.quorate.state.tree.Identity;
+import io.quorate.state.tree.ZPath;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
 /** {@code restore --in-batches}, and the requests that it consists of. */
@@ -39,44 +51,68 @@ class RestoreInBatchesTest extends RecipeTestBase {
     assertThat(runOk((restore + " --in-batches").split(" "))).isEmpty();
   }
 
-  @Test
-  void restoreThatDisplacesItsHistoryIsFinishedInOneRequest() {
-    List<String> paths = List.of("/shop/a", "/shop/b", "/shop/c", "/shop/d", "/shop/e");
-    paths.forEach(path -> set(path, LARGE));
-    String at = set("/shop", "");
-    paths.forEach(path -> set(path, ""));
-    for (int i = 0; retainedAfter() < Long.decode(at) - 5; i++) {
-      set("/copy", i + LARGE);
+  @ParameterizedTest
+  @CsvSource({"historyEvents, 5", "historySize, 5MB"})
+  void restoreThatWouldDisplaceItsHistoryNamesASufficientSetting(String setting, String limit) {
+    String root = "/" + setting;
+    String at = replaceLargeValues(root);
+    String original = server.http().get("/cluster/settings").json().path(setting).asString();
+    changeSetting(setting, limit);
+    try {
+      RawResponse rejected = post(root, at, "");
+
+      assertThat(rejected.code()).isEqualTo("TOOLARGE");
+      assertThat(post(root, at, ",'dryRun':true").code()).isEqualTo("TOOLARGE");
+      assertThat(valueOf(root + "/a")).isEmpty();
+
+      changeSetting(setting, rejected.text().split(setting + " to ", 2)[1].split(" ", 2)[0]);
+
+      assertThat(restoreOnce(root, at).path("remainingTransactions").asInt()).isEqualTo(1);
+      assertThat(restoreOnce(root, at).path("remainingTransactions").asInt()).isZero();
+      assertThat(restoreOnce(root, at).path("changes")).isEmpty();
+    } finally {
+      changeSetting(setting, original);
     }
-
-    JsonNode restored = restoreOnce("/shop", at);
-
-    assertThat(restored.path("transactions")).hasSize(3);
-    assertThat(restored.path("changes")).hasSize(5);
-    assertThat(restored.path("remainingTransactions").asInt()).isZero();
   }
 
   @Test
-  void restoreThatHasDisplacedItsHistorySurvivesAConflict() {
-    createFolder("/busy", 15_100);
-    String at = set("/shop", "");
-    deleteInBatches("/busy");
-    JsonNode retention = server.http().get("/cluster/settings").json().path("historyEvents");
-    send("PATCH", "/cluster/settings", "{'historyEvents':16000}");
-    try {
-      var restore =
-          CompletableFuture.supplyAsync(
-              () -> runLine("restore /busy --yes --in-batches --at " + at));
-      while (!restore.isDone() && !exists("/busy")) {
-        Thread.onSpinWait();
-      }
-      set("/busy/n9999", "v"); // in the last batch
+  void restoreThatWouldDisplaceItsKeptVersionsIsRejected() {
+    runOk("rule", "/kept", "--keep-versions=2");
+    String at = replaceLargeValues("/kept");
+    String original =
+        server.http().get("/cluster/settings").json().path("historyEvents").asString();
+    changeSetting("historyEvents", "0");
+    changeSetting("historyEvents", original);
 
-      assertThat(restore.join().status()).as(restore.join().err()).isZero();
-      assertThat(childCount("/busy")).isEqualTo(15_100);
-    } finally {
-      send("PATCH", "/cluster/settings", "{'historyEvents':" + retention + "}");
-    }
+    assertThat(post("/kept", at, "").text()).contains("TOOLARGE", "keepVersions");
+    assertThat(valueOf("/kept/a")).isEmpty();
+
+    runOk("rule", "/kept", "--keep-versions=3");
+
+    assertThat(restoreOnce("/kept", at).path("remainingTransactions").asInt()).isEqualTo(1);
+    assertThat(restoreOnce("/kept", at).path("remainingTransactions").asInt()).isZero();
+    assertThat(valueOf("/kept/c")).hasSameSizeAs(LARGE);
+  }
+
+  @Test
+  void batchOfAPausedMemberFailsAfterAnotherRun() {
+    set("/paused/quiet", "old");
+    String at = set("/paused/busy", "old");
+    State old = server.member.coordinator().state();
+    set("/paused/quiet", "bad");
+    set("/paused/busy", "bad");
+    var view = new ReadView(old.tree(), old.zxid(), server.member.coordinator().state());
+    var batch = RestorePlans.guardedBatch(view, ZPath.of("/paused"));
+
+    set("/paused/busy", "worse");
+    assertThat(predict(batch)).isInstanceOf(Outcome.MultiResult.class);
+
+    restoreOnce("/paused", at);
+    set("/paused/busy", "new");
+    assertThat(predict(batch))
+        .isInstanceOfSatisfying(
+            Outcome.MultiRejected.class,
+            failed -> assertThat(failed.rejection().code()).isEqualTo(ErrorCode.BADVERSION));
   }
 
   @Test
@@ -222,8 +258,15 @@ class RestoreInBatchesTest extends RecipeTestBase {
     return proxy;
   }
 
-  private static long retainedAfter() {
-    return server.member.coordinator().state().history().retainedAfter();
+  private static void changeSetting(String name, String value) {
+    String json = value.matches("\\d+") ? value : "'" + value + "'";
+    send("PATCH", "/cluster/settings", "{'%s':%s}".formatted(name, json));
+  }
+
+  private static Outcome predict(List<Command.Op> batch) {
+    var author = new HttpCaller(List.of(Identity.SUPER), true).author(0);
+    return StateMachine.predict(
+        server.member.coordinator().state(), Submission.of(author, new Command.Multi(batch)));
   }
 
   private static void createQueue(String path, int furtherItems) {

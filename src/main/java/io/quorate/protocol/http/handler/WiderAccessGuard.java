@@ -73,6 +73,9 @@ public final class WiderAccessGuard {
   /** The result of a transfer, and the gains that its request has permitted. */
   public record Transferred(WriteResult result, GainReport gains) {}
 
+  /** The permitted gains of several transactions, and the predicted state after each. */
+  public record CheckedBatches(GainReport gains, List<State> states) {}
+
   /**
    * Returns the permitted gains of {@code transfer}; empty if apply would reject it.
    *
@@ -99,7 +102,7 @@ public final class WiderAccessGuard {
    * @param batches the parts of {@code whole}, each with the origins of the values that it writes
    * @param validator gets each batch with the state that precedes it, and throws its rejection
    */
-  public Optional<GainReport> checkInBatches(
+  public Optional<CheckedBatches> checkInBatches(
       RequestTarget target,
       WriteOptions options,
       Transfer whole,
@@ -128,7 +131,7 @@ public final class WiderAccessGuard {
           root,
           "first restrict the path, which is more widely readable between two transactions");
     }
-    return Optional.of(gains);
+    return Optional.of(new CheckedBatches(gains, states.subList(1, states.size())));
   }
 
   private static GainReport gainsUpTo(

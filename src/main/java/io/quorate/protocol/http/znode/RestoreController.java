@@ -192,9 +192,10 @@ class RestoreController implements RestoreApi {
                 ? "first restrict the path with a policy or ACLs, as its old values were"
                 : "keep the current ACLs");
     WriteOptions options = submitter.writeOptions(request, target, body);
+    var retention = new RestoreRetention(stateReader, path, at, !isZxid(atText));
     BatchedRestore batched =
         restore.inBatches()
-            ? new BatchedRestore(submitter, accessGuard, target, options, transfer)
+            ? new BatchedRestore(submitter, accessGuard, target, options, retention, transfer)
             : null;
     if (isDryRun) {
       Gains gains =
@@ -223,13 +224,7 @@ class RestoreController implements RestoreApi {
               });
     }
     if (batched != null) {
-      BatchedRestore.Applied applied =
-          batched.apply(
-              at,
-              paths ->
-                  planAgain(
-                      transfer, targetView, new RestoreScope.OnlyPaths(scope, paths), caller));
-      return toResponse(applied, state, path, keys, at, skipped(plan));
+      return applyBatches(batched, state, path, keys, at, skipped(plan));
     }
     Transferred restored =
         accessGuard.submit(
@@ -260,27 +255,14 @@ class RestoreController implements RestoreApi {
     return accessGuard.check(target, options, transfer).orElse(GainReport.UNKNOWN);
   }
 
-  /** Plans {@code scope} of a restore in batches from the latest state. */
-  private Transfer planAgain(
-      Transfer first, ReadView firstView, RestoreScope scope, HttpCaller caller) {
-    State state = stateReader.linearizableState();
-    var view = new ReadView(firstView.tree(), firstView.zxid(), state);
-    ZPath root = first.change().root();
-    var mode = RestorePlan.Mode.IN_BATCHES;
-    RestorePlan plan =
-        LargeResponseLimiter.runLimited(
-            state.history().weightBytes(),
-            () -> RestorePlan.of(view, state, root, scope, mode, caller, clock.wallMs()));
-    return new Transfer(state, plan.accessChange(view, root), first.prevention());
-  }
-
-  private static Response toResponse(
-      BatchedRestore.Applied applied,
+  private static Response applyBatches(
+      BatchedRestore batched,
       State state,
       ZPath path,
       @Nullable String keys,
       long at,
       @Nullable List<String> skipped) {
+    BatchedRestore.Applied applied = batched.apply();
     var changes = new ArrayList<RestoreChange>();
     var zxids = new ArrayList<String>();
     long zxid = state.zxid();
@@ -302,7 +284,7 @@ class RestoreController implements RestoreApi {
                 skipped,
                 GainSchemas.document(applied.gains()),
                 zxids,
-                applied.remainingCount(),
+                batched.batchCount() - zxids.size(),
                 zxids.isEmpty() ? null : zxids.getLast()));
   }
 

@@ -215,7 +215,7 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
     return ancestors;
   }
 
-  static void addAncestors(ZPath path, Set<ZPath> ancestors) {
+  private static void addAncestors(ZPath path, Set<ZPath> ancestors) {
     ZPath child = path;
     while (!child.isRoot() && ancestors.add(child.parent())) {
       child = child.parent();

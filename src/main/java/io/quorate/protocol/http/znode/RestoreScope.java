@@ -52,24 +52,6 @@ sealed interface RestoreScope {
     }
   }
 
-  /** Like {@code scope}, but only the znodes at {@code paths}, which include their ancestors. */
-  record OnlyPaths(RestoreScope scope, Set<ZPath> paths) implements RestoreScope {
-    @Override
-    public Set<ZnodeAttribute> attributesOf(ZPath path) {
-      return paths.contains(path) ? scope.attributesOf(path) : Set.of();
-    }
-
-    @Override
-    public boolean excludesValue(ZPath path, Znode current) {
-      return scope.excludesValue(path, current);
-    }
-
-    @Override
-    public boolean isSelective() {
-      return scope.isSelective();
-    }
-  }
-
   /** The changes of one transaction, given by the trees before and after it. */
   record ChangedIn(ZnodeTree before, ZnodeTree after) implements RestoreScope {
     @Override

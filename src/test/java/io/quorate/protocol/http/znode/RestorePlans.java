@@ -7,7 +7,7 @@ import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import java.util.List;
 
-/** Lets the simulation plan a restore as {@code POST /restore} does. */
+/** Lets tests in other packages plan a restore as {@code POST /restore} does. */
 public final class RestorePlans {
   private RestorePlans() {}
 
@@ -21,5 +21,10 @@ public final class RestorePlans {
             new HttpCaller(List.of(Identity.SUPER), true),
             target.currentState().timeMs())
         .operations();
+  }
+
+  /** Returns the operations as a restore in batches submits them. */
+  public static List<Command.Op> guardedBatch(ReadView target, ZPath root) {
+    return StaleBatchGuard.guard(operations(target, root), target.currentState());
   }
 }
