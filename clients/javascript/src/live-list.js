@@ -34,6 +34,8 @@ export class LiveList {
   #sorted = [];
   /** That of the last response. */
   #zxid = 0n;
+  /** @type {string | null | undefined} the cluster ID of the last response */
+  #cluster;
   /** @type {bigint[]} those of the events since the last request was sent, in ascending order */
   #eventZxids = [];
   /** That of the last event before the last request. A member of format level 10 can respond with an older list. */
@@ -129,7 +131,8 @@ export class LiveList {
   }
 
   /**
-   * A member of format level 10 rejects `since`, which is no failure of the list.
+   * Fetches the whole list if the changes are unavailable: a member of format level 10 rejects `since`, and another
+   * cluster's changes do not apply to this list.
    *
    * @param {{since?: string}} query
    * @returns {Promise<import('./http.js').BufferedResponse>}
@@ -137,7 +140,8 @@ export class LiveList {
   async #fetch(query) {
     const accept = query.since ? [400] : [];
     const response = await this.#members.send('GET', this.#resource, { query, accept, signal: this.#closed.signal });
-    return response.status === 400 ? this.#fetch({}) : response;
+    const isUsable = !query.since || (response.status !== 400 && response.headers.get('Quorate-Cluster') === this.#cluster);
+    return isUsable ? response : this.#fetch({});
   }
 
   /**
@@ -165,6 +169,7 @@ export class LiveList {
     const summary = summaryOf?.(document);
     const isChanged = document.removed ? this.#patch(entries, document.removed) : this.#replace(entries);
     this.#zxid = zxid;
+    this.#cluster = response.headers.get('Quorate-Cluster');
     if (isChanged || !areEqual(summary, this._summary)) {
       this._entries = [...this.#sorted];
       this._summary = summary;

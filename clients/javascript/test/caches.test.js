@@ -124,6 +124,19 @@ test('a service stays current with a member that rejects the parameter since', a
   assert.deepEqual(states, [true, true]);
 });
 
+test("a service does not merge another cluster's changes into its list", async (t) => {
+  const { member, service, ids } = await following(t);
+  const lists = [];
+  service.onChange(() => lists.push(ids()));
+  Object.assign(member, { clusterId: 'second', zxid: '0x50' });
+  member.respond = ({ search }) => (search ? { instances: [{ id: 'c' }], removed: [] } : { instances: [{ id: 'a' }, { id: 'c' }] });
+
+  member.create('/f/c', '0x50');
+
+  await eventually(() => lists.length > 0);
+  assert.deepEqual(lists, ['ac']);
+});
+
 test('a service repeats a request whose response is older than the event', async (t) => {
   const { member, ids } = await following(t);
   member.respond = () => {
