@@ -4,10 +4,12 @@ import sys
 from pathlib import Path
 
 from control_plane import wait_for
+from kubelet import missing_keys
 from nodes import STORAGE_CLASS, Nodes
 from release import CHART, NAMESPACE, Chart, check, start_control_plane
 
 STATEFUL_SET = f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets/quorate"
+SURVIVOR = f"/api/v1/namespaces/{NAMESPACE}/pods/quorate-3"
 
 
 def may_bootstrap(chart: Chart) -> bool:
@@ -76,7 +78,7 @@ def survivor_starts_first(chart: Chart, nodes: Nodes) -> None:
     recover(chart, 3, "--set=archive.bucket=s3://production/archive")
     check(upgrade_times_out(chart, "--set=resources.requests.cpu=3") and nodes.members() == {"quorate-3": None},
           "no empty member starts before the survivor has a node", nodes.members())
-    pod = chart.plane.api(f"/api/v1/namespaces/{NAMESPACE}/pods/quorate-3")
+    pod = chart.plane.api(SURVIVOR)
     check("s3://production" not in str(pod), "the survivor starts without the archive that only the recovery had")
     chart.upgrade(3)
     await_all_scheduled(nodes)
@@ -90,12 +92,34 @@ def survivor_starts_first(chart: Chart, nodes: Nodes) -> None:
     check("quorate.io/recovered-member" not in annotations, "4 more recoveries end with all members", annotations)
 
 
+def survivor_keeps_its_node(chart: Chart, nodes: Nodes) -> None:
+    """A rolling update would free the node for an empty member that is still Pending."""
+    recover(chart, 3, "--set=settings.quorate\\.audit=writes")
+    nodes.completes_jobs = False
+    check(upgrade_times_out(chart, "--set=image.tag=misspelt"), "the upgrade waits for its Job")
+    wait_for("the survivor has a node", lambda: nodes.members().get("quorate-3"))
+    pod = chart.plane.api(SURVIVOR)
+    awaited_keys = missing_keys(chart.plane, pod)
+    upgrade_times_out(chart, "--set=image.tag=misspelt")
+    check(chart.plane.api(SURVIVOR)["metadata"]["uid"] == pod["metadata"]["uid"], "the same values keep the pod")
+    nodes.completes_jobs = True
+    chart.upgrade(3)
+    await_all_scheduled(nodes)
+    uid = chart.plane.api(STATEFUL_SET)["metadata"]["uid"]
+    revisions = chart.plane.api(f"/apis/apps/v1/namespaces/{NAMESPACE}/controllerrevisions")["items"]
+    count = sum(each["metadata"]["ownerReferences"][0]["uid"] == uid for each in revisions)
+    check(count == 1, "other values than the recovery's cause no rolling update", count)
+    check(awaited_keys and not missing_keys(chart.plane, chart.plane.api(SURVIVOR)),
+          "the survivor starts only with the upgrade's settings", awaited_keys)
+
+
 def main(jar: str, work: Path) -> None:
     chart = Chart(start_control_plane(jar, work))
     chart.values.append(f"--set=storage.class={STORAGE_CLASS}")
     nodes = Nodes(chart.plane, NAMESPACE)
     installation(chart, nodes)
     survivor_starts_first(chart, nodes)
+    survivor_keeps_its_node(chart, nodes)
     uninstall(chart)
 
 

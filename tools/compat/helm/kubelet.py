@@ -35,6 +35,14 @@ def url_of(container: Any, get: Any, address: str) -> str:
     return f"{get['scheme'].lower()}://{address}:{port}{get['path']}"
 
 
+def missing_keys(plane: ControlPlane, pod: Any) -> list[str]:
+    """The ConfigMap keys for which a kubelet waits before it starts the pod's container."""
+    maps = f"/api/v1/namespaces/{pod['metadata']['namespace']}/configmaps"
+    data = {each["metadata"]["name"]: each.get("data", {}) for each in plane.api(maps)["items"]}
+    sources = (each.get("valueFrom", {}).get("configMapKeyRef") for each in pod["spec"]["containers"][0]["env"])
+    return [source["key"] for source in sources if source and source["key"] not in data.get(source["name"], {})]
+
+
 class Probe:
     def __init__(self, container: Any, name: str, address: str) -> None:
         self.spec = container[name]
@@ -171,11 +179,13 @@ class Kubelet:
                 self.plane.api(f"{path}/binding", "POST",
                                {"metadata": {"name": meta["name"]}, "target": {"name": "node"}})
                 threading.Thread(target=self._run_to_completion, args=(pod, path), daemon=True).start()
-        elif running is None:
+        elif "nodeName" not in pod["spec"]:
             self.plane.api(f"{path}/binding", "POST", {"metadata": {"name": meta["name"]}, "target": {"name": "node"}})
-            self.last_number += 1  # a new pod has a new address
-            self.pods[meta["uid"]] = Pod(pod, self.last_number, ["sh", str(self.launcher)], self._variables(pod),
-                                         self.work)
+        elif running is None:
+            if not missing_keys(self.plane, pod):
+                self.last_number += 1  # a new pod has a new address
+                self.pods[meta["uid"]] = Pod(pod, self.last_number, ["sh", str(self.launcher)], self._variables(pod),
+                                             self.work)
         elif (ready := running.probe()) != running.ready:
             running.ready = ready
             condition = {"type": "Ready", "status": str(ready),
@@ -184,7 +194,9 @@ class Kubelet:
 
     def _satisfies_affinity(self, job_pod: Any) -> bool:
         """The affinities of the chart's Jobs refer only to members."""
-        forbidden = "podAntiAffinity" if self.pods else "podAffinity"
+        has_member = any(pod["spec"]["restartPolicy"] == "Always" and "nodeName" in pod["spec"]
+                         for pod in self.plane.api(f"{self.base}/pods")["items"])
+        forbidden = "podAntiAffinity" if has_member else "podAffinity"
         return forbidden not in job_pod["spec"].get("affinity", {})
 
     def _run_to_completion(self, pod: Any, path: str) -> None:
@@ -216,6 +228,8 @@ class Kubelet:
         if "secretKeyRef" in source:
             secret = self.plane.api(f"{self.base}/secrets/{source['secretKeyRef']['name']}")
             return base64.b64decode(secret["data"][source["secretKeyRef"]["key"]]).decode()
+        if key := source.get("configMapKeyRef"):
+            return str(self.plane.api(f"{self.base}/configmaps/{key['name']}")["data"][key["key"]])
         if "fieldRef" in source:
             (label,) = re.findall(r"^metadata\.labels\['(.+)'\]$", source["fieldRef"]["fieldPath"])
             return str(pod["metadata"]["labels"].get(label, ""))

@@ -14,6 +14,9 @@ metadata:
     quorate.io/formed: "true" # for upgrades while no pod is ready
     {{- end }}
 data:
+  {{- if not (include "quorate.recoveryJob" .) }}
+  MEMBERS_MAY_START: "true"
+  {{- end }}
   {{- range $key, $value := $settings }}
   {{- if kindIs "slice" $value }}
   {{- $value = join "," $value }}

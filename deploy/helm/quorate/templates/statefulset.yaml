@@ -92,6 +92,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            - name: MEMBERS_MAY_START # missing during a recovery, so that no member starts with its settings
+              valueFrom: {configMapKeyRef: {name: {{ $name }}, key: MEMBERS_MAY_START}}
             - {name: QUORATE_LISTEN, value: 0.0.0.0}
             - {name: QUORATE_DATA_DIR, value: /data}
             - name: QUORATE_MEMBERS
