@@ -90,17 +90,27 @@ public final class ClientMemory {
   }
 
   /** Returns the limit on the buffers of ordinary requests, without the reserve for urgent ones. */
-  private long bufferLimitBytes() {
+  private long bufferLimitBytes(long lastingBytes) {
     return Math.clamp(
-        (limitBytes() - lastingBytes()) * 100 / RequestClass.PROBE.limitBytes(100),
+        (limitBytes() - lastingBytes) * 100 / RequestClass.PROBE.limitBytes(100),
         heapBytes / GUARANTEED_DIVISOR,
         heapBytes * MAX_BUFFERS_PERCENT / 100);
   }
 
   /** Returns the part of the buffer limit for request bodies, responses and events. */
   public long payloadLimitBytes() {
+    return payloadLimitBytes(lastingBytes());
+  }
+
+  /** Returns {@link #payloadLimitBytes()} as it would be without connections and watches. */
+  long idlePayloadLimitBytes() {
+    return payloadLimitBytes(0);
+  }
+
+  private long payloadLimitBytes(long lastingBytes) {
     return Math.max(
-        Math.ceilDiv(bufferLimitBytes() * PAYLOAD_EIGHTHS, 8), heapBytes / GUARANTEED_DIVISOR);
+        Math.ceilDiv(bufferLimitBytes(lastingBytes) * PAYLOAD_EIGHTHS, 8),
+        heapBytes / GUARANTEED_DIVISOR);
   }
 
   /** Returns the bytes that ordinary requests may still add; negative beyond the limit. */
@@ -138,7 +148,7 @@ public final class ClientMemory {
 
   /** Like {@link #freePayloadBytes}, for {@link #addRequestOverhead}. */
   public long freeBufferBytes(RequestClass requestClass, boolean isSmallClient) {
-    return limitFor(requestClass, isSmallClient, bufferLimitBytes()) - bufferBytes();
+    return limitFor(requestClass, isSmallClient, bufferLimitBytes(lastingBytes())) - bufferBytes();
   }
 
   private static long limitFor(

@@ -50,11 +50,6 @@ public final class ClientMemoryBudget {
     return shares.usedBytes();
   }
 
-  /** Returns the fair share for payloads of a client that is alone on this member. */
-  public long maxShareBytes() {
-    return FairShares.soleShareOf(memory.payloadLimitBytes());
-  }
-
   /** The bytes reserved for one request, connection or stream. */
   public final class Account extends FairShares.Share {
     private Account(String client, Kind kind) {
@@ -86,6 +81,15 @@ public final class ClientMemoryBudget {
       return FairShares.isFair(clientBytes() + bytes, memory.freeBytes(kind) - bytes);
     }
 
+    /**
+     * Returns the most that an ordinary request could add to this account if the member had no
+     * other request, connection or watch. Waiting cannot make a larger reservation succeed.
+     */
+    public long idleCapacityBytes() {
+      long limitBytes = memory.idlePayloadLimitBytes();
+      return (isLowUsage(bytes()) ? limitBytes : FairShares.soleShareOf(limitBytes)) - bytes();
+    }
+
     /** Returns whether an open stream may send its next messages. */
     public boolean canDeliver(long bytes) {
       return fits(bytes, RequestClass.DELIVERY) || reject(RequestClass.DELIVERY);
@@ -96,11 +100,15 @@ public final class ClientMemoryBudget {
       boolean isSmall = heldBytes + bytes <= memory.heapBytes() / SMALL_CLIENT_DIVISOR;
       // Other clients shrink a share after it was used. That must not stop events and heartbeats.
       long countedBytes = requestClass.isUrgent() ? clientExcessBytes() : heldBytes;
-      boolean isLow = countedBytes <= memory.heapBytes() / LOW_USAGE_DIVISOR;
+      boolean isLow = isLowUsage(countedBytes);
       long freeBytes =
           kind.isBuffer() ? memory.freePayloadBytes(requestClass, isSmall) : memory.freeBytes(kind);
       return FairShares.isFair(isLow ? 0 : heldBytes + bytes, freeBytes - bytes)
           && (requestClass != RequestClass.DELIVERY || memory.hasCapacityForDelivery());
+    }
+
+    private boolean isLowUsage(long heldBytes) {
+      return heldBytes <= memory.heapBytes() / LOW_USAGE_DIVISOR;
     }
 
     /**

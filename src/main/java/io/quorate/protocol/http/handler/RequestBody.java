@@ -152,7 +152,7 @@ final class RequestBody {
     if (tryReserve(request, client, treeBytes)) {
       return;
     }
-    long spareBytes = memoryBudget.maxShareBytes() - accountOf(request, client).bytes();
+    long spareBytes = accountOf(request, client).idleCapacityBytes();
     int maxValues = Math.clamp(spareBytes / JSON_NODE_BYTES, 0, Integer.MAX_VALUE);
     if (values > maxValues) {
       throw Problem.tooLarge(

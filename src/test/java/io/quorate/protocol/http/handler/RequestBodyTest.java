@@ -4,16 +4,20 @@ import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.server.limit.HeapSize;
+import io.quorate.server.overload.ClientMemory;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.testing.ClientMemories;
 import jakarta.servlet.ReadListener;
 import jakarta.servlet.ServletInputStream;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -119,6 +123,39 @@ class RequestBodyTest {
     assertThatThrownBy(() -> requestBody.reserveForJson(request, "client", emptyArrays(300_000)))
         .hasMessageContaining("split the request")
         .isInstanceOfSatisfying(Problem.class, e -> assertThat(e.status()).isEqualTo(413));
+  }
+
+  /** A client with a small body may exceed its fair share, so the limit depends on the size. */
+  @ParameterizedTest
+  @ValueSource(ints = {10_000, LIMIT})
+  void busyMemberReturns413OnlyForJsonThatAnIdleOneRejects(int bodyBytes) {
+    Problem tooLarge = jsonError(bodyBytes, 300_000);
+    Matcher named =
+        Pattern.compile("holds only (\\d+)").matcher(String.valueOf(tooLarge.getMessage()));
+    assertThat(named.find()).isTrue();
+    int maxValues = Integer.parseInt(named.group(1));
+    assertThat(jsonError(bodyBytes, maxValues + 1).status()).isEqualTo(413);
+    reserveJson(bodyBytes, maxValues);
+
+    ClientMemory memory = budget.memory();
+    memory.add(ClientMemory.Kind.CONNECTIONS, memory.heapBytes() / 2);
+
+    assertThat(jsonError(bodyBytes, maxValues).status()).isEqualTo(429);
+    assertThat(jsonError(bodyBytes, maxValues + 1).status()).isEqualTo(413);
+  }
+
+  private Problem jsonError(int bodyBytes, int values) {
+    return assertThrows(Problem.class, () -> reserveJson(bodyBytes, values));
+  }
+
+  private void reserveJson(int bodyBytes, int values) {
+    var request = request(bodyBytes, true, 0);
+    try {
+      requestBody.read(request, "client", LIMIT);
+      requestBody.reserveForJson(request, "client", emptyArrays(values - 1));
+    } finally {
+      RequestBody.release(request);
+    }
   }
 
   private static byte[] emptyArrays(int count) {
