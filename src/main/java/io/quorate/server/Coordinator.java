@@ -576,6 +576,14 @@ public final class Coordinator {
     return published.isClosed();
   }
 
+  /**
+   * Returns a zxid after which no policy or rule has changed, in any state that was read before
+   * this call. The history does not record such changes, so this member starts from its checkpoint.
+   */
+  public long accessChangeZxid() {
+    return published.accessChangeZxid();
+  }
+
   /** Returns the index of the last log entry applied to {@link #state()}. */
   public long appliedIndex() {
     return published.index();

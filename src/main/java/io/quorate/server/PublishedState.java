@@ -34,6 +34,9 @@ public final class PublishedState {
   /** The format level of the latest state; likewise. */
   private volatile int level;
 
+  /** See {@link Coordinator#accessChangeZxid}. Written before {@link #holder}. */
+  private volatile long accessChangeZxid;
+
   /**
    * Number of waiters at which the cancelled and timed-out ones are removed. Guarded by {@code
    * lock}.
@@ -44,6 +47,7 @@ public final class PublishedState {
     holder = new StateHolder(state);
     closed = state.policies().isClosed();
     level = state.level();
+    accessChangeZxid = state.zxid();
   }
 
   private record Waiter(long target, CompletableFuture<State> future) {}
@@ -64,6 +68,10 @@ public final class PublishedState {
 
   int level() {
     return level;
+  }
+
+  long accessChangeZxid() {
+    return accessChangeZxid;
   }
 
   boolean isReleased() {
@@ -114,7 +122,14 @@ public final class PublishedState {
    * Ends a {@link #release} without running callbacks, which may need locks that waiting readers
    * hold.
    */
+  @SuppressWarnings("ReferenceEquality") // an unchanged part of the state keeps its identity
   void resume(State state) {
+    State previous = holder.peek();
+    if (previous == null
+        || previous.policies() != state.policies()
+        || previous.rules() != state.rules()) {
+      accessChangeZxid = state.zxid();
+    }
     closed = state.policies().isClosed();
     holder.set(state);
     level = state.level();

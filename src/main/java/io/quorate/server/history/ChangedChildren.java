@@ -23,12 +23,14 @@ public final class ChangedChildren {
    * Returns the children whose changes after {@code zxid} are visible to {@code identities},
    * sorted. Empty if the history cannot tell that quickly, or if {@code parent} itself changed,
    * whose ACL may govern its children.
+   *
+   * @param accessChangeZxid the last change of a policy or rule, which can hide or reveal any child
    */
   public static Optional<List<ZPath>> since(
-      long zxid, State state, ZPath parent, List<Identity> identities) {
+      long zxid, State state, long accessChangeZxid, ZPath parent, List<Identity> identities) {
     History history = state.history();
     long oldest = Math.max(history.retainedAfter(), state.kept().promotionZxid());
-    if (zxid < oldest || zxid > state.zxid()) {
+    if (zxid < oldest || zxid < accessChangeZxid || zxid > state.zxid()) {
       return Optional.empty();
     }
     try (History.Pin pin = history.pin(zxid + 1)) {

@@ -34,13 +34,13 @@ class ChangedChildrenTest {
     long zxid = state.zxid();
     put(CHILD, Acl.OPEN);
     State old = state;
-    assertThat(ChangedChildren.since(zxid, old, PARENT, List.of())).contains(List.of(CHILD));
+    assertThat(ChangedChildren.since(zxid, old, 0, PARENT, List.of())).contains(List.of(CHILD));
 
     for (int i = 0; i < 2 * RETAINED_CHANGES; i++) {
       put(ZPath.of("/other"), Acl.OPEN);
     }
 
-    assertThat(ChangedChildren.since(zxid, old, PARENT, List.of())).isEmpty();
+    assertThat(ChangedChildren.since(zxid, old, 0, PARENT, List.of())).isEmpty();
   }
 
   @Test
@@ -53,7 +53,7 @@ class ChangedChildrenTest {
 
     assertThat(anonymousChanges(beforeCreation)).contains(List.of(CHILD));
     assertThat(anonymousChanges(beforeUpdate)).contains(List.of());
-    assertThat(ChangedChildren.since(beforeUpdate, state, PARENT, List.of(OWNER)))
+    assertThat(ChangedChildren.since(beforeUpdate, state, 0, PARENT, List.of(OWNER)))
         .contains(List.of(CHILD));
   }
 
@@ -71,7 +71,7 @@ class ChangedChildrenTest {
   }
 
   private Optional<List<ZPath>> anonymousChanges(long zxid) {
-    return ChangedChildren.since(zxid, state, PARENT, List.of());
+    return ChangedChildren.since(zxid, state, 0, PARENT, List.of());
   }
 
   private void put(ZPath path, Acl acl) {

@@ -15,6 +15,7 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.ViewReader;
 import io.quorate.security.auth.SecretMask;
+import io.quorate.server.Coordinator;
 import io.quorate.server.discovery.DiscoveryTree;
 import io.quorate.server.discovery.ServiceCatalog;
 import io.quorate.server.discovery.ServiceInstance;
@@ -45,6 +46,7 @@ class ServiceController implements ServiceApi {
   private final ViewReader viewReader;
   private final Registrations registrations;
   private final ServiceWrites writes;
+  private final Coordinator coordinator;
   private final ZPath base;
 
   ServiceController(
@@ -53,12 +55,14 @@ class ServiceController implements ServiceApi {
       ViewReader viewReader,
       Registrations registrations,
       ServiceWrites writes,
+      Coordinator coordinator,
       MemberConfiguration configuration) {
     this.httpAuthenticator = httpAuthenticator;
     this.secretMasks = secretMasks;
     this.viewReader = viewReader;
     this.registrations = registrations;
     this.writes = writes;
+    this.coordinator = coordinator;
     this.base = ZPath.of(configuration.services().path());
   }
 
@@ -100,7 +104,10 @@ class ServiceController implements ServiceApi {
     HttpCaller caller = httpAuthenticator.authenticate(request);
     Function<State, Optional<List<ZPath>>> changed =
         state ->
-            since.flatMap(zxid -> ChangedChildren.since(zxid, state, path, caller.identities()));
+            since.flatMap(
+                zxid ->
+                    ChangedChildren.since(
+                        zxid, state, coordinator.accessChangeZxid(), path, caller.identities()));
     return listing(
         request,
         path,

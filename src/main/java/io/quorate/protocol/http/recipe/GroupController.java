@@ -147,7 +147,10 @@ class GroupController implements GroupApi {
             return LockNodeDocuments.groups(state, path, caller);
           }
           return since
-              .flatMap(zxid -> ChangedChildren.since(zxid, state, path, caller.identities()))
+              .flatMap(
+                  zxid ->
+                      ChangedChildren.since(
+                          zxid, state, coordinator.accessChangeZxid(), path, caller.identities()))
               .map(group::groupChanges)
               .orElseGet(group::group);
         });

@@ -44,6 +44,33 @@ class ServicesHttpTest extends WebServerTestBase {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "rules    | [{'secret':true}]",
+        "policies | {'grants':[{'who':'group:others','perms':['all']}]}"
+      })
+  void listSinceAZxidIsWholeAfterAnAccessChange(String resource, String restriction) {
+    String service = "/services/restricted-" + resource;
+    send(201, http(), "PUT " + service + "/hidden", PORT);
+    send(201, http(), "PUT " + service + "/shown", PORT);
+    String before = service + "?since=" + http().get(service).header("Quorate-Zxid");
+
+    RawHttpClient operator = http().as("admin:secret").with("Content-Type", "application/json");
+    String target = "/" + resource + "?path=" + service + "/hidden";
+    assertThat(operator.put(target, json(restriction)).status()).isBetween(200, 299);
+
+    RawResponse whole = http().get(before);
+    assertThat(whole.json().has("removed")).isFalse();
+    assertThat(whole.json().findValuesAsString("id")).containsExactly("shown");
+    String after = service + "?since=" + whole.header("Quorate-Zxid");
+    assertThat(http().get(after).json().has("removed")).isTrue();
+    assertThat(operator.delete(target).status()).isBetween(200, 299);
+    assertThat(ids(after)).containsExactly("hidden", "shown");
+  }
+
   @Test
   void instanceWithoutAddressGetsTheCallersAndPersists() {
     send(201, http(), "PUT /services/plain/a;1", "{'port':80,'metadata':{'zone':'ü'}}");
