@@ -95,6 +95,20 @@ class JsonWebSocketTest {
   }
 
   @Test
+  void largestFrameIsAccepted() throws Exception {
+    try (var socket = new Socket("127.0.0.1", server.port())) {
+      assertThat(handshake(socket, "")).contains(" 101 ");
+      String request = WATCH.replace('\'', '"');
+      String padding = " ".repeat(JsonWebSocket.MAX_FRAME_BYTES - request.length());
+
+      socket.getOutputStream().write(new byte[] {-127, -1, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0});
+      socket.getOutputStream().write((padding + request).getBytes(UTF_8));
+
+      assertThat(new String(socket.getInputStream().readNBytes(16), UTF_8)).contains("result");
+    }
+  }
+
+  @Test
   void browserPagesAreRejectedButLibrariesMaySendAnOrigin() throws Exception {
     String sameOrigin = "Origin: http://member:2379\r\n";
 

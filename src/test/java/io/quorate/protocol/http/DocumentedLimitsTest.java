@@ -7,16 +7,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.calls.CallClient;
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.server.Coordinator;
 import io.quorate.state.ClusterSettings;
+import io.quorate.state.State;
 import io.quorate.testing.TestWebSocket;
+import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -91,6 +97,29 @@ class DocumentedLimitsTest {
 
     assertThat(page.path("children").size()).isEqualTo(10_000);
     assertThat(page.hasNonNull("next")).isTrue();
+  }
+
+  @Test
+  void lockListsAtMostItsLimitOfNodes() {
+    String lock = folder();
+    RawHttpClient session = operator().with("Quorate-Session", openSession());
+    String create = "{'create':'" + lock + "/lock-','sequential':true,'mode':'ephemeral'}";
+
+    for (int added : List.of(10_000, 1)) {
+      String body = "{'then':" + list(added, i -> create) + "}";
+      require(session.post("/txn", body.replace('\'', '"')));
+
+      JsonNode listed = server.http().get("/locks" + lock).json();
+      assertThat(listed.path("holders").size() + listed.path("waiting").size()).isEqualTo(10_000);
+    }
+  }
+
+  @Test
+  void locationIsOmittedOnlyAboveItsLimit() {
+    String target = "/znodes/" + "u".repeat(6_144 - "/znodes/".length());
+
+    assertThat(require(put(target, "")).header("Location")).isEqualTo(target);
+    assertThat(require(put(target + "u", "")).has("Location")).isFalse();
   }
 
   @Test
@@ -233,6 +262,9 @@ class DocumentedLimitsTest {
 
   static List<Limit> ruleLimits() {
     return List.of(
+        new Limit("policies per", "characters", MB, DocumentedLimitsTest::fillPolicies),
+        new Limit("rules", "per cluster", 2_000, DocumentedLimitsTest::fillRuleCount),
+        new Limit("rules", "bytes", 4 * MB, DocumentedLimitsTest::fillRuleBytes),
         new Limit(
             "rules",
             "per path",
@@ -266,6 +298,10 @@ class DocumentedLimitsTest {
         new Limit("[call]", "bytes of body", 65_536, n -> call("PUT " + znode(), "x".repeat(n))),
         new Limit("[call]", "bytes of head", 16_384, n -> call(padded("GET /znodes\nX: x", n), "")),
         new Limit("[call]", "headers", 100, n -> call("GET /znodes" + "\nX: x".repeat(n), "")),
+        new Limit("calls in flight", "writes", 1_000, n -> sendWrites(n, "PUT")),
+        new Limit("calls in flight", "deletes", 1_200, n -> sendWrites(n, "DELETE")),
+        new Limit("calls in flight", "waits", 750, DocumentedLimitsTest::sendLongPolls),
+        new Limit("WebSocket message", "characters", 65_536, DocumentedLimitsTest::sendMessage),
         new Limit(
             row,
             "subscriptions",
@@ -388,6 +424,79 @@ class DocumentedLimitsTest {
     return put("/rules?path=" + path(), rules);
   }
 
+  /** Raises the total size of all policies to {@code chars}, and then undoes that. */
+  private static RawResponse fillPolicies(int chars) {
+    try (var filler = new Filler("/policies")) {
+      while (chars - policyChars() > 2 * Filler.CHUNK) {
+        require(filler.add(grantOfLength(Filler.CHUNK)));
+      }
+      require(filler.add(grantOfLength(Filler.CHUNK / 2)));
+      return filler.replaceLast(grantOfLength(Filler.CHUNK / 2 + chars - policyChars()));
+    }
+  }
+
+  private static int policyChars() {
+    return state().policies().all().stream()
+        .mapToInt(policy -> policy.path().toString().length() + policy.grants().chars())
+        .sum();
+  }
+
+  private static String grantOfLength(int length) {
+    return "{'grants':[" + grant("jwt:" + "j".repeat(length)) + "]}";
+  }
+
+  private static RawResponse fillRuleCount(int count) {
+    IntFunction<String> rules = n -> list(n, i -> "{'match':'%d','secret':true}".formatted(i));
+    try (var filler = new Filler("/rules")) {
+      while (count - state().rules().count() > 32) {
+        require(filler.add(rules.apply(32)));
+      }
+      return filler.add(rules.apply(count - state().rules().count()));
+    }
+  }
+
+  private static RawResponse fillRuleBytes(int bytes) {
+    IntFunction<String> rule =
+        n -> "[{'format':'json','schema':{'description':'%s'}}]".formatted("d".repeat(n));
+    try (var filler = new Filler("/rules")) {
+      do {
+        require(filler.add(rule.apply(Filler.CHUNK)));
+      } while (bytes - state().rules().sizeBytes() > Filler.CHUNK * 3 / 2);
+      return filler.replaceLast(rule.apply(Filler.CHUNK + bytes - state().rules().sizeBytes()));
+    }
+  }
+
+  /** Sets policies or rules on new paths, and deletes them when it is closed. */
+  private static final class Filler implements AutoCloseable {
+    /** 2.5 times this fits in one policy or schema, and has an encoded length of the same size. */
+    static final int CHUNK = 20_000;
+
+    private final String resource;
+    private final List<String> targets = new ArrayList<>();
+
+    Filler(String resource) {
+      this.resource = resource;
+    }
+
+    RawResponse add(String json) {
+      targets.add(resource + "?path=" + path());
+      return replaceLast(json);
+    }
+
+    RawResponse replaceLast(String json) {
+      return put(targets.getLast(), json);
+    }
+
+    @Override
+    public void close() {
+      targets.forEach(operator()::delete);
+    }
+  }
+
+  private static State state() {
+    return server.bean(Coordinator.class).state();
+  }
+
   private static RawResponse enter(String recipe, String field) {
     return post(recipe + path(), "{'ttl':'1h'," + field + "}");
   }
@@ -402,14 +511,67 @@ class DocumentedLimitsTest {
     }
   }
 
+  /** Keeps {@code count} writes in flight, and returns the response to the last. */
+  private static RawResponse sendWrites(int count, String method) {
+    String folder = folder();
+    require(createChildren(folder, 0, count));
+    var resumed = new CompletableFuture<Boolean>();
+    try (var client = new CallClient(server.port)) {
+      server.replicator().blockProposalThread(resumed::join);
+      int lastId = 0;
+      for (int i = 0; i < count; i++) {
+        lastId = client.start(1, method + " /znodes" + folder + "/" + i, "");
+      }
+      client.awaitPong();
+      resumed.complete(true);
+      return client.response(lastId);
+    } finally {
+      resumed.complete(true);
+    }
+  }
+
+  private static RawResponse sendLongPolls(int count) {
+    String target = "/znodes" + folder();
+    String etag = server.http().get(target).header("ETag");
+    try (var client = new CallClient(server.port)) {
+      int firstId =
+          client.start(count, "GET " + target + "\nPrefer: wait=60\nIf-None-Match: " + etag, "");
+      client.awaitPong();
+      require(server.http().put(target, "changed"));
+      return client.response(firstId + count - 1);
+    }
+  }
+
+  /** Sends a ping of this length, and returns the pong or the close frame as a response. */
+  private static RawResponse sendMessage(int length) {
+    var pong = new CompletableFuture<String>();
+    try (var http = HttpClient.newHttpClient();
+        var socket = TestWebSocket.open(http.newWebSocketBuilder(), watchUri(), pong::complete)) {
+      socket.send(padded("{\"op\":\"ping\"}", length));
+      String received =
+          pong.applyToEither(socket.closeStatus(), text -> text)
+              .orTimeout(Waits.TIMEOUT_SECONDS, TimeUnit.SECONDS)
+              .join();
+      http.shutdownNow();
+      int status = received.contains("pong") ? 200 : 413;
+      return new RawResponse(status, Map.of(), Json.bytes(Map.of("detail", received)));
+    }
+  }
+
+  private static URI watchUri() {
+    return URI.create("ws://localhost:" + server.port + "/watch");
+  }
+
+  private static String openSession() {
+    return post("/sessions", "{'timeout':'1h'}").json().path("token").asString();
+  }
+
   /** Sends frames without waiting, and returns the first error frame, if any, as a response. */
   private static RawResponse sendFrames(int count, IntFunction<String> frame) {
-    String token = post("/sessions", "{'timeout':'1h'}").json().path("token").asString();
     try (var http = HttpClient.newHttpClient();
         var socket =
             TestWebSocket.open(
-                http.newWebSocketBuilder().header("Quorate-Session", token),
-                URI.create("ws://localhost:" + server.port + "/watch"))) {
+                http.newWebSocketBuilder().header("Quorate-Session", openSession()), watchUri())) {
       IntStream.range(0, count).forEach(i -> socket.send(frame.apply(i).replace('\'', '"')));
       socket.send("{\"op\":\"ping\"}");
       JsonNode received;

@@ -208,8 +208,12 @@ final class CallSocket implements RecordDecoder.Listener {
           .header("Retry-After", "1");
     }
     RequestClass requestClass = RequestClassifier.classOf(request);
-    if (calls.size() >= maxCalls(requestClass)) {
-      throw Problems.throttled("this socket has too many calls in flight; wait for responses");
+    int maxCalls = maxCalls(requestClass);
+    if (calls.size() >= maxCalls) {
+      throw Problems.throttled(
+          "a socket admits such a call only below "
+              + maxCalls
+              + " calls in flight; wait for responses");
     }
     ClientMemoryBudget.Account account = memoryBudget.open(upgrade.client, Kind.REQUESTS);
     if (!account.tryReserve(bytes, requestClass)) {

@@ -89,7 +89,7 @@ public final class CallClient implements WebSocket.Listener, AutoCloseable {
   }
 
   /** Sends {@code count} equal calls in one frame, and returns the first of their IDs. */
-  int start(int count, String head, String body) {
+  public int start(int count, String head, String body) {
     int firstId = lastId + 1;
     lastId += count;
     sendFrame(calls(firstId, count, head, body.getBytes(UTF_8)));
@@ -108,12 +108,18 @@ public final class CallClient implements WebSocket.Listener, AutoCloseable {
     sendFrame(record(CANCEL, id, "", new byte[0]));
   }
 
-  RawResponse response(int id) {
+  public RawResponse response(int id) {
     CompletableFuture<RawResponse> response = pending(id);
     closeCode.whenComplete(
         (code, failure) ->
             response.completeExceptionally(new IOException("closed: " + code, failure)));
     return get(response);
+  }
+
+  /** Returns once the member has read the earlier frames. Call it at most once. */
+  public void awaitPong() {
+    sendFrame(record(PING, 0, "", new byte[0]));
+    get(pong);
   }
 
   void stopReading() {
