@@ -10,8 +10,8 @@ import java.util.stream.Stream;
 
 /**
  * Lowers the scheduling priority of HotSpot's C2 threads on Linux, where each thread has its own
- * nice value. C2 then gets the CPU time that other threads leave. While its queue is long, HotSpot
- * compiles with C1 and without profiling, which is much cheaper.
+ * nice value. C2 then gets little CPU time on busy cores. While its queue is long, HotSpot compiles
+ * with C1 and without profiling, which is much cheaper.
  *
  * <p>An unprivileged process cannot raise a priority again, so it lasts as long as the thread.
  */
@@ -22,7 +22,12 @@ final class CompilerPriority {
   private static final String C2_THREAD_NAME = "C2 CompilerThre";
 
   private static final int PRIO_PROCESS = 0;
-  private static final int NICE = 19;
+
+  /**
+   * 1/10 of a normal thread's weight. Not lower, because a safepoint may have to wait until a C2
+   * thread is scheduled.
+   */
+  private static final int NICE = 10;
 
   private CompilerPriority() {}
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Requires(Prerequisite.LINUX)
 class ReconnectStormIT {
   private static final String LOG_LINE = "Lowered the priority of the C2 compiler";
-  private static final int MAX_NICE = 19;
+  private static final int C2_NICE = 10;
 
   /** The position in a {@code stat} file, among the fields after the thread's name. */
   private static final int NICE_FIELD = 16;
@@ -98,7 +98,7 @@ class ReconnectStormIT {
               assertThat(member.output()).contains(LOG_LINE);
               assertThat(threadsOf(member))
                   .anyMatch(OsThread::isC2)
-                  .allMatch(thread -> thread.nice() == (thread.isC2() ? MAX_NICE : inheritedNice));
+                  .allMatch(thread -> thread.nice() == (thread.isC2() ? C2_NICE : inheritedNice));
             });
   }
 
