@@ -61,6 +61,15 @@ def installation(chart: Chart, nodes: Nodes) -> None:
     check(not may_bootstrap(chart), "an upgrade and a rollback keep that protection")
 
 
+def rollback_to_earlier_chart(chart: Chart) -> None:
+    """An earlier chart's ConfigMap has only the settings, and the pods are replaced after it."""
+    chart.upgrade(3)
+    chart.succeeds("kubectl", "patch", "configmap/quorate", "--patch", '{"data":{"MEMBERS_MAY_START":null}}')
+    template = chart.plane.api(STATEFUL_SET)["spec"]["template"]
+    awaited_keys = missing_keys(chart.plane, {**template, "metadata": {"namespace": NAMESPACE}})
+    check(not awaited_keys, "a container can restart during a rollback to an earlier chart", awaited_keys)
+
+
 def await_all_scheduled(nodes: Nodes) -> None:
     wait_for("3 members have a node", lambda: sum(map(bool, nodes.members().values())) == 3)
 
@@ -111,6 +120,9 @@ def survivor_keeps_its_node(chart: Chart, nodes: Nodes) -> None:
     check(count == 1, "other values than the recovery's cause no rolling update", count)
     check(awaited_keys and not missing_keys(chart.plane, chart.plane.api(SURVIVOR)),
           "the survivor starts only with the upgrade's settings", awaited_keys)
+    template = chart.plane.api(STATEFUL_SET)["spec"]["template"]
+    chart.upgrade(3)
+    check(chart.plane.api(STATEFUL_SET)["spec"]["template"] == template, "the next upgrade restarts no pod")
 
 
 def main(jar: str, work: Path) -> None:
@@ -118,6 +130,7 @@ def main(jar: str, work: Path) -> None:
     chart.values.append(f"--set=storage.class={STORAGE_CLASS}")
     nodes = Nodes(chart.plane, NAMESPACE)
     installation(chart, nodes)
+    rollback_to_earlier_chart(chart)
     survivor_starts_first(chart, nodes)
     survivor_keeps_its_node(chart, nodes)
     uninstall(chart)

@@ -16,6 +16,22 @@ A Job does this rather than an init container, which would restore the old backu
 {{- int (default 1 .Values.recovery.survivor) }}
 {{- end }}
 
+{{/*
+"true" if the live release is in a recovery or has had one; otherwise empty. Only then do the pods need the key MEMBERS_MAY_START: a rollback
+to an earlier chart removes it, and a container that needs it could not restart. They keep needing it, because dropping it would cause a
+rolling update.
+*/}}
+{{- define "quorate.wasRecovered" -}}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "quorate.fullname" .) }}
+{{- $wasRecovered := dig "metadata" "annotations" "quorate.io/recovered-member" "" $live }}
+{{- range dig "spec" "template" "spec" "containers" list $live }}
+{{- range .env }}
+{{- $wasRecovered = or $wasRecovered (eq .name "MEMBERS_MAY_START") }}
+{{- end }}
+{{- end }}
+{{- if $wasRecovered }}true{{ end }}
+{{- end }}
+
 {{/* Rejects a recovery that would stop a working cluster, and a start of the members that could form an empty one. */}}
 {{- define "quorate.checkRecovery" -}}
 {{- $recovery := default dict .Values.recovery }}

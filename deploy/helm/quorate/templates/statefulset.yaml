@@ -92,8 +92,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            {{- if include "quorate.wasRecovered" . }}
             - name: MEMBERS_MAY_START # missing during a recovery, so that no member starts with its settings
               valueFrom: {configMapKeyRef: {name: {{ $name }}, key: MEMBERS_MAY_START}}
+            {{- end }}
             - {name: QUORATE_LISTEN, value: 0.0.0.0}
             - {name: QUORATE_DATA_DIR, value: /data}
             - name: QUORATE_MEMBERS
