@@ -83,7 +83,9 @@ public enum ErrorCode {
    * The members no longer know the result of this write, because a clone of this process used the
    * same client ID. The outcome is unknown.
    */
-  KEYSTALE;
+  KEYSTALE,
+  /** An update reached its timeout before its write, or a query took too long. */
+  TIMEOUT;
 
   static ErrorCode of(String code) {
     try {

@@ -22,6 +22,9 @@ final class ZnodeUpdate {
   /** A write with no time left for its response would only make the outcome unknown. */
   private static final long MIN_REQUEST_MS = 1_000;
 
+  /** A conflict is final in this last fraction of the timeout, which a retry could exceed. */
+  private static final double RESERVE_FRACTION = 0.1;
+
   private final Znodes znodes;
   private final ClusterClient cluster;
   private final String path;
@@ -37,13 +40,14 @@ final class ZnodeUpdate {
   }
 
   Znode execute() {
+    long reserveMs = Math.round(cluster.timeout.toMillis() * RESERVE_FRACTION);
     for (int conflicts = 0; ; conflicts++) {
       Optional<Znode> updated = tryOnce();
       if (updated.isPresent()) {
         return updated.get();
       }
       long delayMs = Backoff.withJitter(MIN_BACKOFF_MS << Math.min(conflicts, MAX_DOUBLINGS));
-      if (cluster.remainingMs(sinceStart) <= delayMs) {
+      if (cluster.remainingMs(sinceStart) <= delayMs + reserveMs) {
         throw Errors.notApplied(
             ErrorCode.BADVERSION,
             "other writes to %s came first in all %d tries; raise the timeout, or hold a lock"
@@ -62,6 +66,11 @@ final class ZnodeUpdate {
     // A proxy that compresses the response weakens its ETag.
     String etag = read.header("ETag").replaceFirst("^W/", "");
     ZnodeValue value = toValue(function.apply(before)).orTypeOf(before);
+    if (cluster.remainingMs(sinceStart) <= 0) {
+      throw Errors.notApplied(
+          ErrorCode.TIMEOUT,
+          "the update of %s timed out before its write; raise the timeout".formatted(path));
+    }
     Request write =
         Request.of("PUT", "/znodes")
             .with("path", currentPath)

@@ -217,8 +217,9 @@ public abstract sealed class Znodes permits Quorate, Holding {
    * @param function returns a {@code String} or {@code byte[]}, which keeps the content type, or a
    *     {@link ZnodeValue}
    * @return the new znode
-   * @throws QuorateException {@code NONODE} if the znode does not exist, or {@code BADVERSION} if
-   *     other writes came first until the timeout
+   * @throws QuorateException {@code NONODE} if the znode does not exist, {@code BADVERSION} if
+   *     other writes came first until the timeout, or {@code TIMEOUT} if the function returned
+   *     after it
    */
   public Znode update(String path, Function<Znode, ?> function) {
     return new ZnodeUpdate(this, path, function).execute();
