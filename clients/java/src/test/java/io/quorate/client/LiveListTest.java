@@ -31,7 +31,7 @@ class LiveListTest {
 
   private static void respond(FakeMember.ReceivedRequest request, String zxid, Map<String, ?> body)
       throws IOException {
-    request.respond(200, Map.of("Quorate-Zxid", zxid), Json.write(body));
+    request.respond(200, Map.of("Quorate-Cluster", "a", "Quorate-Zxid", zxid), Json.write(body));
   }
 
   /** Returns the IDs after the event, whose requests {@code afterEvent} serves. */
@@ -87,6 +87,21 @@ class LiveListTest {
 
     assertEquals(List.of("third"), ids);
     assertEquals(List.of("since=0x8", "null"), queries);
+  }
+
+  @Test
+  void differenceFromAnotherClusterIsDiscarded() throws Exception {
+    var headers = Map.of("Quorate-Cluster", "b", "Quorate-Zxid", "0x9");
+    var difference = Map.of("members", List.of(THIRD), "removed", List.of());
+    var wholeList = Map.of("members", List.of(THIRD));
+
+    List<String> ids =
+        idsAfterEvent(
+            request ->
+                request.respond(
+                    200, headers, Json.write(request.query() == null ? wholeList : difference)));
+
+    assertEquals(List.of("third"), ids);
   }
 
   @Test
