@@ -55,6 +55,9 @@ export class Presence {
   /** @type {Map<string, Ephemeral>} keyed by both original and current path */
   #owned = new Map();
 
+  /** @type {Map<string, Promise<unknown>>} the takeovers in flight of paths that are not in `#owned` yet */
+  #firstTakeovers = new Map();
+
   constructor(members, timeoutMs) {
     this.#members = members;
     this.#timeoutMs = timeoutMs;
@@ -117,11 +120,25 @@ export class Presence {
    * @returns {Promise<Result>}
    */
   async write(write, send) {
+    const limits = this.#limits(write);
+    // Concurrent takeovers may return in any order, and the first has no ephemeral whose mutex would order them.
+    const path = write.then.find(isTakeover)?.set;
+    while (this.#firstTakeovers.has(path)) {
+      await this.#within(limits, this.#firstTakeovers.get(path));
+    }
+    const result = this.#write(write, limits, send);
+    if (path !== undefined && !this.#owned.has(path)) {
+      const finish = () => this.#firstTakeovers.delete(path);
+      this.#firstTakeovers.set(path, result.then(finish, finish));
+    }
+    return result;
+  }
+
+  async #write(write, limits, send) {
     const operations = [...write.then, ...(write.else ?? [])];
     const creates = operations.some(({ mode }) => mode === 'ephemeral');
     const owner = creates ? write.owner?.() : undefined;
     const affected = operations.flatMap((operation) => this.#affected(operation));
-    const limits = this.#limits(write);
     if ((!creates || owner) && affected.length === 0) {
       return send((operation) => operation, { headers: owner?.headers, ...limits() }, owner);
     }

@@ -1,7 +1,8 @@
 // Tests of `list`, `getAll` and `update` under failures. with-members.test.js covers their results.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HELD, SESSION, client, json, stoppedClock } from './support/fake.js';
+import { setTimeout as delay } from 'node:timers/promises';
+import { HELD, SESSION, client, eventually, json, stoppedClock } from './support/fake.js';
 
 const child = (name, data) => ({ name, data, version: 0, etag: '0x1' });
 const page = (children, next) => json(200, { path: '/f', children, next });
@@ -123,4 +124,34 @@ test("an upsert of the client's ephemeral znode is a set, since a lock's session
   await lock.transaction([{ create: '/held', mode: 'ephemeral' }, { upsert: '/own', data: 'b', parents: true }]);
 
   assert.deepEqual(sent[1], { set: '/own', data: 'b' });
+});
+
+test('an ephemeral znode is re-created with the last of concurrent takeovers', async (t) => {
+  const applied = [];
+  let isExpired = false;
+  let recreated;
+  const { q } = await client(async ({ method, path, body }) => {
+    if (path === '/txn') {
+      [{ data: recreated }] = JSON.parse(body).then;
+      return json(200, { results: [{ path: '/own' }] });
+    }
+    if (path !== '/znodes') {
+      return method === 'POST' ? json(201, SESSION) : new Response(null, { status: 204 });
+    }
+    if (method === 'POST') {
+      isExpired = !isExpired;
+      return isExpired ? json(410, { code: 'SESSIONEXPIRED' }) : json(201, { path: '/other' });
+    }
+    if (applied.push(await new Response(body).text()) === 1) {
+      await delay(50); // A concurrent write would overtake this response.
+    }
+    return znode();
+  });
+  t.after(() => q.close());
+
+  await Promise.all(['first', 'second'].map((data) => q.set('/own', data, { ephemeral: true })));
+  await q.create('/other', '', { ephemeral: true });
+
+  await eventually(() => recreated);
+  assert.equal(recreated, applied.at(-1));
 });

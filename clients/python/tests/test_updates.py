@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import asyncio
+import base64
+import json
 import pickle
+import threading
 import unittest
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from typing import Optional
 
 import quorate
-from fake import FakeMember, PausedClock, Received, Reply, problem
+from fake import FakeMember, PausedClock, Received, Reply, document, problem, session
 from members import WithMembers, eventually
 
 JSON = "application/json"
@@ -75,6 +79,37 @@ class UpdateFailuresTest(unittest.TestCase):
     def test_content_type_with_a_line_break_is_rejected(self) -> None:
         with quorate.connect() as client, self.assertRaisesRegex(ValueError, "content_type must be"):
             client.set("/a", "x", content_type="text/plain\r\nX: 1")
+
+
+class ConcurrentTakeoversTest(unittest.TestCase):
+    def test_ephemeral_is_re_created_with_the_value_that_was_applied_last(self) -> None:
+        applied: list[bytes] = []
+        recreated: list[bytes] = []
+        has_returned = threading.Event()
+
+        def respond(request: Received) -> Reply:
+            if request.target == "/txn":
+                recreated.append(base64.b64decode(json.loads(request.body)["then"][0]["dataBase64"]))
+                return document(200, results=[{"path": "/own"}])
+            if not request.target.startswith("/znodes"):
+                return session(60_000) if request.target == "/sessions" else Reply(204)
+            applied.append(request.body)
+            if request.body == applied[0]:
+                has_returned.wait(0.2)  # A concurrent write would overtake this response.
+            return Reply(200, headers=READ.headers)
+
+        def take_over(data: str) -> None:
+            client.set("/own", data, ephemeral=True)
+            has_returned.set()
+
+        with FakeMember(respond) as member, quorate.connect(member.address) as client:
+            with ThreadPoolExecutor() as threads:
+                list(threads.map(take_over, ["first", "second"]))
+            assert client._ephemerals.session is not None
+            client._ephemerals.session.expire()
+
+            self.assertTrue(eventually(lambda: recreated))
+        self.assertEqual(recreated, applied[-1:])
 
 
 class UpdatesTest(WithMembers):

@@ -7,6 +7,7 @@ import itertools
 import json
 import os
 import re
+import weakref
 from collections.abc import AsyncIterator, Awaitable, Iterator, Sequence
 from typing import Any, Callable, Literal, Optional
 
@@ -75,6 +76,7 @@ class Ephemerals:
         self._process = os.getpid()
         self._opening = Mutex()
         self._owned: dict[str, _Ephemeral] = {}  # keyed by both original and current path
+        self._takeovers: weakref.WeakValueDictionary[str, Mutex] = weakref.WeakValueDictionary()  # in flight, by path
 
     async def write(
         self, operations: list[Operation], timeout: Optional[float], send: Send, else_from: Optional[int] = None
@@ -85,6 +87,7 @@ class Ephemerals:
         """
         if self._process != os.getpid():  # After a fork, the ephemerals belong to the parent process.
             self._process, self._opening, self._owned, self.session = os.getpid(), Mutex(), {}, None
+            self._takeovers = weakref.WeakValueDictionary()
         creates = False
         affected: set[_Ephemeral] = set()
         for each in operations:
@@ -98,7 +101,18 @@ class Ephemerals:
             return await send(operations, (), deadline.left)
         then_count = len(operations) if else_from is None else else_from
         # A signal handler that deletes an ephemeral would wait in vain for a mutex of the thread that it interrupts.
+        if len(operations) == 1 and _is_takeover(operations[0]):
+            return await in_loop(self._write_takeover(operations[0], deadline, send))
         return await in_loop(self._write_owned(operations, then_count, affected, creates, deadline, send))
+
+    async def _write_takeover(self, operation: Operation, deadline: Deadline, send: Send) -> Response:
+        """Concurrent takeovers may return in any order, and the first has no ephemeral whose mutex would order them."""
+        mutex = self._takeovers.setdefault(operation["set"], Mutex())
+        release = await self._acquire(mutex, deadline)
+        try:
+            return await self._write_owned([operation], 1, set(self._affected(operation)), True, deadline, send)
+        finally:
+            release.set()
 
     async def _write_owned(
         self,

@@ -87,9 +87,7 @@ final class EphemeralRegistry {
     }
 
     /** Keeps the value that was applied last, since concurrent writes may return in any order. */
-    void onWritten(ZnodeValue value, Response response) {
-      var position =
-          new LogPosition(response.headers().firstValue("Quorate-Cluster"), mzxid(response));
+    void onWritten(ZnodeValue value, LogPosition position) {
       if (!position.isInClusterOf(valuePosition) || position.zxid() >= valuePosition.zxid()) {
         createArgs = createArgs.withValue(value);
         valuePosition = position;
@@ -264,13 +262,11 @@ final class EphemeralRegistry {
 
   /** Records that {@code owner} now owns a znode, which may be tracked already. */
   synchronized void onTakenOver(String path, ZnodeValue value, Response response, Session owner) {
-    Optional<Ephemeral> tracked = find(path);
-    if (tracked.isEmpty()) {
+    if (!isTracked(path)) {
       onCreated(path, new CreateArgs(path, value, CreateMode.EPHEMERAL, Optional.empty()), owner);
-      return;
     }
-    Ephemeral ephemeral = tracked.get();
-    ephemeral.onWritten(value, response);
+    Ephemeral ephemeral = find(path).orElseThrow();
+    ephemeral.onWritten(value, positionOf(response));
     ephemeral.updateCount++;
     ephemeral.owner = owner;
     if (owner.isExpired()) {
@@ -292,7 +288,13 @@ final class EphemeralRegistry {
   }
 
   synchronized void onDataChanged(String path, ZnodeValue value, Response response) {
-    find(path).ifPresent(tracked -> tracked.onWritten(value, response));
+    find(path).ifPresent(tracked -> tracked.onWritten(value, positionOf(response)));
+  }
+
+  /** As {@link #onDataChanged}, for an operation of a transaction, whose response has no ETag. */
+  synchronized void onOperationApplied(
+      String path, ZnodeValue value, Response response, int index) {
+    find(path).ifPresent(tracked -> tracked.onWritten(value, positionOf(response, index)));
   }
 
   synchronized void onAclChanged(String path, List<Acl> acl) {
@@ -346,7 +348,7 @@ final class EphemeralRegistry {
     }
     synchronized (this) {
       if (ephemeral.path.equals(path)) {
-        ephemeral.onWritten(value, response);
+        ephemeral.onWritten(value, positionOf(response));
         ephemeral.updateCount++;
         if (isNew) {
           ephemeral.owner = owner;
@@ -546,6 +548,18 @@ final class EphemeralRegistry {
       registration.get().deregister(owner);
     }
     return false;
+  }
+
+  private static LogPosition positionOf(Response write) {
+    return new LogPosition(write.headers().firstValue("Quorate-Cluster"), mzxid(write));
+  }
+
+  private static LogPosition positionOf(Response transaction, int operationIndex) {
+    LogPosition position = positionOf(transaction);
+    Map<String, Object> result = Json.object(transaction.listField("results").get(operationIndex));
+    return Json.object(result.get("stat")).get("mzxid") instanceof Number mzxid
+        ? new LogPosition(position.clusterId(), mzxid.longValue())
+        : position;
   }
 
   /** Returns the zxid in a write's ETag. Unlike Quorate-Zxid, it is the same for a retry. */

@@ -128,7 +128,7 @@ final class TransactionBranch {
         }
         case Write write -> {
           created.computeIfPresent(write.path(), (path, args) -> args.withValue(write.value()));
-          ephemerals.onDataChanged(write.path(), write.value(), response);
+          ephemerals.onOperationApplied(write.path(), write.value(), response, i);
         }
         case Delete delete -> created.remove(delete.path());
         case Other other -> {}

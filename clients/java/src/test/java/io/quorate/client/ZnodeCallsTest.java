@@ -14,6 +14,9 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -143,7 +146,57 @@ class ZnodeCallsTest {
   }
 
   @Test
-  void ephemeralIsRecreatedWithItsLastValueAfterALateResponse() throws Exception {
+  void updateWritesNothingAfterItsTimeout() throws IOException {
+    var nowMs = new AtomicLong();
+    try (var member = new FakeMember(request -> request.respond(200, read("\"0x1\""), "a"));
+        var q = HoldingTest.withClock(nowMs, member).timeout(Duration.ofMinutes(1)).connect()) {
+      Function<Znode, String> slow = old -> Long.toString(nowMs.addAndGet(61_000));
+
+      var error = assertThrows(QuorateException.class, () -> q.update("/a", slow));
+
+      assertEquals("TIMEOUT NOT_APPLIED", error.code() + " " + error.outcome());
+      assertTrue(member.requests().stream().allMatch(request -> request.method().equals("GET")));
+    }
+  }
+
+  @Test
+  void ephemeralIsRecreatedWithItsLastValueAfterALateUpdate() throws Exception {
+    String recreated =
+        valueAfterLateResponse(
+            q -> {
+              q.create("/e", "", CreateMode.EPHEMERAL);
+              q.update("/e", old -> "first");
+            },
+            q -> q.update("/e", old -> "second"));
+
+    assertEquals("second", recreated);
+  }
+
+  @Test
+  void ephemeralIsRecreatedWithItsLastValueAfterALateTakeover() throws Exception {
+    String recreated =
+        valueAfterLateResponse(
+            q -> q.setEphemeral("/e", "first"), q -> q.setEphemeral("/e", "second"));
+
+    assertEquals("second", recreated);
+  }
+
+  @Test
+  void ephemeralIsRecreatedWithItsLastValueAfterAReplayedTransaction() throws Exception {
+    String recreated =
+        valueAfterLateResponse(
+            q -> {
+              q.create("/e", "", CreateMode.EPHEMERAL);
+              q.transaction().set("/e", "first").commit();
+            },
+            q -> q.set("/e", "second"));
+
+    assertEquals("second", recreated);
+  }
+
+  /** Returns the re-created value of /e, if its first write returns after the second one. */
+  private static String valueAfterLateResponse(Consumer<Quorate> first, Consumer<Quorate> second)
+      throws Exception {
     var sessions = new AtomicInteger();
     var firstIsApplied = new CompletableFuture<Boolean>();
     var secondHasReturned = new CompletableFuture<Boolean>();
@@ -166,21 +219,28 @@ class ZnodeCallsTest {
               }
               request.respond(200, read(isFirst ? "\"0x2\"" : "\"0x3\""), "{}");
             }
+            case "POST /txn" -> {
+              firstIsApplied.complete(true);
+              secondHasReturned.join();
+              Object result = Map.of("path", "/e", "stat", Map.of("version", 1, "mzxid", 2));
+              String body = Json.write(Map.of("succeeded", true, "results", List.of(result)));
+              request.respond(200, Map.of("Quorate-Zxid", "0x4"), body);
+            }
             default -> request.respond(204, Map.of(), "");
           }
         };
     try (var member = new FakeMember(handler);
         var q = QuorateTest.to(member).connect()) {
-      q.create("/e", "", CreateMode.EPHEMERAL);
-      CompletableFuture<Znode> first = q.async().update("/e", old -> "first");
+      CompletableFuture<Void> late =
+          CompletableFuture.runAsync(() -> first.accept(q), Thread::startVirtualThread);
       Waits.result(firstIsApplied);
-      q.update("/e", old -> "second");
+      second.accept(q);
       secondHasReturned.complete(true);
-      Waits.result(first);
+      Waits.result(late);
 
       q.ephemeralRegistry.currentSession().orElseThrow().markExpired();
 
-      assertEquals("second", Waits.result(recreated));
+      return Waits.result(recreated);
     }
   }
 
