@@ -1,6 +1,8 @@
 package io.quorate.protocol.etcd;
 
 import com.google.protobuf.Message;
+import io.netty.handler.codec.http.websocketx.CorruptedWebSocketFrameException;
+import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.quorate.protocol.etcd.rpc.ActiveCall;
 import io.quorate.protocol.etcd.rpc.ChunkWriter;
 import io.quorate.protocol.etcd.rpc.EtcdCaller;
@@ -76,13 +78,25 @@ final class JsonWebSocket<Q extends Message, A extends Message> extends Response
     socket.exceptionHandler(
         failure -> {
           onDisconnect();
-          socket.close();
+          closeAfter(failure);
         });
     socket.closeHandler(closed -> onDisconnect());
     ActiveCall<Q> activeCall = dispatcher.open(rpc, this, client, headers);
     if (!isClosed()) {
       socket.drainHandler(drained -> activeCall.onReady());
       socket.frameHandler(frame -> onFrame(frame, activeCall));
+    }
+  }
+
+  private void closeAfter(Throwable failure) {
+    WebSocketCloseStatus tooBig = WebSocketCloseStatus.MESSAGE_TOO_BIG;
+    if (failure instanceof CorruptedWebSocketFrameException corrupted
+        && corrupted.closeStatus().equals(tooBig)) {
+      socket.close(
+          (short) tooBig.code(),
+          "a frame has at most " + MAX_FRAME_BYTES + " bytes; split the message into frames");
+    } else {
+      socket.close();
     }
   }
 

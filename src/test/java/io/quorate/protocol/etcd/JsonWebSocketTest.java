@@ -90,7 +90,8 @@ class JsonWebSocketTest {
       socket.getOutputStream().write(new byte[] {-127, -1, 0, 0, 0, 0, 0, 1, 0, 1, 0, 0, 0, 0});
 
       assertThat(new String(socket.getInputStream().readAllBytes(), UTF_8))
-          .doesNotContain("result");
+          .doesNotContain("result")
+          .contains(Integer.toString(JsonWebSocket.MAX_FRAME_BYTES));
     }
   }
 
