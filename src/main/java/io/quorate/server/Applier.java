@@ -675,7 +675,9 @@ final class Applier implements LogConsumer, Loop {
         state.history() != publishedHistory
             || state.keys() != publishedKeys
             || state.kept() != published.state().kept();
-    boolean mayChangeAccess = state.policies() != publishedPolicies;
+    boolean mayChangeAccess =
+        state.policies() != publishedPolicies
+            || state.rules().version() != published.state().rules().version();
     if (!changes.isEmpty() || replacesRetainedValues || mayChangeAccess) {
       publishedPolicies = state.policies();
       listener.onChanges(state, changes);

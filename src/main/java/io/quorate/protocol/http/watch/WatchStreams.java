@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.watch;
 
+import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.connection.VirtualThreadExecutor;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
@@ -16,6 +17,7 @@ import io.quorate.server.watch.stream.ZnodeWatchStream.WatchSpec;
 import io.quorate.state.State;
 import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.TreeEvent;
+import io.quorate.state.tree.ZPath;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -44,6 +46,7 @@ final class WatchStreams implements SmartLifecycle {
   private final Coordinator coordinator;
   private final WatchTable watches;
   private final ZnodeWatchStream.Sources sources;
+  private final ZPath servicesPath;
   private final VirtualThreadExecutor executor;
   private final SubscriptionThreads subscriptionThreads;
   private final EventEncoder eventEncoder = new EventEncoder();
@@ -57,11 +60,13 @@ final class WatchStreams implements SmartLifecycle {
       PinnedStates pinnedStates,
       ClientMemoryBudget memoryBudget,
       VirtualThreadExecutor executor,
-      SubscriptionThreads subscriptionThreads) {
+      SubscriptionThreads subscriptionThreads,
+      MemberConfiguration configuration) {
     this.subscriptionThreads = subscriptionThreads;
     this.coordinator = coordinator;
     this.watches = watches;
     this.sources = new ZnodeWatchStream.Sources(watches, pinnedStates, memoryBudget);
+    this.servicesPath = ZPath.of(configuration.services().path());
     this.executor = executor;
     this.probeExecutor =
         CompletableFuture.delayedExecutor(PROBE_DELAY_MS, TimeUnit.MILLISECONDS, executor);
@@ -104,7 +109,9 @@ final class WatchStreams implements SmartLifecycle {
         && !clusterId.equals(clusterId())) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    var reader = new ZnodeWatchStream.Reader(caller.presentedIdentities(), caller.client());
+    var reader =
+        new ZnodeWatchStream.Reader(
+            caller.presentedIdentities(), caller.client(), followsService(interest));
     if (!sources
         .clientMemory()
         .open(caller.client(), Kind.WATCHES)
@@ -125,6 +132,14 @@ final class WatchStreams implements SmartLifecycle {
           WatchSpec spec = interest.withSnapshotAtMost(watches.dispatchedState().zxid());
           return ZnodeWatchStream.open(sources, spec, reader, sink);
         });
+  }
+
+  /** Whether a live list of a service may depend on the watch. A mirror's watch includes ACLs. */
+  private boolean followsService(WatchSpec interest) {
+    ZPath path = interest.path();
+    return !path.isRoot()
+        && path.parent().equals(servicesPath)
+        && interest.scope() != WatchTable.Scope.SUBTREE_WITH_ACLS;
   }
 
   /** Calls {@code action} once this member's state is recent enough for {@code interest}. */

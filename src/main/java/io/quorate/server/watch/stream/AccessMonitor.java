@@ -4,6 +4,10 @@ import io.quorate.state.Policies;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
 import io.quorate.state.history.TreeEvent;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.RuleSet;
+import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Hash64;
@@ -23,6 +27,9 @@ import java.util.List;
  * governed by the current ACL of its owner, the queue or lock. One ACL event can therefore change
  * access to znodes that have no event.
  *
+ * <p>A secret rule hides no event, but it hides instances from the list of a service, which clients
+ * refresh on the events of its znodes. For such a watch, secret rules therefore count as access.
+ *
  * <p>Not thread-safe.
  */
 final class AccessMonitor {
@@ -30,34 +37,41 @@ final class AccessMonitor {
   private final ZPath root;
 
   private final List<Identity> identities;
+  private final boolean tracksSecrets;
 
   /** Weak, so that a stalled stream does not retain old policies. */
   private WeakReference<Policies> checkedPolicies;
 
+  private long checkedRulesVersion;
   private long fingerprint;
 
-  AccessMonitor(ZPath root, List<Identity> identities, Policies policies) {
+  AccessMonitor(ZPath root, ZnodeWatchStream.Reader reader, State state) {
     this.root = root;
-    this.identities = identities;
-    checkedPolicies = new WeakReference<>(policies);
-    fingerprint = fingerprintOf(policies);
+    this.identities = reader.identities();
+    this.tracksSecrets = reader.tracksSecrets();
+    checkedPolicies = new WeakReference<>(state.policies());
+    checkedRulesVersion = state.rules().version();
+    fingerprint = fingerprintOf(state);
   }
 
   /**
-   * A hash of the client's identities and of the parts of the subtree that policies let it read.
+   * A hash of the client's identities and of the parts of the subtree that policies let it read,
+   * and of the tracked secret rules.
    */
   long fingerprint() {
     return fingerprint;
   }
 
-  /** Returns whether {@code policies} give the client other access than those checked last. */
-  boolean update(Policies policies) {
-    if (checkedPolicies.refersTo(policies)) {
+  /** Returns whether {@code state} gives the client other access than the one checked last. */
+  boolean update(State state) {
+    boolean hasNewRules = tracksSecrets && state.rules().version() != checkedRulesVersion;
+    if (checkedPolicies.refersTo(state.policies()) && !hasNewRules) {
       return false;
     }
     long before = fingerprint;
-    checkedPolicies = new WeakReference<>(policies);
-    fingerprint = fingerprintOf(policies);
+    checkedPolicies = new WeakReference<>(state.policies());
+    checkedRulesVersion = state.rules().version();
+    fingerprint = fingerprintOf(state);
     return fingerprint != before;
   }
 
@@ -138,6 +152,28 @@ final class AccessMonitor {
   private static boolean belongsToRecipe(ZPath path, State state) {
     return state.find(path) instanceof Znode node
         && RecipeZnodes.ownerOf(path, node, state.level(), state::tree) != null;
+  }
+
+  private long fingerprintOf(State state) {
+    boolean hasSecrets = tracksSecrets && state.rules().hasSecrets();
+    return fingerprintOf(state.policies()) + (hasSecrets ? fingerprintOf(state.rules()) : 0);
+  }
+
+  /** Hashes the path and pattern of each secret rule above, at or below the root. */
+  private long fingerprintOf(Rules rules) {
+    long hash = 0;
+    for (RuleSet set : rules.all()) {
+      if (set.scope() instanceof RuleScope.Subtree subtree
+          && (root.isWithin(subtree.path()) || subtree.path().isWithin(root))) {
+        for (Rule rule : set.rules()) {
+          if (rule.secret()) {
+            String pattern = rule.match() == null ? "" : rule.match().toString();
+            hash += Hash64.of(Bytes.utf8("secret:" + subtree.path() + "//" + pattern));
+          }
+        }
+      }
+    }
+    return hash;
   }
 
   /**

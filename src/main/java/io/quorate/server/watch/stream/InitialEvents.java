@@ -156,7 +156,7 @@ final class InitialEvents implements AutoCloseable {
         position(visitedCount - 1),
         progress.bytes,
         progress.hasMore,
-        access.update(view.currentState().policies()));
+        access.update(view.currentState()));
   }
 
   private TreeEvent event(ZPath path, Znode node, Acl acl, int ordinal) {

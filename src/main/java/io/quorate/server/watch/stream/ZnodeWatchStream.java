@@ -181,8 +181,13 @@ public final class ZnodeWatchStream {
    *
    * @param identities determine which events the client may see
    * @param client the name under which unread events are charged to the {@link ClientMemoryBudget}
+   * @param tracksSecrets whether a change of a secret rule is signalled as a change of access
    */
-  public record Reader(List<Identity> identities, String client) {}
+  public record Reader(List<Identity> identities, String client, boolean tracksSecrets) {
+    public Reader(List<Identity> identities, String client) {
+      this(identities, client, /* tracksSecrets= */ false);
+    }
+  }
 
   /** The watch that a client requests. */
   public record WatchSpec(
@@ -234,7 +239,7 @@ public final class ZnodeWatchStream {
     this.initial = initial;
     this.startZxid = start.zxid();
     this.isAtStart = spec.since == null;
-    this.access = new AccessMonitor(path, reader.identities, start.policies());
+    this.access = new AccessMonitor(path, reader, start);
     // A resumed cache learns from a bookmark that it has caught up.
     this.bookmarkRequested = spec.snapshot && initial == null;
     this.watchAccount = sources.clientMemory.open(reader.client, Kind.WATCHES);
@@ -615,7 +620,7 @@ public final class ZnodeWatchStream {
     boolean isVisible = spec.requests(event) && latest.isEventVisibleTo(reader.identities, event);
     return new Visibility(
         isVisible,
-        access.update(latest.policies()) || access.invalidatesCache(event, isVisible, latest),
+        access.update(latest) || access.invalidatesCache(event, isVisible, latest),
         spec.includesAcls() && access.changesEffectiveAcls(event, latest));
   }
 
@@ -711,7 +716,7 @@ public final class ZnodeWatchStream {
 
   private void sendBookmark() throws IOException {
     recordBookmark(cursor.position());
-    if (access.update(watches.latestState().policies())) {
+    if (access.update(watches.latestState())) {
       sink.onAccessChanged(cursor.position());
     } else {
       sink.onBookmark(cursor.position());

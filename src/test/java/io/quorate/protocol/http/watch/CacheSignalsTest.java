@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
@@ -222,6 +223,43 @@ class CacheSignalsTest {
       assertThat(stream.lines().anyMatch(line -> line.contains("\"reload\":true"))).isTrue();
     }
     assertThat(replay("/policy", since).header("Quorate-Access")).isNotEqualTo(access);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "/services/a, data, /services/a,       secret,       true",
+    "/services/b, data, /services/b/i,     secret,       true",
+    "/services/c, data, /services,         secret,       true",
+    "/services/d, data, /services/another, secret,       false",
+    "/services/e, data, /services/e,       keepVersions, false",
+    "/services/f, node, /services/f,       secret,       false",
+    "/no-service, data, /no-service,       secret,       false"
+  })
+  void secretRuleRequestsAReloadOnlyOfAService(
+      String path, String include, String scope, String field, boolean reloads)
+      throws InterruptedException {
+    String since = put(path + "/i");
+    String query = path + "&include=" + include;
+    String access = replay(query, since).header("Quorate-Access");
+    String rules = "[{\"%s\":%s}]".formatted(field, field.equals("secret") ? "true" : "2");
+    String subscribe = "{'op':'subscribe','id':'1','depth':'*','path':'%s','include':['%s']}";
+
+    try (var live = new FrameClient(server.port, "/watch")) {
+      live.send(subscribe.formatted(path, include)).await("subscribed");
+
+      assertThat(admin.put("/rules?path=" + scope, rules).status()).isBetween(200, 299);
+      assertThat(nextBookmark(live).has("reload")).isEqualTo(reloads);
+      RawResponse resumed = replay(query, since);
+      assertThat(access.equals(resumed.header("Quorate-Access"))).isNotEqualTo(reloads);
+      assertThat(resumed.text()).doesNotContain("reload");
+
+      assertThat(admin.delete("/rules?path=" + scope).status()).isBetween(200, 299);
+      assertThat(nextBookmark(live).has("reload")).isEqualTo(reloads);
+    }
+  }
+
+  private static JsonNode nextBookmark(FrameClient live) throws InterruptedException {
+    return live.send("{'op':'progress','id':'1'}").await("bookmark");
   }
 
   @Test
