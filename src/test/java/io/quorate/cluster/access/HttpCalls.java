@@ -28,6 +28,7 @@ final class HttpCalls {
           "matchSecrets",
           "query",
           "queryCsv",
+          "readMany",
           "validateValue",
           "validateValues");
 
