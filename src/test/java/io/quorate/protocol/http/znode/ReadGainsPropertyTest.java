@@ -20,6 +20,9 @@ import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.apply.StateMachine;
+import io.quorate.state.history.Change;
+import io.quorate.state.history.EventPosition;
+import io.quorate.state.history.History;
 import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.Txn;
@@ -46,8 +49,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Compares {@link ReadGains} with the reads of 24 clients, of every znode at every zxid, before and
- * after random copies, moves, restores, transactions and policy changes.
+ * Compares {@link ReadGains} with the reads of 24 clients, of every znode at every zxid and in
+ * every event, before and after random copies, moves, restores, transactions and policy changes.
  */
 class ReadGainsPropertyTest {
   private static final int ROUNDS = Integer.getInteger("quorate.rounds", 40);
@@ -338,21 +341,43 @@ class ReadGainsPropertyTest {
       now.tree()
           .forEach(
               (path, old) -> {
-                boolean isCurrent =
-                    state.find(path) instanceof Znode node && node.mzxid() == old.mzxid();
-                if (old.dataLength() > 0
-                    && !isCurrent
+                if (isOldValue(path, old)
                     && reads(now, client, path)
                     && !reads(then, client, path)) {
                   gained.add(Kind.OLD_VALUE);
                 }
               });
     }
+    if (gainsValueInEvent(client, before)) {
+      gained.add(Kind.OLD_VALUE);
+    }
     if (KeyPermissions.of(state, client).mayRead(KeyRange.ALL)
         && !KeyPermissions.of(before, client).mayRead(KeyRange.ALL)) {
       gained.add(Kind.KEY);
     }
     return gained;
+  }
+
+  /** An event may have a version that no tree has, because its own transaction replaced it. */
+  private boolean gainsValueInEvent(List<Identity> client, State before) {
+    for (History.Entries entries = before.history().entries(); entries.nextOffset(); ) {
+      var position = new EventPosition(entries.zxid(), 0);
+      for (Change change : entries.value().changes()) {
+        ZPath path = change.path();
+        if (change.after() instanceof Znode written
+            && isOldValue(path, written)
+            && state.isAllowedInHistory(Acl.READ, client, path, written.acl(), position)
+            && !before.isAllowedInHistory(Acl.READ, client, path, written.acl(), position)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private boolean isOldValue(ZPath path, Znode version) {
+    boolean isCurrent = state.find(path) instanceof Znode node && node.mzxid() == version.mzxid();
+    return version.dataLength() > 0 && !isCurrent;
   }
 
   private ReadView viewAt(State current, long zxid) {
