@@ -13,7 +13,8 @@ VARIABLE_TEXT = [
     (re.compile(r"0x[1-9a-f][0-9a-f]*"), "0x…"),
     (re.compile(r"\b2\d{3}-\d\d-\d\d([T ])\d\d:\d\d(:\d\d(\.\d{3})?)?"), r"DATE\1TIME"),  # Java omits .000
     (re.compile(r"\w{3}, \d\d? \w{3} 2\d{3} \d\d:\d\d:\d\d GMT"), "HTTP-DATE"),
-    (re.compile(r"\b[0-9a-f]{12,}\b"), "NUMBER"),  # session IDs and page tokens
+    (re.compile(r"(?<=[?&]page=)[\w.-]+"), "TOKEN"),  # opaque to clients
+    (re.compile(r"\b[0-9a-f]{12,}\b"), "NUMBER"),  # session IDs
     (re.compile(r"(127\.0\.0\.1|localhost):\d+"), "ADDRESS"),
     (re.compile(r"case\d{5}"), "case"),
 ]
