@@ -2150,6 +2150,12 @@ paths:
           \ a request fails with 409 WIDERACCESS, also as a dry run."
         schema:
           type: string
+      - name: If-Match
+        in: header
+        description: The ETag of a dry run. The request fails with 412 if its plan
+          has changed since.
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -2187,6 +2193,8 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
             Idempotency-Replayed:
               $ref: "#/components/headers/Idempotency-Replayed"
             Quorate-Warning:
@@ -5862,6 +5870,12 @@ paths:
         at\". With \"dryRun\", the changes are listed but not applied."
       operationId: restoreKeys
       parameters:
+      - name: If-Match
+        in: header
+        description: The ETag of a dry run. The request fails with 412 if its plan
+          has changed since.
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -5898,6 +5912,8 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
             Idempotency-Replayed:
               $ref: "#/components/headers/Idempotency-Replayed"
           content:
@@ -5961,6 +5977,12 @@ paths:
           \ a request fails with 409 WIDERACCESS, also as a dry run."
         schema:
           type: string
+      - name: If-Match
+        in: header
+        description: The ETag of a dry run. The request fails with 412 if its plan
+          has changed since.
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -5996,6 +6018,8 @@ paths:
               $ref: "#/components/headers/Quorate-Cluster"
             Quorate-Staleness-Ms:
               $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
             Idempotency-Replayed:
               $ref: "#/components/headers/Idempotency-Replayed"
             Quorate-Warning:

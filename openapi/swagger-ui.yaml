@@ -1579,6 +1579,12 @@ paths:
           \ a request fails with 409 WIDERACCESS, also as a dry run."
         schema:
           type: string
+      - name: If-Match
+        in: header
+        description: The ETag of a dry run. The request fails with 412 if its plan
+          has changed since.
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -3924,6 +3930,12 @@ paths:
         at\". With \"dryRun\", the changes are listed but not applied."
       operationId: restoreKeys
       parameters:
+      - name: If-Match
+        in: header
+        description: The ETag of a dry run. The request fails with 412 if its plan
+          has changed since.
+        schema:
+          type: string
       - name: Idempotency-Key
         in: header
         description: "Makes retries safe: a request that is retried with the same\
@@ -3989,6 +4001,12 @@ paths:
         description: "Allows clients to gain read access: true, or a comma-separated\
           \ list of the identities that may gain, such as group:live. Otherwise such\
           \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
+      - name: If-Match
+        in: header
+        description: The ETag of a dry run. The request fails with 412 if its plan
+          has changed since.
         schema:
           type: string
       - name: Idempotency-Key

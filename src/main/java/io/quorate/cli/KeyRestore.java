@@ -1,6 +1,7 @@
 package io.quorate.cli;
 
 import io.quorate.cli.client.CliClient.Request;
+import io.quorate.cli.client.CliClient.Response;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.Secrets;
 import io.quorate.cli.subtree.ValueDiff;
@@ -42,17 +43,26 @@ final class KeyRestore {
     if ((revision == null) == (at == null)) {
       throw CliException.failed("restoring etcd keys requires exactly one of --revision and --at");
     }
-    JsonNode plan = revision == null ? send("at", at, true) : send("revision", revision, true);
+    Request preview =
+        revision == null ? request("at", at, true) : request("revision", revision, true);
+    Response dryRun = command.client().send(preview);
+    JsonNode plan = dryRun.json();
     long target = plan.path("revision").asLong(0);
     preview(plan, target);
+    warnAboutLeasedKeys(plan);
     if (plan.path("changes").isEmpty()) {
-      warnAboutLeasedKeys(plan);
       command.warn("nothing to restore at revision " + target);
       return;
     }
-    warnAboutLeasedKeys(plan);
     command.confirm("Restore?", yes);
-    JsonNode result = send("revision", target, false);
+    Request restore = request("revision", target, false).ifMatch(yes ? "" : dryRun.header("ETag"));
+    Response response = command.client().sendUnchecked(restore);
+    if (response.isPlanOutdated()) {
+      command.warn(SubtreeRestore.CHANGED_SINCE_PREVIEW.formatted("the keys"));
+      run(target, null, yes);
+      return;
+    }
+    JsonNode result = response.requireSuccess().json();
     if (!result.has("newRevision")) {
       command.warn("nothing left to restore at revision " + target);
       return;
@@ -71,7 +81,7 @@ final class KeyRestore {
                 newRevision));
   }
 
-  private JsonNode send(String field, @Nullable Object restorePoint, boolean isDryRun) {
+  private Request request(String field, @Nullable Object restorePoint, boolean isDryRun) {
     var body = new LinkedHashMap<String, Object>();
     body.put(prefix == null ? "allKeys" : "prefix", prefix == null ? true : prefix);
     body.put(field, restorePoint);
@@ -79,7 +89,7 @@ final class KeyRestore {
       body.put("changedIn", changedIn);
     }
     body.put("dryRun", isDryRun);
-    return command.client().send(Request.of("POST", "/restore").json(body)).json();
+    return Request.of("POST", "/restore").json(body);
   }
 
   private void preview(JsonNode plan, long target) {

@@ -41,45 +41,72 @@ record SubtreeRestore(
   private static final Set<String> CONFLICT_CODES =
       Set.of("NOTEMPTY", "NONODE", "NODEEXISTS", "BADVERSION");
 
+  static final String CHANGED_SINCE_PREVIEW =
+      "another client has changed %s since the preview, so review the new one; --yes restores without this check";
+
+  /**
+   * The result of a dry run.
+   *
+   * @param etag empty from a member of the previous release
+   */
+  private record Preview(JsonNode plan, String zxid, String etag, boolean isSplit) {
+    boolean isEmpty() {
+      return plan.path("changes").isEmpty();
+    }
+  }
+
   void run(Secrets secrets, boolean yes) {
-    Response atomic = send(widerAccess.ifSet("/restore"), true, false);
-    boolean isSplit = inBatches.isSet && atomic.status() == 413;
-    Response dryRun = isSplit ? send(widerAccess.ifSet("/restore"), true, true) : atomic;
-    JsonNode plan = dryRun.requireSuccess().json();
-    preview(plan, secrets);
-    for (JsonNode recipe : plan.path("skipped")) {
-      command.warn(
-          recipe.asString("") + " is a queue, lock, barrier or group, and is not restored");
-    }
-    boolean skipsKeys = plan.has("keys") && changedIn == null;
-    if (skipsKeys) {
-      command.warn(
-          "etcd keys are not restored with znodes; to restore them: quorate restore %s --at %s"
-              .formatted(root.equals("/") ? "--all-keys" : "--prefix " + root + "/", at));
-    }
-    if (plan.path("changes").isEmpty()) {
+    var progress = new BatchProgress(command);
+    Preview first = preview(secrets);
+    if (first.isEmpty()) {
       return;
     }
-    command.confirm("Restore?", yes);
-    var progress = new BatchProgress(command);
     try {
-      apply(widerAccess.afterDryRun("/restore", plan), isSplit, progress);
+      Preview shown = first;
+      while (!shown.isEmpty() && !confirmAndApply(shown, yes, progress)) {
+        command.warn(CHANGED_SINCE_PREVIEW.formatted(root));
+        shown = preview(secrets);
+      }
     } catch (CliException e) {
       throw progress.interruptedBy(e);
     }
-    String verb = skipsKeys ? "restored the znodes only" : "restored";
+    String verb = skipsKeys(first.plan) ? "restored the znodes only" : "restored";
     String undoOptions = restoresAcls ? " --restore-acls" : "";
     if (progress.count() == 0) {
       command.warn("nothing left to restore at " + at);
-    } else if (isSplit) {
+    } else if (first.isSplit || progress.count() > 1) {
       // The first transactions are unknown if their response was lost.
-      progress.printWithUndoTo(Long.decode(dryRun.header("Quorate-Zxid")), verb, root, undoOptions);
+      progress.printWithUndoTo(Long.decode(first.zxid), verb, root, undoOptions);
     } else {
       progress.printWithUndo(verb, root, undoOptions);
     }
   }
 
-  private void preview(JsonNode plan, Secrets secrets) {
+  /** Prints what a restore would change now. */
+  private Preview preview(Secrets secrets) {
+    String route = widerAccess.ifSet("/restore");
+    Response atomic = command.client().sendUnchecked(request(route, true, false));
+    boolean isSplit = inBatches.isSet && atomic.status() == 413;
+    Response dryRun = isSplit ? command.client().sendUnchecked(request(route, true, true)) : atomic;
+    JsonNode plan = dryRun.requireSuccess().json();
+    printChanges(plan, secrets);
+    for (JsonNode recipe : plan.path("skipped")) {
+      command.warn(
+          recipe.asString("") + " is a queue, lock, barrier or group, and is not restored");
+    }
+    if (skipsKeys(plan)) {
+      command.warn(
+          "etcd keys are not restored with znodes; to restore them: quorate restore %s --at %s"
+              .formatted(root.equals("/") ? "--all-keys" : "--prefix " + root + "/", at));
+    }
+    return new Preview(plan, dryRun.header("Quorate-Zxid"), dryRun.header("ETag"), isSplit);
+  }
+
+  private boolean skipsKeys(JsonNode plan) {
+    return plan.has("keys") && changedIn == null;
+  }
+
+  private void printChanges(JsonNode plan, Secrets secrets) {
     int diffCount = 0;
     for (JsonNode change : plan.path("changes")) {
       String kind = change.path("change").asString("");
@@ -112,23 +139,36 @@ record SubtreeRestore(
     }
   }
 
-  /** The member cannot plan again itself, because the rejection consumes the idempotency key. */
-  private void apply(String route, boolean isSplit, BatchProgress progress) {
+  /**
+   * The member cannot plan again itself, because the rejection consumes the idempotency key.
+   *
+   * @return false if the user has confirmed a preview that is outdated
+   */
+  private boolean confirmAndApply(Preview shown, boolean yes, BatchProgress progress) {
+    command.confirm("Restore?", yes);
+    String route = widerAccess.afterDryRun("/restore", shown.plan);
+    String etag = yes ? "" : shown.etag;
     int minRemaining = Integer.MAX_VALUE;
     int attempts = 0;
     while (minRemaining > 0) {
       if (++attempts > MAX_ATTEMPTS) {
         throw CliException.failed("other clients change " + root + " faster than it is restored");
       }
-      Response response = send(route, false, isSplit);
+      Response response =
+          command.client().sendUnchecked(request(route, false, shown.isSplit).ifMatch(etag));
+      if (response.isPlanOutdated()) {
+        return false;
+      }
       boolean isConflict =
           response.raw().error().filter(error -> CONFLICT_CODES.contains(error.code())).isPresent();
       if (!isConflict || attempts == MAX_ATTEMPTS) {
         int remaining = addToProgress(response.requireSuccess().json(), progress);
         attempts = remaining < minRemaining ? 0 : attempts;
         minRemaining = Math.min(minRemaining, remaining);
+        etag = etag.isEmpty() ? "" : response.header("ETag");
       }
     }
+    return true;
   }
 
   /** Returns the number of remaining transactions. */
@@ -143,7 +183,7 @@ record SubtreeRestore(
     return remaining;
   }
 
-  private Response send(String route, boolean isDryRun, boolean isSplit) {
+  private Request request(String route, boolean isDryRun, boolean isSplit) {
     var body = new LinkedHashMap<String, Object>();
     body.put("path", root);
     body.put("at", at);
@@ -158,6 +198,6 @@ record SubtreeRestore(
       body.put("inBatches", true);
       request.readTimeout(BATCHES_TIMEOUT);
     }
-    return command.client().sendUnchecked(request.json(body));
+    return request.json(body);
   }
 }

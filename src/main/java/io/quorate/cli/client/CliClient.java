@@ -135,6 +135,11 @@ public final class CliClient {
       return this;
     }
 
+    /** Makes the request conditional, unless {@code etag} is empty. */
+    public Request ifMatch(String etag) {
+      return etag.isEmpty() ? this : header("If-Match", etag);
+    }
+
     public Request headers(Map<String, String> extraHeaders) {
       headers.putAll(extraHeaders);
       return this;
@@ -174,6 +179,12 @@ public final class CliClient {
   public record Response(RawResponse raw) {
     public int status() {
       return raw.status();
+    }
+
+    /** Whether the plan of a restore differs from the dry run in {@code If-Match}. */
+    public boolean isPlanOutdated() {
+      return status() == 412
+          && raw.error().filter(error -> error.code().equals("BADVERSION")).isPresent();
     }
 
     public byte[] body() {

@@ -276,6 +276,15 @@ public final class Api {
   @Retention(RetentionPolicy.RUNTIME)
   public @interface ExpectedVersion {}
 
+  /** {@code If-Match} with the ETag of a dry run. */
+  @Param(
+      name = "If-Match",
+      in = ParameterIn.HEADER,
+      description =
+          "The ETag of a dry run. The request fails with 412 if its plan has changed since.")
+  @Retention(RetentionPolicy.RUNTIME)
+  public @interface ExpectedPlan {}
+
   /** {@code Idempotency-Key}. */
   @Param(
       name = "Idempotency-Key",

@@ -83,6 +83,16 @@ final class BatchedRestore {
     return batches.size();
   }
 
+  /** Returns the ETag that the next request's plan has, unless another client changes it. */
+  String etagAfter(Applied applied) {
+    List<Command.Op> remaining =
+        batches.stream()
+            .skip(applied.results().size())
+            .flatMap(batch -> batch.change().operations().stream())
+            .toList();
+    return PreviewGuard.etagOf(remaining, whole.state());
+  }
+
   /** Returns the gains, which are unknown if the caller lacks the permission to write. */
   GainReport dryRun(ApiRequest request) {
     return check(

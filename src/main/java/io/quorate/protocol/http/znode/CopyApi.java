@@ -23,6 +23,7 @@ interface CopyApi {
               + " \"dryRun\", nothing is changed. A copy that gives a client new read access, or unmasks a"
               + " secret, fails with 409 WIDERACCESS.")
   @Api.AllowWiderAccess
+  @Api.ExpectedPlan
   @Api.IdempotencyKey
   @Api.FencingToken
   @Api.Accepts(required = true, json = ZnodeSchemas.CopyRequest.class)

@@ -85,6 +85,8 @@ class CopyController implements CopyApi {
             defaultAcls.parentsOf(
                 defaultAcls.parents(true, caller), acl, lifetime, Command.Naming.EXACT);
     var planner = new CopyPlanner(state, from, to, caller, parents, clock.wallMs());
+    String etag = planner.etag();
+    PreviewGuard.of(request, target).require(etag, NOT_APPLIED);
     List<Command.Op> operations = isMove ? planner.moveOperations() : planner.copyOperations();
     var transfer =
         new Transfer(
@@ -97,6 +99,7 @@ class CopyController implements CopyApi {
       GainReport gains = accessGuard.check(target, options, transfer).orElse(GainReport.UNKNOWN);
       return Response.of(200)
           .zxid(state.zxid())
+          .etag(etag)
           .json(document(planner, state, caller, gains, null));
     }
     Transferred copied =

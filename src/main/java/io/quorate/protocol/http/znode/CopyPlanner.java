@@ -168,6 +168,11 @@ final class CopyPlanner {
     return new AccessChange.OfZnodes(from, operations, origins);
   }
 
+  /** Covers which znodes are copied. A value that has changed is not lost, so it is left out. */
+  String etag() {
+    return PreviewGuard.etagOf(deletions.stream().map(delete -> delete.path().toString()));
+  }
+
   ZPath from() {
     return from;
   }

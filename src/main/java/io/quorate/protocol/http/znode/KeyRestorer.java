@@ -54,6 +54,7 @@ final class KeyRestorer {
 
   private final Bytes prefix;
   private final KeyRange range;
+  private final PreviewGuard previewGuard;
 
   /** The target revision; 0 if the target is given by {@link #at}. */
   private final long revision;
@@ -69,21 +70,36 @@ final class KeyRestorer {
    * @param target null if the key did not exist at the target revision
    * @param current null if the key does not exist now
    */
-  private record Difference(Bytes key, @Nullable KeyValue target, @Nullable KeyValue current) {}
+  private record Difference(Bytes key, @Nullable KeyValue target, @Nullable KeyValue current) {
+    long currentRevision() {
+      return current == null ? 0 : current.modRevision();
+    }
+  }
 
   /**
    * The changes that restore the keys to {@code revision}.
    *
    * @param leased number of changed keys that are skipped because of a lease
    */
-  private record Plan(long revision, List<Difference> differences, int leased, long keyBytes) {}
+  private record Plan(long revision, List<Difference> differences, int leased, long keyBytes) {
+    String etag() {
+      return PreviewGuard.etagOf(
+          differences.stream()
+              .map(
+                  each ->
+                      each.currentRevision()
+                          + " "
+                          + Base64.getEncoder().encodeToString(each.key.backingArray())));
+    }
+  }
 
   /**
    * Parses the request.
    *
    * @throws Problem 400 unless {@code body} specifies exactly one prefix and one target
    */
-  KeyRestorer(KeyRestoreRequest body) {
+  KeyRestorer(KeyRestoreRequest body, PreviewGuard previewGuard) {
+    this.previewGuard = previewGuard;
     prefix = parsePrefix(body);
     range = KeyRange.ofPrefix(prefix);
     at = body.at();
@@ -152,7 +168,10 @@ final class KeyRestorer {
       SubtreeTransaction.requireApplied(
           dryRun.apply(command(plan)), SubtreeTransaction.DRY_RUN_FAILED);
     }
-    return Response.of(200).zxid(state.zxid()).json(plan.keyBytes, () -> document(plan, null));
+    return Response.of(200)
+        .zxid(state.zxid())
+        .etag(plan.etag())
+        .json(plan.keyBytes, () -> document(plan, null));
   }
 
   /** Applies the changes, unless one of the affected keys has been modified since {@code state}. */
@@ -168,9 +187,12 @@ final class KeyRestorer {
   private Plan plan(State state, HttpCaller caller) {
     requireRead(state, caller);
     KeySpace keys = state.keys();
-    return LargeResponseLimiter.runLimited(
-        keys.historyBytes() + state.kept().weightBytes(),
-        () -> differences(state, revision > 0 ? revision : revisionAt(state)));
+    Plan plan =
+        LargeResponseLimiter.runLimited(
+            keys.historyBytes() + state.kept().weightBytes(),
+            () -> differences(state, revision > 0 ? revision : revisionAt(state)));
+    previewGuard.require(plan.etag(), "nothing was restored");
+    return plan;
   }
 
   private Plan differences(State state, long targetRevision) {
@@ -324,7 +346,7 @@ final class KeyRestorer {
     var operations = new ArrayList<Txn.Op>();
     for (Difference difference : plan.differences) {
       KeyRange key = KeyRange.of(difference.key);
-      long modified = difference.current == null ? 0 : difference.current.modRevision();
+      long modified = difference.currentRevision();
       unchanged.add(
           new Txn.Compare(key, Txn.Relation.EQUAL, new Txn.Operand.ModRevision(modified)));
       operations.add(

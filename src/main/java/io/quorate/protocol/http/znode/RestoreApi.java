@@ -31,6 +31,7 @@ interface RestoreApi {
               + " of \"path\", equivalent to POST /keys/restore."
               + " A restore that gives a client new read access fails with 409 WIDERACCESS.")
   @Api.AllowWiderAccess
+  @Api.ExpectedPlan
   @Api.IdempotencyKey
   @Api.FencingToken
   @Api.Accepts(json = RestoreRequest.class)
@@ -48,6 +49,7 @@ interface RestoreApi {
               + " had a lease at the target revision is not restored, and a newer key with a lease"
               + " is not deleted. Requires \"revision\" or \"at\". With \"dryRun\", the changes are"
               + " listed but not applied.")
+  @Api.ExpectedPlan
   @Api.IdempotencyKey
   @Api.FencingToken
   @Api.Accepts(required = true, json = KeyRestoreRequest.class)

@@ -129,7 +129,7 @@ class RestoreController implements RestoreApi {
           "\"inBatches\" applies only to znodes; restore longer prefixes of etcd keys separately");
     }
     KeyRestoreRequest restore = JsonRecords.bind(json, KeyRestoreRequest.class);
-    var restorer = new KeyRestorer(restore);
+    var restorer = new KeyRestorer(restore, PreviewGuard.of(request, target));
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
     if (restore.dryRun()) {
@@ -158,6 +158,7 @@ class RestoreController implements RestoreApi {
     RestoreRequest restore = JsonRecords.bind(json, RestoreRequest.class);
     ZPath path = parsePath(restore.path());
     boolean isDryRun = restore.dryRun();
+    var preview = PreviewGuard.of(request, target);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
     ClearanceGuard.requireVisible(state, caller, path);
@@ -183,7 +184,11 @@ class RestoreController implements RestoreApi {
     var mode = restore.inBatches() ? RestorePlan.Mode.IN_BATCHES : RestorePlan.Mode.ATOMIC;
     Supplier<RestorePlan> planner =
         () -> RestorePlan.of(targetView, state, path, scope, mode, caller, clock.wallMs());
-    RestorePlan plan = LargeResponseLimiter.runLimited(state.history().weightBytes(), planner::get);
+    RestorePlan unconditional =
+        LargeResponseLimiter.runLimited(state.history().weightBytes(), planner::get);
+    String etag = PreviewGuard.etagOf(unconditional.operations(), state);
+    preview.require(etag, restore.inBatches() ? SubtreeTransaction.BATCH_NOT_APPLIED : NOT_APPLIED);
+    RestorePlan plan = preview.isSet() ? unconditional.ifUnchanged(state) : unconditional;
     var transfer =
         new Transfer(
             state,
@@ -207,6 +212,7 @@ class RestoreController implements RestoreApi {
       // The plan is computed again, with its memory charged to the client's budget.
       return Response.of(200)
           .zxid(state.zxid())
+          .etag(etag)
           .json(
               plan.estimatedBytes(),
               () -> {
@@ -275,6 +281,7 @@ class RestoreController implements RestoreApi {
     }
     return Response.of(200)
         .zxid(zxid)
+        .etag(batched.etagAfter(applied))
         .json(
             new RestoreAnswer(
                 path.toString(),

@@ -136,8 +136,11 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
                   throw Problems.noAuth(
                       "not allowed to read all changed znodes below " + root, caller);
                 }
-                differences.add(Difference.of(path, before, after, selected, current, caller));
-                checkChangeCount(differences.size(), mode);
+                var difference = Difference.of(path, before, after, selected, current, caller);
+                if (!difference.isAlreadyRestored()) {
+                  differences.add(difference);
+                  checkChangeCount(differences.size(), mode);
+                }
               }
             });
     if (mode == Mode.IN_BATCHES) {
@@ -180,6 +183,11 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
     plan.operations.addAll(sequences.operations());
     return new RestorePlan(
         DeferredAcls.rewrite(plan.operations, caller.identities()), plan.changes, plan.skipped);
+  }
+
+  /** Returns a plan that fails if one of its znodes changes after {@code current}. */
+  RestorePlan ifUnchanged(State current) {
+    return new RestorePlan(PreviewGuard.ifUnchanged(operations, current), changes, skipped);
   }
 
   private static List<String> readablePaths(Set<ZPath> paths, State current, HttpCaller caller) {
@@ -309,6 +317,14 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
 
     private static boolean haveTtls(Znode before, Znode after) {
       return before.lifetime() instanceof Lifetime.Ttl && after.lifetime() instanceof Lifetime.Ttl;
+    }
+
+    /** Whether only the versions differ, as they do after an earlier restore. */
+    boolean isAlreadyRestored() {
+      return before != null
+          && after != null
+          && attributes.isEmpty()
+          && before.childCreations() <= after.childCreations();
     }
 
     /** Whether the znode has no value, and is reaped once it has no children. */

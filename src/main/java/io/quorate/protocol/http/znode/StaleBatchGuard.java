@@ -50,17 +50,31 @@ final class StaleBatchGuard {
   }
 
   private static boolean takesEtag(Command.Op operation) {
-    return operation instanceof Command.SetData
-        || operation instanceof Command.Delete
-        || operation instanceof Command.SetAcl;
+    return switch (operation) {
+      case Command.SetData set -> set.precondition() instanceof Precondition.None;
+      case Command.Delete delete -> delete.precondition() instanceof Precondition.None;
+      case Command.SetAcl set -> set.precondition() instanceof Precondition.None;
+      default -> false;
+    };
   }
 
-  private static Command.Op ifUnchanged(Command.Op operation, Znode node) {
+  /** Returns {@code operation} with the precondition that its znode is still {@code node}. */
+  static Command.Op ifUnchanged(Command.Op operation, Znode node) {
     var sameData = new Precondition.OneOf(List.of(Precondition.Etags.data(node)));
     var sameAcl = new Precondition.OneOf(List.of(Precondition.Etags.acl(node)));
     return switch (operation) {
       case Command.SetData set ->
           new Command.SetData(set.path(), set.data(), set.contentType(), sameData);
+      case Command.Put put ->
+          new Command.Put(
+              put.path(),
+              put.data(),
+              put.contentType(),
+              sameData,
+              put.acl(),
+              put.lifetime(),
+              put.parents(),
+              put.lifetimeScope());
       case Command.Delete delete -> new Command.Delete(delete.path(), sameData);
       case Command.SetAcl set -> new Command.SetAcl(set.path(), set.acl(), sameAcl);
       default -> throw new IllegalArgumentException("takes no ETag: " + operation.path());

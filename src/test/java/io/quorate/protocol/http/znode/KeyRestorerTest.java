@@ -11,6 +11,7 @@ import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.state.Command;
+import io.quorate.state.Precondition;
 import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeySpace;
@@ -205,7 +206,8 @@ class KeyRestorerTest extends WebServerTestBase {
     var restore =
         new KeyRestorer(
             new RestoreApi.KeyRestoreRequest(
-                "race/", "", false, LongNode.valueOf(good), "", null, false));
+                "race/", "", false, LongNode.valueOf(good), "", null, false),
+            new PreviewGuard(Precondition.NONE));
 
     assertThatThrownBy(
             () ->

@@ -23,6 +23,11 @@ public final class RestorePlans {
         .operations();
   }
 
+  /** Returns the operations as a restore with {@code If-Match} submits them. */
+  public static List<Command.Op> confirmed(ReadView target, ZPath root) {
+    return PreviewGuard.ifUnchanged(operations(target, root), target.currentState());
+  }
+
   /** Returns the operations as a restore in batches submits them. */
   public static List<Command.Op> guardedBatch(ReadView target, ZPath root) {
     return StaleBatchGuard.guard(operations(target, root), target.currentState());
