@@ -85,7 +85,13 @@
     {"path":"/a","data":"new"}
     {"path":"/b","data":"new"}
   keep: true
+  warning: 'existing values kept instead of those in the file: 1'
   after: {a: old, b: new}
+- name: import that keeps values fills a znode that never had one
+  before: {a: ''}
+  import: '{"path":"/a","data":"new"}'
+  keep: true
+  after: {a: new}
 - name: import updates the content type of an unchanged value
   before: {a: {data: '{}', contentType: text/csv}}
   import: '{"path":"/a","data":"{}","contentType":"application/json"}'

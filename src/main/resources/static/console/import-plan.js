@@ -1,9 +1,11 @@
 /** Plans and writes an import, like `quorate import`. */
 
+import { isInUse } from './in-use.js';
 import { ROOT, lineage, parentOf } from './paths.js';
-import { currentSubtree, reconcile } from './reconcile.js';
+import { currentSubtree, lifetimeOf, reconcile } from './reconcile.js';
 import { errorMessage } from './restore.js';
 import { commit, dryRun, guarded } from './transaction.js';
+import { hasValue } from './walk.js';
 
 /** 1/2 of what a cluster accepts in one transaction by default. */
 const MAX_CHUNK = { operations: 5_000, bytes: 2 << 20 };
@@ -27,19 +29,25 @@ const AUTHENTICATED = /^(digest|x509|sasl|jwt):/;
  * @param {string} root
  * @param {Map<string, import('./export-file.js').ExportRecord>} records
  * @param {{overwrites: boolean, route: string}} options
- * @return {Promise<{transactions: Transaction[], warnings: string[], rejection: Error | null}>}
+ * @return {Promise<{transactions: Transaction[], warnings: string[], keptCount: number, rejection: Error | null}>}
  */
 export async function planImport(client, root, records, { overwrites, route }) {
   const existing = await currentSubtree(client, root);
   const warnings = [];
   const folders = foldersOf([...records.keys()].filter((path) => path !== root));
   const operations = [];
+  let keptCount = 0;
   for (const path of depthFirst([...records.keys()])) {
     const [record, current, folder] = [records.get(path), existing.get(path), folders.get(path)];
     const origin = { acl: record.acl, restricted: record.restricted, secret: record.secret };
     // An export omits open ACLs, so below a line with an ACL, a line without one is open.
     const inheritsAcl = ![ROOT, ...lineage(path)].some((ancestor) => records.get(ancestor)?.acl);
-    const operation = current && !overwrites ? null : await reconcile(client, { ...record, origin, inheritsAcl }, current, warnings);
+    const isKept = current && !overwrites && !takesFirstValue(current, record);
+    // A secret is not read just to be counted.
+    if (isKept && record.bytes !== null && (current.code !== undefined || current.secret || !(await hasValue(client, current, record.bytes)))) {
+      keptCount++;
+    }
+    const operation = isKept ? null : await reconcile(client, { ...record, origin, inheritsAcl }, current, warnings);
     const entry = operation?.acl && folder && provisionalEntry(record.acl, client.access.identities);
     if (entry) {
       operations.push({ ...operation, acl: [...record.acl, entry] }, { setAcl: path, acl: record.acl });
@@ -52,12 +60,27 @@ export async function planImport(client, root, records, { overwrites, route }) {
       operations.push({ sequence: path, next: Math.min(next, MAX_EXPLICIT_SEQUENCE) });
     }
   }
+  if (keptCount > 0) {
+    warnings.unshift(`Existing values kept instead of those in the file: ${keptCount}. To replace them, check “Overwrite existing values”.`);
+  }
   const chunks = inChunks(operations);
   let rejection = null;
   for (const chunk of chunks) {
     rejection ??= await dryRun(client, route, finalAclsLast(chunk), { origin: (path) => `Line ${records.get(path).line} (${path})`, isSplit: chunks.length > 1 });
   }
-  return { transactions: inChunks(finalAclsLast(operations)).map((chunk) => guarded(chunk, existing)), warnings, rejection };
+  return { transactions: inChunks(finalAclsLast(operations)).map((chunk) => guarded(chunk, existing)), warnings, keptCount, rejection };
+}
+
+/**
+ * A znode that was created empty, such as the destination of an import, has no value to keep.
+ *
+ * @param {import('./reconcile.js').Znode} current
+ * @param {import('./export-file.js').ExportRecord} record
+ * @return {boolean}
+ */
+function takesFirstValue(current, record) {
+  const wasNeverWritten = current.stat?.dataLength === 0 && current.stat.version === 0;
+  return record.bytes?.length > 0 && wasNeverWritten && !isInUse(current) && lifetimeOf(current) === lifetimeOf(record);
 }
 
 /**

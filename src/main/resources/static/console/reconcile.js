@@ -81,7 +81,7 @@ export function requireReadable(node) {
  * @param {Znode | DesiredState} node
  * @return {string}
  */
-function lifetimeOf({ stat, mode, ttl }) {
+export function lifetimeOf({ stat, mode, ttl }) {
   if (stat?.ephemeralOwner) {
     return 'ephemeral';
   }

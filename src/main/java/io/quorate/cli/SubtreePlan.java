@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.Printer;
 import io.quorate.cli.client.Printer.Colour;
@@ -43,6 +44,7 @@ abstract class SubtreePlan extends CliCommand {
   private int created;
   private int changed;
   private int deleted;
+  private int keptValues;
   private int keptLifetimes;
 
   /** Whether the plan is complete, so that a further pass over the input prints nothing. */
@@ -124,7 +126,14 @@ abstract class SubtreePlan extends CliCommand {
       created++;
       show("create", znode, ValueDiff.formatValue(bytes));
       changes.create(znode, bytes, desired.createFields());
-    } else if (!keepsExisting && desired.data != null) {
+    } else if (desired.data != null && keepsExisting && !takesFirstValue(current, desired, bytes)) {
+      // A secret is not read just to be counted.
+      boolean isKnownEqual =
+          current.isReadable() && !current.isMasked() && current.hasData(client(), bytes);
+      if (!isPrinted && !isKnownEqual) {
+        keptValues++;
+      }
+    } else if (desired.data != null) {
       if (!current.isRecipeContainer() || bytes.length == 0) {
         compareLifetimes(desired, current, bytes.length > 0);
       }
@@ -138,6 +147,18 @@ abstract class SubtreePlan extends CliCommand {
         set(changes, current, bytes, contentType, desired.origin);
       }
     }
+  }
+
+  /** A znode that was created empty, such as the destination of an import, has no value to keep. */
+  private boolean takesFirstValue(CurrentZnode current, DesiredState desired, byte[] bytes) {
+    boolean isEmpty = current.isReadable() && current.size() == 0 && !current.isInUse();
+    boolean hasSameLifetime = current.lifetime().equals(RemoteZnode.lifetimeOf(desired.attributes));
+    return bytes.length > 0 && isEmpty && hasSameLifetime && versionOf(current) == 0;
+  }
+
+  private int versionOf(CurrentZnode znode) {
+    Request read = Request.znode("GET", znode.path(), "view", "node");
+    return client().send(read).json().path("stat").path("version").asInt(-1);
   }
 
   /** An existing znode keeps its lifetime, so a value would vanish, or never expire. */
@@ -208,6 +229,9 @@ abstract class SubtreePlan extends CliCommand {
       }
       printer()
           .line("%d to create, %d to change, %d to delete".formatted(created, changed, deleted));
+    }
+    if (keptValues > 0) {
+      warn("existing values kept instead of those in the file: " + keptValues);
     }
   }
 

@@ -65,9 +65,9 @@ final class ClusterSchemas {
               + "\"closed\":false,\"idempotencyKeys\":100000,\"idempotencySize\":\"32MB\"}")
   @Schema(name = "ClusterSettings")
   record ClusterSettings(
-      @Schema(example = "1MB") @OrInteger String maxDataSize,
+      @Schema(example = "1MB") @OrInteger @Nullable String maxDataSize,
       @Schema(minimum = "0") @Nullable Integer historyEvents,
-      @Schema(example = "64MB") @OrInteger String historySize,
+      @Schema(example = "64MB") @OrInteger @Nullable String historySize,
       @Schema(example = "4s") @OrInteger @Nullable String minSessionTimeout,
       @Schema(example = "40s") @OrInteger @Nullable String maxSessionTimeout,
       @Nullable Boolean enforceQuota,

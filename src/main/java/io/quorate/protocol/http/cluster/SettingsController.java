@@ -113,7 +113,7 @@ class SettingsController implements SettingsApi {
         current.keyMinAgeMs(),
         requireNonNullElse(patch.idempotencyKeys(), current.maxKeys()),
         size(
-            requireNonNullElse(patch.idempotencySize(), ""),
+            patch.idempotencySize(),
             "idempotencySize",
             current.maxKeyBytes(),
             MIN_KEY_BYTES,
@@ -149,8 +149,9 @@ class SettingsController implements SettingsApi {
     return (int) ms;
   }
 
-  private static long size(String text, String name, long defaultValue, long min, long max) {
-    if (text.isEmpty()) {
+  private static long size(
+      @Nullable String text, String name, long defaultValue, long min, long max) {
+    if (text == null) {
       return defaultValue;
     }
     OptionalLong bytes = ByteSize.parse(text);
