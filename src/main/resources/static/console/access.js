@@ -2,7 +2,7 @@
 
 import { curl } from './client.js';
 import { asCommands, quorate } from './commands.js';
-import { button, dialog, el, notice, put } from './dom.js';
+import { button, dialog, el, notice, onSubmit, put } from './dom.js';
 import { target } from './paths.js';
 import { WiderAccessChoice } from './wider-access.js';
 
@@ -75,8 +75,7 @@ export function editAccess(client, path, known, done) {
       line, lockout.element, wider.element, commands,
       el('div', { class: 'dialog-foot' }, button('Cancel', close), press)]);
     commands.refresh();
-    form.addEventListener('submit', async (event) => {
-      event.preventDefault();
+    onSubmit(form, async () => {
       press.disabled = true;
       try {
         await hashed(entries);
@@ -142,18 +141,18 @@ export function entryFields(client, { scheme, id, perms }) {
   let known = '';
   /** Has what is typed hashed, unless it is already. */
   const hash = async () => {
-    const [user, secret] = [who.value.trim(), password.value];
+    const [user, secret] = [nameOfEntry(entry), password.value];
     const typed = `${user}:${secret}`;
     if (isDigest() && user && secret && known !== typed) {
       const digest = await client.digest(user, secret);
-      if (typed === `${who.value.trim()}:${password.value}`) {
+      if (typed === `${nameOfEntry(entry)}:${password.value}`) {
         known = typed;
         entry.dataset.digest = digest;
         entry.dispatchEvent(new Event('input', { bubbles: true }));
       }
     }
   };
-  const entry = el('fieldset', { class: 'entry', data: scheme === 'digest' ? { digest: id } : {} },
+  const entry = el('fieldset', { class: 'entry', data: { name: who.value, ...(scheme === 'digest' && { digest: id }) } },
     el('div', { class: 'entry-who' }, choice, who, password),
     el('div', { class: 'entry-perms' }, PERMS.map((perm) =>
       el('label', { class: 'check' }, el('input', { type: 'checkbox', value: perm, checked: perms.includes(perm) }), el('span', {}, perm))),
@@ -180,10 +179,16 @@ export async function hashed(entries) {
 /** Stands in commands until there is a hash. */
 const NO_HASH = 'HASH';
 
+/** Trims a typed name, but not a stored one, which would then be another identity. */
+function nameOfEntry(entry) {
+  const { value } = entry.querySelector('.entry-id');
+  return value === entry.dataset.name ? value : value.trim();
+}
+
 /** What the fields of an entry say. */
 export function readEntry(entry) {
   const scheme = entry.querySelector('.entry-scheme').value;
-  const name = entry.querySelector('.entry-id').value.trim();
+  const name = nameOfEntry(entry);
   const { digest } = entry.dataset;
   const id = scheme === 'world' ? 'anyone' : scheme !== 'digest' || name.includes(':') ? name
     // A hash is of the name, too.

@@ -47,6 +47,7 @@ function showTokenProblem(text) {
 /** @param credentials `{user, password}`, `{token}`, `{isSso}` or null */
 function connected(credentials) {
   const { user, password, token, isSso } = credentials ?? {};
+  requireHeaderValue(token ?? '', 'The token');
   return connect(address('.').href, {
     ...(token ? { token } : { user, password }), auth: isSso ? ssoToken : undefined, socket: true, session: '30s', check: false,
     transport: 'http', // Nearly all requests are raw ones, which `/calls` does not carry.
@@ -352,6 +353,7 @@ export class Client extends EventTarget {
   }
 
   async #request(method, target, { headers, ...request }, quorate = this.#quorate) {
+    Object.entries(headers ?? {}).forEach(([name, value]) => requireHeaderValue(value, `${name} “${value}”`));
     try {
       const answer = await quorate.request(method, `/${target}`, {
         tries: 1, timeout: LONGEST, headers: { Accept: 'application/json', ...headers }, ...request,
@@ -365,6 +367,18 @@ export class Client extends EventTarget {
       }
       throw explained(failure);
     }
+  }
+}
+
+/**
+ * `fetch` rejects such a value with the same error as for a lost connection.
+ *
+ * @param {string} value
+ * @param {string} subject names the value in the error
+ */
+function requireHeaderValue(value, subject) {
+  if (/[^\t\x20-\xff]/.test(value)) {
+    throw new Error(`${subject} cannot be sent in an HTTP header. Use only ASCII characters.`);
   }
 }
 

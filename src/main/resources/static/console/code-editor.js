@@ -70,6 +70,12 @@ export class CodeEditor extends HTMLElement {
     this.#configure();
   }
 
+  /** @param {boolean} isReadOnly */
+  set readOnly(isReadOnly) {
+    this.#area.readOnly = isReadOnly;
+    this.#ace?.setReadOnly(isReadOnly);
+  }
+
   focus() {
     (this.#ace ?? this.#area).focus();
   }
@@ -130,9 +136,8 @@ export class CodeEditor extends HTMLElement {
     // Unlike ace.edit(), this registers no listener on the window, so a removed editor is garbage collected.
     const editor = new ace.Editor(new ace.VirtualRenderer(container, { cssClass: 'ace-console' }), ace.createEditSession(value), {
       minLines: MIN_LINES, maxLines: MAX_LINES, wrap: true, tabSize: 2, newLineMode: 'unix', useWorker: false, behavioursEnabled: false,
-      showPrintMargin: false, showFoldWidgets: false, highlightActiveLine: false, enableKeyboardAccessibility: true, textInputAriaLabel: 'Value',
+      readOnly: this.#area.readOnly, showPrintMargin: false, showFoldWidgets: false, highlightActiveLine: false, enableKeyboardAccessibility: true, textInputAriaLabel: 'Value',
     });
-    editor.renderer.setScrollMargin(8, 8);
     editor.commands.removeCommands(UNUSED_COMMANDS);
     const [start, end] = [selectionStart, selectionEnd].map((index) => editor.session.doc.indexToPosition(index));
     editor.selection.setRange({ start, end });

@@ -15,6 +15,23 @@ export function quorate(...words) {
 }
 
 /**
+ * Like {@link quorate}, for operands that the user has typed: one that begins with a hyphen follows `--`, and a value `-`, which
+ * names standard input, is piped.
+ *
+ * @param {string} command
+ * @param {(string | undefined)[]} operands
+ * @param {(string | false | null | undefined)[]} [options]
+ * @return {string}
+ */
+export function withOperands(command, operands, options = []) {
+  if (operands.at(-1) === '-') {
+    return `printf %s - | ${quorate(command, ...operands, ...options)}`;
+  }
+  return operands.some((operand) => operand?.startsWith('-'))
+    ? quorate(command, ...options, '--', ...operands) : quorate(command, ...operands, ...options);
+}
+
+/**
  * The commands for what a form is about to do, which change with what is typed.
  *
  * @param commands returns lines

@@ -1,18 +1,19 @@
 /** What is asked in a box of its own: creating, deleting, signing in, the keys. */
 
 import { curl } from './client.js';
-import { asCommands, quorate } from './commands.js';
-import { button, dialog, el, notice, put } from './dom.js';
-import { join, nameOf, parentOf, target, toHash } from './paths.js';
+import { asCommands, quorate, withOperands } from './commands.js';
+import { planDelete } from './delete-plan.js';
+import { button, dialog, el, notice, onSubmit, put } from './dom.js';
+import { dropDraft, fieldsOf, keepFields } from './drafts.js';
+import { join, nameOf, parentOf, target, toHash, withVisibleSpaces } from './paths.js';
+import { planOf } from './planned.js';
+import { commit, isOutdated } from './transaction.js';
 
 const MODES = [
   ['persistent', 'kept until deleted'],
   ['ephemeral', 'deleted when this page closes'],
   ['container', 'deleted after its last child'],
 ];
-
-/** What was typed for new children and not created, by their parent. */
-const typed = new Map();
 
 function field(label, input, hint) {
   return el('label', { class: 'field' }, el('span', {}, label), input, hint && el('small', { class: 'quiet' }, hint));
@@ -47,7 +48,8 @@ async function attempt(press, line, work) {
  */
 export function createChild(client, parent, given = '') {
   dialog('Create child znode', (form, close) => {
-    const earlier = typed.get(parent) ?? {};
+    const draftName = `child of ${parent}`;
+    const earlier = fieldsOf(draftName) ?? {};
     const name = el('input', { id: 'new-name', type: 'text', value: given || earlier.name, autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' });
     const value = el('textarea', { id: 'new-value', rows: '4', value: earlier.value, spellcheck: 'false' });
     const ttl = el('input', { id: 'new-ttl', type: 'text', placeholder: 'for example 30s or 12h', autocomplete: 'off' });
@@ -73,8 +75,8 @@ export function createChild(client, parent, given = '') {
       const { target: resource, body } = request();
       const line = curl(client, 'POST', resource, { headers: isEphemeral ? { 'Quorate-Session': '…' } : {}, body });
       return isEphemeral ? [line] : [
-        quorate('create', join(parent, name.value), value.value || undefined, chosen() !== 'persistent' && `--mode=${chosen()}`,
-          chosen() === 'persistent' && ttl.value.trim() && `--ttl=${ttl.value.trim()}`, sequential.checked && '--sequential', parents() && '--parents'),
+        withOperands('create', [join(parent, name.value), value.value || undefined], [chosen() !== 'persistent' && `--mode=${chosen()}`,
+          chosen() === 'persistent' && ttl.value.trim() !== '' && `--ttl=${ttl.value.trim()}`, sequential.checked && '--sequential', parents() && '--parents']),
         line];
     });
     const refresh = () => {
@@ -82,11 +84,11 @@ export function createChild(client, parent, given = '') {
       commands.refresh();
     };
     form.addEventListener('input', () => {
-      typed.set(parent, { name: name.value, value: value.value });
+      keepFields(draftName, { name: name.value, value: value.value });
       refresh();
     });
     put(form, [
-      el('p', { class: 'quiet' }, 'Parent: ', el('bdi', { class: 'mono' }, parent)),
+      el('p', { class: 'quiet' }, 'Parent: ', el('bdi', { class: 'mono' }, withVisibleSpaces(parent))),
       field('Name', name, 'A path such as a/b/c also creates its missing parents.'),
       el('label', { class: 'check' }, sequential, el('span', {}, 'Sequential: append a sequence number to the name')),
       field('Value', value),
@@ -97,30 +99,27 @@ export function createChild(client, parent, given = '') {
       line,
       commands,
       el('div', { class: 'dialog-foot' }, button('Cancel', close), press)]);
-    form.addEventListener('submit', (event) => {
-      event.preventDefault();
-      attempt(press, line, async () => {
-        if (!name.value.slice(slash() + 1) && !sequential.checked) {
-          throw new Error('A name is required unless the znode is sequential.');
-        }
-        // The browser would resolve a dot segment of the URL, and create the znode elsewhere.
-        if (name.value.split('/').slice(0, -1).some((segment) => ['', '.', '..'].includes(segment))) {
-          throw new Error('Enter a path below the parent, such as a/b/c: without a leading “/”, and without “//”, “.” or “..”.');
-        }
-        const { target: resource, body } = request();
-        try {
-          const path = chosen() === 'ephemeral'
-            ? await client.createEphemeral(join(parent, name.value), value.value, { sequential: sequential.checked })
-            : (await client.write('POST', resource, { body })).document.path;
-          typed.delete(parent);
-          close();
-          notice(`Created ${path}`, 'good');
-          location.hash = toHash(path);
-        } catch (failure) {
-          throw failure.code === 'NODEEXISTS' ? new Error(`${join(parent, name.value)} already exists.`) : failure;
-        }
-      });
-    });
+    onSubmit(form, () => attempt(press, line, async () => {
+      if (!name.value.slice(slash() + 1) && !sequential.checked) {
+        throw new Error('A name is required unless the znode is sequential.');
+      }
+      // The browser would resolve a dot segment of the URL, and create the znode elsewhere.
+      if (name.value.split('/').slice(0, -1).some((segment) => ['', '.', '..'].includes(segment))) {
+        throw new Error('Enter a path below the parent, such as a/b/c: without a leading “/”, and without “//”, “.” or “..”.');
+      }
+      const { target: resource, body } = request();
+      try {
+        const path = chosen() === 'ephemeral'
+          ? await client.createEphemeral(join(parent, name.value), value.value, { sequential: sequential.checked })
+          : (await client.write('POST', resource, { body })).document.path;
+        dropDraft(draftName);
+        close();
+        notice(`Created ${path}`, 'good');
+        location.hash = toHash(path);
+      } catch (failure) {
+        throw failure.code === 'NODEEXISTS' ? new Error(`${join(parent, name.value)} already exists.`) : failure;
+      }
+    }));
     refresh();
     queueMicrotask(() => name.focus());
   });
@@ -136,37 +135,65 @@ export function deleteNode(client, node, story) {
     const line = problemLine();
     const resource = target(path, { recursive: hasChildren });
     const headers = { 'If-Match': `"${etag}"` };
-    sure.addEventListener('change', () => {
-      press.disabled = !sure.checked;
-    });
+    const summary = el('p', {}, hasChildren ? childrenText(stat.numChildren) : 'The znode is deleted only if it has not changed since it was loaded.');
+    const listing = el('div', { id: 'delete-plan' });
+    const consent = el('label', { class: 'check' }, sure, el('span', {}, `Delete ${withVisibleSpaces(nameOf(path))} and all its descendants`));
+    let plan = null;
+    const preview = async (isTooLarge = false) => {
+      sure.checked = false;
+      consent.inert = true;
+      plan = isTooLarge ? null : await planDelete(client, path);
+      const count = plan?.changes.filter((change) => parentOf(change.path) === path).length ?? stat.numChildren;
+      summary.textContent = `${childrenText(count)} ${plan
+        ? 'The whole subtree is deleted atomically.'
+        : 'The subtree is too large for a preview. It is deleted atomically, with whatever other clients write until then.'}`;
+      listing.replaceChildren(plan ? planOf(plan.changes, ['Current', '']) : '');
+      consent.inert = false;
+    };
+    const remove = async () => {
+      try {
+        await (plan ? commit(client, 'txn', { then: plan.operations }) : client.write('DELETE', resource, { headers }));
+      } catch (failure) {
+        if (plan && failure.status === 413) {
+          // The cluster has a lower limit than the default.
+          await preview(true);
+          throw new Error('Nothing was deleted. Confirm again to delete the subtree without a preview.', { cause: failure });
+        }
+        if (!plan || !isOutdated(failure)) {
+          throw explained(failure, path);
+        }
+        await preview().catch((unread) => Promise.reject(explained(unread, path)));
+        throw new Error('Nothing was deleted, because another client changed the subtree after the preview. Review the new one.', { cause: failure });
+      }
+      close();
+      notice(`Deleted ${withVisibleSpaces(path)}`, 'good');
+      if (location.hash === toHash(path)) {
+        location.hash = toHash(parentOf(path));
+      }
+    };
+    const updateButton = () => {
+      press.disabled = hasChildren && !sure.checked;
+    };
+    sure.addEventListener('change', updateButton);
     put(form, [
-      el('p', {}, el('bdi', { class: 'mono strong' }, path)),
+      el('p', {}, el('bdi', { class: 'mono strong' }, withVisibleSpaces(path))),
       story && el('p', { id: 'delete-story' }, story),
-      el('p', {}, hasChildren
-        ? `This znode has ${stat.numChildren.toLocaleString('en')} ${stat.numChildren === 1 ? 'child' : 'children'}. The whole subtree is deleted atomically.`
-        : 'The znode is deleted only if it has not changed since it was loaded.'),
-      hasChildren && el('label', { class: 'check' }, sure, el('span', {}, `Delete ${nameOf(path)} and all its descendants`)),
+      summary,
+      hasChildren && [listing, consent],
       line,
       asCommands(() => [
         quorate('delete', path, hasChildren && '--recursive', `--version=${stat.version}`),
         curl(client, 'DELETE', resource, { headers })]),
       el('div', { class: 'dialog-foot' }, button('Cancel', close, { autofocus: true }), press)]);
-    form.addEventListener('submit', (event) => {
-      event.preventDefault();
-      attempt(press, line, async () => {
-        try {
-          await client.write('DELETE', resource, { headers });
-        } catch (failure) {
-          throw explained(failure, path);
-        }
-        close();
-        notice(`Deleted ${path}`, 'good');
-        if (location.hash === toHash(path)) {
-          location.hash = toHash(parentOf(path));
-        }
-      });
-    });
+    onSubmit(form, () => attempt(press, line, remove).then(updateButton));
+    if (hasChildren) {
+      preview().catch((failure) => say(line, explained(failure, path)));
+    }
   });
+}
+
+function childrenText(count) {
+  return `This znode has ${count.toLocaleString('en')} ${count === 1 ? 'child' : 'children'}.`;
 }
 
 function explained(failure, path) {
@@ -192,7 +219,7 @@ export function showKeys() {
     ['Insert', 'create a child znode'],
     ['Delete', 'delete the znode'],
     ['Ctrl Enter', 'save'],
-    ['Alt 1…9', 'overview, tree, keys, locks, query, activity, sessions, cluster, rules'],
+    ['Alt 1…9', [...document.querySelectorAll('.page-links a')].slice(0, 9).map((link) => link.textContent).join(', ')],
     ['?', 'show keyboard shortcuts'],
   ];
   dialog('Keyboard shortcuts', (form, close) => put(form, [

@@ -1,6 +1,8 @@
 /** What two texts differ in, and how a third takes the changes of both. */
 
 import { el } from './dom.js';
+import { duplicateKeys, keysIn } from './duplicate-keys.js';
+import { isJson } from './value.js';
 
 /** Texts whose changed parts are longer than this are not compared line by line: it would take seconds. */
 const MOST_COMPARED_LINES = 1_500;
@@ -42,24 +44,36 @@ function runsOf(texts, kept, isFolded) {
 
 /**
  * Both changes of `base` in one text. Where both changed the same line in different ways, it has the lines of both
- * between marks.
+ * between marks. So it has where both added the same key at different positions.
  *
  * @return `{text, conflicts}`, `conflicts` being the number of such places
  */
 export function merged(base, yours, theirs) {
   const texts = [base, yours, theirs];
+  const isJsonText = texts.some(isJson);
+  const withMarks = (mine, other) => [MARK.yours, ...mine, MARK.between, ...other, MARK.theirs];
+  const known = texts.flatMap((text) => [...duplicateKeys(text, isJsonText)]);
+  const added = [...duplicateKeys(mergedParts(texts, () => false).text, isJsonText)].filter((name) => !known.includes(name));
+  return mergedParts(texts, (parts) => keysIn(parts.join('\n'), isJsonText).some((name) => added.includes(name)), withMarks);
+}
+
+/**
+ * @param {string[]} texts the base, yours and theirs
+ * @param {(parts: string[]) => boolean} isContested whether a change of only one writer is a conflict
+ * @param {(mine: string[], other: string[]) => string[]} [marked] renders a conflict; by default as yours
+ */
+function mergedParts(texts, isContested, marked = (mine) => mine) {
   // A document in one line is merged by its members.
   const isOneLine = texts.every((text) => !text.includes('\n')) && texts.some((text) => /[,{[]/.test(text));
   const [o, a, b] = texts.map((text) => (isOneLine ? text.split(/(?<=[,{[])/) : text.split('\n')));
-  const marked = (mine, other) => [MARK.yours, ...mine, MARK.between, ...other, MARK.theirs];
   const inA = common(o, a);
   const inB = common(o, b);
   const out = [];
   let conflicts = 0;
   const decide = (was, mine, other) => {
-    if (same(mine, other) || same(other, was)) {
+    if (same(mine, other) || (same(other, was) && !isContested(mine))) {
       out.push(...mine);
-    } else if (same(mine, was)) {
+    } else if (same(mine, was) && !isContested(other)) {
       out.push(...other);
     } else if (was.length > 1 && was.length === mine.length && was.length === other.length) {
       was.forEach((part, i) => decide([part], [mine[i]], [other[i]]));

@@ -3,6 +3,8 @@
  * cannot run; there is no way to hand over markup.
  */
 
+import { oneAtATime } from './repeats.js';
+
 const PROPERTIES = new Set(['value', 'checked', 'disabled', 'hidden', 'htmlFor', 'selected', 'readOnly']);
 
 /**
@@ -42,9 +44,20 @@ export function byId(id) {
   return document.getElementById(id);
 }
 
-/** A button that does something. */
+/** A button that does something. If `act` returns a promise, clicks are ignored until it settles. */
 export function button(label, act, given = {}) {
-  return el('button', { type: 'button', ...given, on: { click: act } }, label);
+  return el('button', { type: 'button', ...given, on: { click: oneAtATime(act) } }, label);
+}
+
+/**
+ * Handles the submissions of a form, and ignores them while `work` is in flight.
+ *
+ * @param {HTMLFormElement} form
+ * @param {() => unknown} work
+ */
+export function onSubmit(form, work) {
+  form.addEventListener('submit', (event) => event.preventDefault());
+  form.addEventListener('submit', oneAtATime(work));
 }
 
 /** A sentence at the lower edge that goes away by itself. */

@@ -15,10 +15,12 @@ const PREFIX = 'draft ';
  */
 export function keepDraft(path, { file, base, ...fields }) {
   const { bytes, contentType, etag, stat } = base;
+  return store(path, { ...fields, file: file && toBase64(file), base: { path, contentType, etag, stat, data: toBase64(bytes) } });
+}
+
+function store(path, draft) {
   try {
-    sessionStorage.setItem(PREFIX + path, JSON.stringify({
-      ...fields, file: file && toBase64(file), base: { path, contentType, etag, stat, data: toBase64(bytes) },
-    }));
+    sessionStorage.setItem(PREFIX + path, JSON.stringify(draft));
     return true;
   } catch {
     // Remove the previous draft, which would otherwise be mistaken for this one.
@@ -29,10 +31,25 @@ export function keepDraft(path, { file, base, ...fields }) {
 
 /** Returns the draft for a path, or null. */
 export function draftOf(path) {
-  const stored = JSON.parse(sessionStorage.getItem(PREFIX + path));
+  const stored = fieldsOf(path);
   return stored && {
     ...stored, file: stored.file === null ? null : fromBase64(stored.file), base: { ...stored.base, bytes: fromBase64(stored.base.data) },
   };
+}
+
+/**
+ * Stores the fields of a form. They are lost if the storage quota is exceeded.
+ *
+ * @param {string} name must not begin with a slash
+ * @param {object} fields
+ */
+export function keepFields(name, fields) {
+  return store(name, fields);
+}
+
+/** Returns what {@link keepFields} has stored, or null. */
+export function fieldsOf(name) {
+  return JSON.parse(sessionStorage.getItem(PREFIX + name));
 }
 
 export function hasDraft(path) {

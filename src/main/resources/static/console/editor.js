@@ -2,7 +2,7 @@
 
 import { asText, curl } from './client.js';
 import { CodeEditor } from './code-editor.js';
-import { asCommands, quorate } from './commands.js';
+import { asCommands, quorate, withOperands } from './commands.js';
 import { compared, hasMarks, merged } from './differences.js';
 import { button, el, notice, since } from './dom.js';
 import { dropDraft, keepDraft } from './drafts.js';
@@ -45,6 +45,8 @@ export class Editor {
   #validator;
   #save;
   #isWriting = false;
+  /** `{bytes, type}` of a save with an unknown outcome, or null. */
+  #unconfirmed = null;
   #keeping = 0;
   #syntaxGuard = new SyntaxGuard();
   #done;
@@ -147,7 +149,7 @@ export class Editor {
   newest(node) {
     this.#newest = node;
     if (!this.#isWriting && node?.etag !== this.#base.etag) {
-      this.#showConflict(false);
+      this.#showNewest(false);
     }
   }
 
@@ -218,6 +220,9 @@ export class Editor {
   #refresh() {
     this.#validator.schedule();
     this.#commands.refresh();
+    if (this.#newest) {
+      this.#conflict.querySelector('.sides')?.replaceChildren(...this.#conflictSides(this.#newest));
+    }
     if (this.#changes.open) {
       try {
         const bytes = this.#bytes();
@@ -246,6 +251,9 @@ export class Editor {
     this.#isWriting = true;
     this.#save.disabled = true;
     this.#conflict.inert = true;
+    // A save can wait for an election, and would discard what is typed meanwhile.
+    this.#area.readOnly = true;
+    this.#type.readOnly = true;
     this.#say(null);
     try {
       if (hasMarks(this.#area.value) && !hasMarks(toDraft(this.#base.bytes).content)) {
@@ -257,14 +265,16 @@ export class Editor {
       }
       // A Blob without a type: else the browser would name one, and it would be kept.
       await this.#client.write('PUT', target(this.#path), { headers, body: new Blob([body]) });
-      notice(`Saved ${this.#path}`, 'good');
-      clearTimeout(this.#keeping);
-      dropDraft(this.#path);
-      this.#done();
+      this.#finish();
     } catch (failure) {
+      if (failure.outcome === 'unknown') {
+        this.#unconfirmed = { bytes: this.#bytes(), type: this.#type.value.trim() };
+      }
       if (failure.status === 412) {
         await this.#look();
-        this.#showConflict(true);
+        this.#showNewest(true);
+      } else if (this.#hasUnconfirmedSave(this.#newest)) {
+        this.#showNewest(false);
       } else if (failure instanceof SyntaxError) {
         this.#say(failure.message);
       } else if (!this.#validator.showRejection(failure)) {
@@ -277,6 +287,36 @@ export class Editor {
       this.#isWriting = false;
       this.#save.disabled = false;
       this.#conflict.inert = false;
+      this.#area.readOnly = false;
+      this.#type.readOnly = false;
+    }
+  }
+
+  #finish() {
+    notice(`Saved ${this.#path}`, 'good');
+    clearTimeout(this.#keeping);
+    dropDraft(this.#path);
+    this.#done();
+  }
+
+  #hasUnconfirmedSave(node) {
+    const sent = this.#unconfirmed;
+    return Boolean(sent && node) && node.etag !== this.#base.etag && same(node.bytes, sent.bytes) && (node.contentType ?? '') === sent.type;
+  }
+
+  /** A new version is a conflict, unless it is this editor's own save, whose response was lost. */
+  #showNewest(wasRefused) {
+    if (!this.#hasUnconfirmedSave(this.#newest)) {
+      this.#showConflict(wasRefused);
+      return;
+    }
+    this.#unconfirmed = null;
+    this.#writeOver(this.#newest);
+    if (this.isDirty) {
+      this.#say('Your earlier save was written. The changes since then are not saved yet.');
+    } else {
+      // The pane may be drawing this editor.
+      queueMicrotask(() => this.#finish());
     }
   }
 
@@ -304,12 +344,6 @@ export class Editor {
 
   #showConflict(wasRefused) {
     const newest = this.#newest;
-    let mine;
-    try {
-      mine = this.#bytes();
-    } catch {
-      mine = this.#base.bytes;
-    }
     if (!newest) {
       this.#conflict.replaceChildren(el('div', { class: 'conflict', role: 'alert' },
         el('h3', {}, 'Conflict: the znode was deleted while you were editing'),
@@ -317,17 +351,12 @@ export class Editor {
         this.#base.etag && button('Recreate on save', () => this.#writeOver({ ...this.#base, etag: null }))));
       return;
     }
-    const [theirs, yours] = sidesOf(newest.bytes, mine);
-    const hasOneType = (newest.contentType ?? '') === this.#type.value.trim();
-    const type = (name) => (hasOneType ? '' : `, ${name || 'no content type'}`);
     this.#conflict.replaceChildren(el('div', { class: 'conflict', role: 'alert' },
       el('h3', {}, 'Conflict: another client changed the znode while you were editing'),
       el('p', {}, `Your draft is based on version ${this.#base.stat.version}; the current version is ${newest.stat.version}, modified `, since(newest.stat.mtime), '. ',
         wasRefused ? 'Your save was rejected and nothing was written.' : 'Saving would be rejected.',
         this.#isText(newest) ? ' Merge combines both changes; review the result before you save.' : ' Compare the versions and choose one.'),
-      el('div', { class: 'sides' },
-        el('div', { class: 'side theirs' }, el('h4', {}, `Current, version ${newest.stat.version}${type(newest.contentType)}`), theirs),
-        el('div', { class: 'side yours' }, el('h4', {}, `Your draft${type(this.#type.value.trim())}`), yours)),
+      el('div', { class: 'sides', 'aria-live': 'off' }, this.#conflictSides(newest)),
       el('div', { class: 'actions' },
         this.#isText(newest) && button('Merge', () => this.#merge(newest), { id: 'merge', class: 'primary' }),
         button('Use theirs', () => this.#take(newest), { id: 'take' }),
@@ -335,6 +364,21 @@ export class Editor {
           this.#writeOver(newest);
           this.element.requestSubmit();
         }, { id: 'overwrite', class: 'danger' }))));
+  }
+
+  #conflictSides(newest) {
+    let mine;
+    try {
+      mine = this.#bytes();
+    } catch {
+      mine = this.#base.bytes;
+    }
+    const [theirs, yours] = sidesOf(newest.bytes, mine);
+    const hasOneType = (newest.contentType ?? '') === this.#type.value.trim();
+    const type = (name) => (hasOneType ? '' : `, ${name || 'no content type'}`);
+    return [
+      el('div', { class: 'side theirs' }, el('h4', {}, `Current, version ${newest.stat.version}${type(newest.contentType)}`), theirs),
+      el('div', { class: 'side yours' }, el('h4', {}, `Your draft${type(this.#type.value.trim())}`), yours)];
   }
 
   /** Whether all three versions are text, which has lines to merge. */
@@ -378,9 +422,10 @@ export class Editor {
       return [];
     }
     const text = asText(request.body);
-    const isInline = text !== null && text.length <= MOST_INLINE && !text.includes('\0') && !text.startsWith('-');
-    const line = quorate('set', this.#path, isInline ? text : '-', this.#base.etag && `--version=${this.#base.stat.version}`);
-    return [isInline ? line : `${line} < value.bin`, curl(this.#client, 'PUT', target(this.#path), request)];
+    const isInline = text !== null && text.length <= MOST_INLINE && !text.includes('\0');
+    const version = this.#base.etag && `--version=${this.#base.stat.version}`;
+    const line = isInline ? withOperands('set', [this.#path, text], [version]) : `${quorate('set', this.#path, '-', version)} < value.bin`;
+    return [line, curl(this.#client, 'PUT', target(this.#path), request)];
   }
 
   #say(sentence, ...more) {

@@ -2,7 +2,7 @@
 
 import { curl } from './client.js';
 import { asCommands, quorate } from './commands.js';
-import { button, dialog, el, notice, put } from './dom.js';
+import { button, dialog, el, notice, onSubmit, put } from './dom.js';
 import { every } from './every.js';
 import { card, refusal } from './table.js';
 import { WiderAccessChoice } from './wider-access.js';
@@ -66,8 +66,7 @@ function beginning(client) {
     el('p', { class: 'quiet' }, 'This cluster must have no znodes for ZooKeeper, and no keys for etcd. The source needs no configuration changes, and the migration can be abandoned until the last step. For an etcd that needs a password or certificates, use the command line.'),
     line, wider.element, commands,
     el('div', { class: 'dialog-foot' }, el('button', { type: 'submit', class: 'primary', id: 'migration-start' }, 'Start migration')));
-  form.addEventListener('submit', async (event) => {
-    event.preventDefault();
+  onSubmit(form, async () => {
     line.hidden = true;
     try {
       await client.write('POST', wider.ifPermitted('migration'), request());
@@ -133,8 +132,7 @@ function decide(client, title, meaning, method, resource, lines) {
       asCommands(() => [...lines, asCurl(client, method, resource, request)]),
       el('div', { class: 'dialog-foot' }, button('Cancel', close, { autofocus: true }),
         el('button', { type: 'submit', class: method === 'POST' ? 'primary' : 'danger', id: 'decide' }, title))]);
-    form.addEventListener('submit', (event) => {
-      event.preventDefault();
+    onSubmit(form, () => {
       line.hidden = true;
       // The answer comes when the last server has stopped; the page shows the way until then.
       const answer = client.write(method, resource, request);
@@ -155,6 +153,7 @@ function decide(client, title, meaning, method, resource, lines) {
           line.textContent = failure.message;
         });
       }
+      return answer.catch(() => {});
     });
   });
 }

@@ -57,7 +57,17 @@ export function toHash(path) {
   return `#${encode(path)}`;
 }
 
-/** What somebody typed, as a path: one slash before it and none after it. */
+/** What somebody typed, as a path: one slash before it and none after it. Spaces in a name stay, as `db` and `db ` are two znodes. */
 export function tidy(typed) {
-  return `/${typed.trim().replace(/^\/+|\/+$/g, '')}`;
+  return `/${typed.replace(/^\s*\/+|\/+$/g, '')}`;
+}
+
+/**
+ * Returns a path for display, with `␣` for the spaces at the ends of a name.
+ *
+ * @param {string} path
+ * @return {string}
+ */
+export function withVisibleSpaces(path) {
+  return path.replace(/(?<=^|\/)\s+|\s+(?=\/|$)/g, (spaces) => '␣'.repeat(spaces.length));
 }

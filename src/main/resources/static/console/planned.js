@@ -3,6 +3,7 @@
 import { asText } from './client.js';
 import { compared } from './differences.js';
 import { el } from './dom.js';
+import { withVisibleSpaces } from './paths.js';
 import { MASKED, maskPreview, maskedValue, secretBadge } from './secrets.js';
 import { readable } from './value.js';
 
@@ -67,7 +68,7 @@ export function showNewWarnings(element, warnings) {
 
 function lineOf({ change, path, values }, titles, prefetch = false) {
   const [kind, sign, name] = KINDS[change];
-  const line = [sign && el('span', { class: 'sign', role: 'img', 'aria-label': name }, sign), ' ', el('bdi', {}, path)];
+  const line = [sign && el('span', { class: 'sign', role: 'img', 'aria-label': name }, sign), ' ', el('bdi', {}, withVisibleSpaces(path))];
   const inline = Array.isArray(values) ? inlineDiff(path, ...values) : null;
   if (inline !== null) {
     return el('li', { class: kind }, line, el('span', { class: 'quiet' }, inline));

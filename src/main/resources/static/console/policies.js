@@ -3,7 +3,7 @@
 import { asWord, entryFields, hashed, keepCurrent, lockoutChoice, readEntry } from './access.js';
 import { curl } from './client.js';
 import { asCommands, quorate } from './commands.js';
-import { button, dialog, el, notice, put } from './dom.js';
+import { button, dialog, el, notice, onSubmit, put } from './dom.js';
 import { isWithin, toHash } from './paths.js';
 import { showNewWarnings, warningsOf } from './planned.js';
 import { lookUp } from './rights.js';
@@ -119,10 +119,7 @@ export class PolicyCard {
           here && button('Remove', () => attempt('DELETE', wider.checked(resource), () => ({}), `Removed the policy of ${path}`), { id: 'policy-remove', class: 'danger' }),
           button('Cancel', close),
           el('button', { type: 'submit', class: 'primary', id: 'policy-set' }, 'Save'))]);
-      form.addEventListener('submit', (event) => {
-        event.preventDefault();
-        attempt('PUT', toSet(), request, `Updated the policy of ${path}`);
-      });
+      onSubmit(form, () => attempt('PUT', toSet(), request, `Updated the policy of ${path}`));
     });
   }
 }

@@ -2,11 +2,13 @@
 
 import { chartOf } from './chart.js';
 import { curl, toHex } from './client.js';
-import { asCommands, quorate } from './commands.js';
+import { asCommands, withOperands } from './commands.js';
 import { button, el } from './dom.js';
+import { fieldsOf, keepFields } from './drafts.js';
 import { download } from './files.js';
 import { card, pathLink, table } from './table.js';
 
+const DRAFT = 'query';
 const MOST_ROWS = 500;
 const MOST_CHARACTERS = 300;
 const LONG_CHARACTERS = 40;
@@ -21,8 +23,13 @@ const EXAMPLES = [
 ];
 
 export function queryPage(client, page, given) {
+  // `ran` is the text of the last run, which is in the address that Back returns to.
+  const stored = fieldsOf(DRAFT);
+  const draft = stored && (!given || given === stored.ran) ? stored : null;
   const sql = el('textarea', { id: 'sql', rows: '5', spellcheck: 'false', autocapitalize: 'off', 'aria-label': 'SQL',
-    value: given || EXAMPLES[0][1] });
+    value: draft?.text ?? (given || EXAMPLES[0][1]) });
+  let ran = draft?.ran ?? sql.value;
+  const keep = () => keepFields(DRAFT, { text: sql.value, ran });
   const run = el('button', { type: 'submit', id: 'run', class: 'primary', title: 'Ctrl+Enter' }, 'Run');
   const examples = el('select', { id: 'examples', 'aria-label': 'Examples' },
     el('option', { value: '' }, 'Examples'), EXAMPLES.map(([name, text]) => el('option', { value: text }, name)));
@@ -30,7 +37,7 @@ export function queryPage(client, page, given) {
   const result = el('div', { id: 'result' });
   const request = () => ({ headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ sql: sql.value }) });
   const commands = asCommands(() => [
-    quorate('query', sql.value),
+    withOperands('query', [sql.value]),
     curl(client, 'POST', 'query', { body: new TextEncoder().encode(sql.value) }),
   ]);
   let asked = 0;
@@ -40,6 +47,12 @@ export function queryPage(client, page, given) {
     run.disabled = true;
     problem.hidden = true;
     history.replaceState(null, '', `#query?${encodeURIComponent(sql.value)}`);
+    // Opening a link does not replace a draft that was never run.
+    const kept = fieldsOf(DRAFT);
+    ran = sql.value;
+    if (!kept || kept.text === kept.ran || kept.text === ran) {
+      keep();
+    }
     const began = performance.now();
     try {
       const answer = await client.ask(request(), { reveal });
@@ -73,17 +86,21 @@ export function queryPage(client, page, given) {
     }
   });
   sql.addEventListener('input', commands.refresh);
+  sql.addEventListener('input', keep);
   examples.addEventListener('change', () => {
     if (examples.value) {
       sql.value = examples.value;
       examples.value = '';
+      keep();
       commands.refresh();
       ask();
     }
   });
   page.append(el('h1', {}, 'Query'), form, result);
   sql.focus();
-  ask();
+  if (sql.value === ran) {
+    ask();
+  }
 }
 
 function resultCard({ columns, rows, truncated, zxid }, took) {

@@ -2,10 +2,11 @@
 
 import { curl } from './client.js';
 import { asCommands, quorate } from './commands.js';
-import { button, dialog, el, notice, put } from './dom.js';
-import { target } from './paths.js';
+import { button, dialog, el, notice, onSubmit, put } from './dom.js';
+import { target, withVisibleSpaces } from './paths.js';
 import { planOf } from './planned.js';
 import { MASKED } from './secrets.js';
+import { asPreviewed, isOutdated } from './transaction.js';
 import { bytesOf } from './value.js';
 import { readSubtree } from './walk.js';
 import { WiderAccessChoice } from './wider-access.js';
@@ -18,16 +19,18 @@ const TITLES = ['Current', 'Restored'];
  * @param at a zxid, or a timestamp such as `2026-12-01T10:00:00Z`
  * @param {string} [changedIn] a later zxid, to restore only what it changed
  * @param {boolean} [restoresAcls] whether existing znodes get their earlier ACLs
+ * @param {boolean} [isRepeated] whether the user has just confirmed an outdated preview
  */
-export async function goBack(client, path, at, changedIn, restoresAcls = false) {
+export async function goBack(client, path, at, changedIn, restoresAcls = false, isRepeated = false) {
   const request = (pointInTime, isDryRun) => ({
     headers: { 'Content-Type': 'application/json' },
     body: JSON.stringify({ path, at: pointInTime, changedIn, keepAcls: !restoresAcls, ...(isDryRun && { dryRun: true, gains: true }) }),
   });
   let plan;
+  let previewHeaders;
   let rejection = null;
   try {
-    ({ document: plan } = await client.write('POST', 'restore', request(at, true)).catch((failure) => {
+    ({ document: plan, headers: previewHeaders } = await client.write('POST', 'restore', request(at, true)).catch((failure) => {
       if (failure.code !== 'WIDERACCESS') {
         throw failure;
       }
@@ -43,7 +46,7 @@ export async function goBack(client, path, at, changedIn, restoresAcls = false) 
   const isSame = changes.length === 0;
   dialog('Restore subtree', (form, close) => {
     const errorLine = el('p', { class: 'problem', role: 'alert', hidden: true });
-    const submitButton = el('button', { type: 'submit', class: 'primary', id: 'restore-now', autofocus: true }, 'Restore');
+    const submitButton = el('button', { type: 'submit', class: 'primary', id: 'restore-now', autofocus: !isRepeated }, 'Restore');
     const acls = el('input', { type: 'checkbox', id: 'restore-acls', checked: restoresAcls, on: { change: () => {
       close();
       goBack(client, path, zxid, changedIn, !restoresAcls);
@@ -60,7 +63,9 @@ export async function goBack(client, path, at, changedIn, restoresAcls = false) 
       showError(rejection);
     }
     put(form, [
-      el('p', {}, changedIn && `The znodes that zxid ${changedIn} changed in `, el('bdi', { class: 'mono strong' }, path), changedIn ? ' ' : ' and its descendants ',
+      isRepeated && el('p', { class: 'kept', role: 'alert', id: 'restore-outdated' },
+        'Nothing was restored, because another client changed these znodes after the preview. Review the new one. If they keep changing, use “quorate restore --yes”.'),
+      el('p', {}, changedIn && `The znodes that zxid ${changedIn} changed in `, el('bdi', { class: 'mono strong' }, withVisibleSpaces(path)), changedIn ? ' ' : ' and its descendants ',
         isSame ? 'already match their state at zxid ' : 'will be restored to their state at zxid ', el('code', {}, zxid), skipped ? ', except as follows.' : '.',
         !isSame && ' The restore is atomic and can be undone by another restore.'),
       skipped && el('p', { id: 'restore-skipped' }, 'These queues, locks, barriers and groups have changed, but are not restored: ',
@@ -72,15 +77,19 @@ export async function goBack(client, path, at, changedIn, restoresAcls = false) 
       subtreeAt(client, path, zxid, changes),
       errorLine, wider.element,
       !isSame && commands,
-      el('div', { class: 'dialog-foot' }, button(isSame ? 'Close' : 'Cancel', close), !isSame && submitButton)]);
-    form.addEventListener('submit', async (event) => {
-      event.preventDefault();
+      el('div', { class: 'dialog-foot' }, button(isSame ? 'Close' : 'Cancel', close, { autofocus: isRepeated }), !isSame && submitButton)]);
+    onSubmit(form, async () => {
       submitButton.disabled = true;
       try {
-        await client.write('POST', wider.afterDryRun('restore', plan), request(zxid, false));
+        await client.write('POST', wider.afterDryRun('restore', plan), asPreviewed(request(zxid, false), previewHeaders.get('ETag')));
         close();
         notice(skipsKeys ? `Restored the znodes of ${path}; etcd keys are unchanged` : `Restored ${path}`, 'good');
       } catch (failure) {
+        if (isOutdated(failure)) {
+          close();
+          await goBack(client, path, zxid, changedIn, restoresAcls, true);
+          return;
+        }
         showError(failure);
         submitButton.disabled = false;
       }

@@ -2,16 +2,29 @@
 
 import { curl } from './client.js';
 import { asCommands } from './commands.js';
-import { button, dialog, el, notice, put } from './dom.js';
+import { button, dialog, el, notice, onSubmit, put } from './dom.js';
 import { card } from './table.js';
 import { WiderAccessChoice } from './wider-access.js';
 
+/** @typedef {Record<string, string | number | boolean>} Settings */
+
+/**
+ * @param {import('./client.js').Client} client
+ * @param {Settings} shared
+ * @param {() => void} changed
+ * @return {HTMLElement}
+ */
 export function settingsCard(client, shared, changed) {
   return card('Cluster settings', client.isOperator && button('Edit…', () => changeSetting(client, shared, changed), { class: 'small', id: 'change-setting' }),
     el('table', { class: 'stat' }, el('tbody', {}, Object.entries(shared).map(([name, value]) =>
       el('tr', {}, el('th', { scope: 'row' }, name), el('td', { class: 'number' }, String(value)))))));
 }
 
+/**
+ * @param {import('./client.js').Client} client
+ * @param {Settings} shared
+ * @param {() => void} changed
+ */
 function changeSetting(client, shared, changed) {
   dialog('Edit cluster setting', (form, close) => {
     const name = el('select', { id: 'setting-name', 'aria-label': 'Setting' }, Object.keys(shared).map((key) => el('option', { value: key }, key)));
@@ -36,12 +49,15 @@ function changeSetting(client, shared, changed) {
       el('label', { class: 'field' }, el('span', {}, 'Value'), value),
       line, wider.element, commands,
       el('div', { class: 'dialog-foot' }, button('Cancel', close), el('button', { type: 'submit', class: 'primary', id: 'setting-set' }, 'Save'))]);
-    form.addEventListener('submit', async (event) => {
-      event.preventDefault();
+    onSubmit(form, async () => {
+      const setting = name.value;
       try {
-        await client.write('PATCH', resource(), request());
+        if (typed() === '') {
+          throw new Error(`Enter a value for ${setting}. It is ${shared[setting]} now.`);
+        }
+        const { document: applied } = await client.write('PATCH', resource(), request());
         close();
-        notice(`Set ${name.value} to ${value.value.trim()}`, 'good');
+        notice(`Set ${setting} to ${applied[setting]}`, 'good');
         changed();
       } catch (failure) {
         line.hidden = false;

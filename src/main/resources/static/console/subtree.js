@@ -2,13 +2,14 @@
 
 import { curl } from './client.js';
 import { asCommands, quorate } from './commands.js';
-import { button, dialog, el, notice, put } from './dom.js';
+import { button, dialog, el, notice, onSubmit, put } from './dom.js';
 import { readExportFile } from './export-file.js';
 import { download } from './files.js';
 import { planImport, writeImport } from './import-plan.js';
-import { ROOT, nameOf, toHash } from './paths.js';
+import { ROOT, nameOf, toHash, withVisibleSpaces } from './paths.js';
 import { warningLines } from './planned.js';
 import { secretPaths } from './secrets.js';
+import { asPreviewed } from './transaction.js';
 import { readSubtree } from './walk.js';
 import { WiderAccessChoice } from './wider-access.js';
 
@@ -46,23 +47,26 @@ export function copySubtree(client, { path }, isMove) {
     const plan = el('p', { class: 'quiet', 'aria-live': 'polite' }, 'Runs as one transaction.');
     const wider = new WiderAccessChoice(form, () => commands.refresh());
     const press = el('button', { type: 'submit', class: 'primary', id: 'copy-now' }, verb);
+    const destination = () => to.value.trimStart();
     const request = (isDryRun) => ({
       headers: { 'Content-Type': 'application/json' },
-      body: JSON.stringify({ from: path, to: to.value.trim(), ...(isMove && { move: true }), ...(isDryRun && { dryRun: true, gains: true }) }),
+      body: JSON.stringify({ from: path, to: destination(), ...(isMove && { move: true }), ...(isDryRun && { dryRun: true, gains: true }) }),
     });
-    const commands = asCommands(() => [quorate(isMove ? 'move' : 'copy', path, to.value.trim(), wider.word()),
+    const commands = asCommands(() => [quorate(isMove ? 'move' : 'copy', path, destination(), wider.word()),
       curl(client, 'POST', wider.ifPermitted('copy'), { ...request(false), body: new TextEncoder().encode(request(false).body) })]);
     let asked = 0;
+    let shownEtag = null;
     /** Says how much it is, and what stays behind. */
     const look = async () => {
       const number = ++asked;
       line.hidden = true;
-      if (to.value.trim() === path) {
+      if (destination() === path) {
         return;
       }
       try {
-        const { document } = await client.write('POST', 'copy', request(true));
+        const { document, headers } = await client.write('POST', 'copy', request(true));
         if (number === asked) {
+          shownEtag = headers.get('ETag');
           plan.replaceChildren(`${counted(document.znodes)} with ${document.bytes.toLocaleString('en')} bytes, in one transaction.`,
             document.ephemerals > 0 ? ` ${counted(document.ephemerals, 'ephemeral znode')} ${document.ephemerals === 1 ? 'stays' : 'stay'} at the source path.` : '',
             document.policies.length > 0 ? ` The policy of ${document.policies.join(', ')} does not apply at the destination. Set a policy there.` : '');
@@ -81,12 +85,11 @@ export function copySubtree(client, { path }, isMove) {
       waiting = setTimeout(look, 300);
     });
     put(form, [
-      el('p', {}, el('bdi', { class: 'mono strong' }, path)),
+      el('p', {}, el('bdi', { class: 'mono strong' }, withVisibleSpaces(path))),
       el('label', { class: 'field' }, el('span', {}, 'Destination path (must not exist)'), to),
       plan, line, wider.element, commands,
       el('div', { class: 'dialog-foot' }, button('Cancel', close), press)]);
-    form.addEventListener('submit', async (event) => {
-      event.preventDefault();
+    onSubmit(form, async () => {
       asked++;
       clearTimeout(waiting);
       press.disabled = true;
@@ -94,14 +97,18 @@ export function copySubtree(client, { path }, isMove) {
       try {
         // The destination may have been typed after the last preview.
         const { document: dryRun } = await client.write('POST', wider.ifPermitted('copy'), request(true));
-        const { document } = await client.write('POST', wider.afterDryRun('copy', dryRun), request(false));
+        const { document } = await client.write('POST', wider.afterDryRun('copy', dryRun), asPreviewed(request(false), shownEtag));
         close();
         notice(`${counted(document.znodes)} ${isMove ? 'moved' : 'copied'}`, 'good');
         location.hash = toHash(document.to);
         warnOfKeys(client, path, isMove ? 'moved' : 'copied');
       } catch (failure) {
+        if (failure.code === 'BADVERSION') {
+          await look();
+        }
         line.hidden = false;
-        line.textContent = wider.offer(failure);
+        line.textContent = failure.code === 'BADVERSION'
+          ? `Nothing was ${isMove ? 'moved' : 'copied'}, because another client changed the subtree after the preview. Review the new one.` : wider.offer(failure);
       } finally {
         press.disabled = false;
       }
@@ -141,7 +148,7 @@ export async function exportSubtree(client, { path }) {
       // A member of the previous release does not report who may read.
       ...(node.restricted !== false && node.stat.dataLength > 0 && { restricted: true }), ...more(node),
     }));
-    download(`${lines.join('\n')}\n`, `${path === ROOT ? 'root' : nameOf(path)}.jsonl`, 'application/jsonl');
+    download(`${lines.join('\n')}\n`, `${path === ROOT ? 'root' : nameOf(path)}${closed === 0 ? '' : '.incomplete'}.jsonl`, 'application/jsonl');
     notice(closed === 0 ? `${counted(all.length)} exported to a file` : `Incomplete export: skipped ${counted(closed)} that you cannot read, including descendants`,
       closed === 0 ? 'good' : 'bad');
     const masked = all.filter(({ acl }) => acl && isMasked(acl)).length;
@@ -182,7 +189,7 @@ export function importBelow(client, { path }) {
         const result = await planImport(client, path, records, { overwrites: over.checked, route: wider.checked('txn') });
         if (request === requests) {
           ({ transactions } = result);
-          plan.replaceChildren(...planned(transactions, records.size), ...warningLines(result.warnings));
+          plan.replaceChildren(...planned(transactions, records.size - result.keptCount), ...warningLines(result.warnings));
           if (result.rejection) {
             throw result.rejection;
           }
@@ -202,15 +209,14 @@ export function importBelow(client, { path }) {
       look();
     });
     put(form, [
-      el('p', {}, el('bdi', { class: 'mono strong' }, path)),
+      el('p', {}, el('bdi', { class: 'mono strong' }, withVisibleSpaces(path))),
       el('p', { class: 'quiet' }, 'Choose a file written by Export or “quorate export”: JSON Lines, one znode per line.'),
       file,
       el('label', { class: 'check' }, over, el('span', {}, 'Overwrite existing values')),
       plan, progress, line, wider.element,
       commands,
       el('div', { class: 'dialog-foot' }, button('Cancel', close), press)]);
-    form.addEventListener('submit', async (event) => {
-      event.preventDefault();
+    onSubmit(form, async () => {
       press.disabled = true;
       line.hidden = true;
       try {
@@ -237,7 +243,7 @@ function planned(transactions, all) {
     el('p', {}, transactions.length === 0 ? 'No changes: all znodes in the file already exist.'
       : `${created} to create, ${changes.length - created} to change, ${all - changes.length} unchanged.`),
     el('ul', { class: 'plan' }, changes.slice(0, MOST_SHOWN).map((change) => el('li', { class: change.create ? 'created' : 'changed' },
-      el('span', { class: 'sign' }, change.create ? '+' : '~'), ' ', el('bdi', {}, change.create ?? change.set)))),
+      el('span', { class: 'sign' }, change.create ? '+' : '~'), ' ', el('bdi', {}, withVisibleSpaces(change.create ?? change.set))))),
     changes.length > MOST_SHOWN && el('p', { class: 'quiet' }, `and ${changes.length - MOST_SHOWN} more`),
   ].filter(Boolean);
 }

@@ -1,4 +1,4 @@
-/** Sends the transactions of Import and Apply folder. The CLI has the same rules in `TransactionBuilder`. */
+/** Sends writes that are conditional on their preview. The CLI has the same rules in `TransactionBuilder`. */
 
 import { toHex } from './client.js';
 
@@ -62,6 +62,27 @@ export async function dryRun(client, route, operations, { origin = (path) => pat
     const reason = failure.message.replace(/^operation \d+ of the transaction: |\.$/g, '');
     return new Error(`${failed ? `${origin(path)}: ` : ''}${reason}. Nothing was written.`, { cause: failure });
   }
+}
+
+/**
+ * Returns whether a write was rejected because another client has changed what its preview showed.
+ *
+ * @param {{code?: string}} failure
+ * @return {boolean}
+ */
+export function isOutdated({ code }) {
+  return ['BADVERSION', 'NOTEMPTY', 'NONODE', 'NODEEXISTS'].includes(code);
+}
+
+/**
+ * Returns a restore or a copy that fails if its plan differs from that of the dry run.
+ *
+ * @param {{headers: Record<string, string>, body: string}} request
+ * @param {string | null} etag of the dry run; a member of the previous release sends none
+ * @return {{headers: Record<string, string>, body: string}}
+ */
+export function asPreviewed({ headers, body }, etag) {
+  return { headers: { ...headers, ...(etag && { 'If-Match': etag }) }, body };
 }
 
 /**

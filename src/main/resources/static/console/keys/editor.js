@@ -3,7 +3,7 @@
 import { asText } from '../client.js';
 import { CodeEditor } from '../code-editor.js';
 import { button, dialog, el, notice, put } from '../dom.js';
-import { draftOf, dropDraft, hasDraft, keepDraft } from '../drafts.js';
+import { draftOf, dropDraft, fieldsOf, hasDraft, keepDraft, keepFields } from '../drafts.js';
 import { bytesOfFile, size } from '../files.js';
 import { sidesOf } from '../planned.js';
 import { errorMessage } from '../restore.js';
@@ -33,6 +33,24 @@ export function hasKeyDraft(key) {
   return hasDraft(draftName(key));
 }
 
+/**
+ * Calls `replace`, but if the key has a draft, only after the user has agreed to lose it.
+ *
+ * @param {Uint8Array} key
+ * @param {() => void} replace
+ */
+export function replaceKeyDraft(key, replace) {
+  if (!hasKeyDraft(key)) {
+    replace();
+    return;
+  }
+  writeDialog('Discard your draft?', [el('p', {}, 'You have an unsaved draft for this key. The old value would replace it.')],
+    el('button', { type: 'submit', class: 'danger', id: 'key-replace-draft' }, 'Discard draft'), async () => {
+      dropDraft(draftName(key));
+      replace();
+    });
+}
+
 /** The form that edits a key's value. The draft is stored until it is saved or discarded. */
 export class KeyEditor {
   element;
@@ -46,6 +64,9 @@ export class KeyEditor {
   #area = new CodeEditor('key-draft');
   #hint = el('span', { class: 'quiet' });
   #conflict = el('div', {});
+  #sides = el('div', { 'aria-live': 'off' });
+  /** @type {Entry | null} the entry that a save has conflicted with */
+  #newest = null;
   #problem = el('p', { class: 'problem', role: 'alert', hidden: true });
   #save = el('button', { type: 'submit', id: 'key-save', class: 'primary', title: 'Ctrl+Enter' }, 'Save');
   #draftTimer = 0;
@@ -79,13 +100,31 @@ export class KeyEditor {
     this.#area.addEventListener('input', () => {
       this.#validator.schedule();
       clearTimeout(this.#draftTimer);
-      this.#draftTimer = setTimeout(() => this.#storeDraft(), DRAFT_DEBOUNCE_MS);
+      this.#draftTimer = setTimeout(() => this.keep(), DRAFT_DEBOUNCE_MS);
+      addEventListener('pagehide', this.keep);
+      this.#drawSides();
     });
     this.element.addEventListener('submit', (event) => {
       event.preventDefault();
       this.#write();
     });
     this.element.addEventListener('keydown', (event) => event.key === 'Enter' && (event.ctrlKey || event.metaKey) && this.element.requestSubmit());
+  }
+
+  /** Stores the edits that are waiting for the debounce. */
+  keep = () => {
+    if (this.#stopDebounce()) {
+      this.#storeDraft();
+    }
+  };
+
+  /** @return {boolean} whether there were edits to store */
+  #stopDebounce() {
+    const wasWaiting = this.#draftTimer !== 0;
+    clearTimeout(this.#draftTimer);
+    this.#draftTimer = 0;
+    removeEventListener('pagehide', this.keep);
+    return wasWaiting;
   }
 
   focus() {
@@ -111,7 +150,7 @@ export class KeyEditor {
   }
 
   #close() {
-    clearTimeout(this.#draftTimer);
+    this.#stopDebounce();
     dropDraft(draftName(this.#key));
     this.#onClose();
   }
@@ -123,6 +162,7 @@ export class KeyEditor {
       await attempt(this.#save, this.#problem, async () => {
         this.#use(draftFor(await bytesOfFile(this.#client, file)));
         this.#storeDraft();
+        this.#drawSides();
       });
     }
   }
@@ -140,22 +180,41 @@ export class KeyEditor {
       if (!(await this.#validator.check()) || !(await this.#checkSyntax())) {
         return;
       }
-      if (await compareAndSet(this.#client, this.#key, this.#expected, value)) {
-        notice(`Saved ${label(this.#key)}`, 'good');
-        this.#close();
-      } else {
-        this.#showConflict(await readKey(this.#client, this.#key, undefined, true), value);
+      // A save can wait for an election, and would discard what is typed meanwhile.
+      this.#area.readOnly = true;
+      try {
+        const isApplied = await compareAndSet(this.#client, this.#key, this.#expected, value);
+        const newest = isApplied ? null : await readKey(this.#client, this.#key, undefined, true);
+        // An earlier save, whose response was lost, is no conflict.
+        if (isApplied || (newest && toBase64(newest.bytes) === toBase64(value))) {
+          notice(`Saved ${label(this.#key)}`, 'good');
+          this.#close();
+        } else {
+          this.#showConflict(newest);
+        }
+      } finally {
+        this.#area.readOnly = false;
       }
     });
   }
 
-  /**
-   * @param {Entry | null} newest
-   * @param {Uint8Array} value
-   */
-  #showConflict(newest, value) {
+  #drawSides() {
+    try {
+      const values = this.#newest && [this.#newest.bytes, this.#bytes()];
+      const isComparable = values && !values.some((bytes) => draftFor(bytes).file);
+      this.#sides.replaceChildren(isComparable ? sidesOf(values, [`Revision ${this.#newest.modified}`, 'Your draft']) : '');
+    } catch (failure) {
+      this.#sides.replaceChildren(el('p', { class: 'quiet' }, failure.message));
+    }
+  }
+
+  /** @param {Entry | null} newest */
+  #showConflict(newest) {
+    this.#newest = newest;
+    this.#drawSides();
     const overwrite = () => {
       this.#expected = newest && { modified: newest.modified, lease: newest.lease };
+      this.#newest = null;
       this.#conflict.replaceChildren();
       this.element.requestSubmit();
     };
@@ -163,8 +222,7 @@ export class KeyEditor {
     this.#conflict.replaceChildren(el('div', { class: 'conflict', role: 'alert' },
       el('h3', {}, newest ? 'Another client changed the key' : 'Another client deleted the key, or its lease expired'),
       el('p', {}, `Nothing was written.${consequence}`),
-      newest && ![newest.bytes, value].some((bytes) => draftFor(bytes).file)
-        && sidesOf([newest.bytes, value], [`Revision ${newest.modified}`, 'Your draft']),
+      this.#sides,
       el('div', { class: 'actions' }, button(newest ? 'Overwrite' : 'Recreate', overwrite, { id: 'key-overwrite', class: 'danger' }))));
   }
 }
@@ -222,8 +280,11 @@ export function writeDialog(title, content, submitButton, write) {
  * @param {Uint8Array} prefix initial content of the key field
  */
 export function createKey(client, prefix) {
-  const name = el('input', { id: 'new-key-name', type: 'text', value: asText(prefix) ?? '', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' });
-  const value = el('textarea', { id: 'new-key-value', rows: '4', spellcheck: 'false' });
+  const draft = `child of key ${toBase64(prefix)}`;
+  const earlier = fieldsOf(draft);
+  const name = el('input', { id: 'new-key-name', type: 'text', value: earlier?.name ?? asText(prefix) ?? '', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' });
+  const value = el('textarea', { id: 'new-key-value', rows: '4', value: earlier?.value, spellcheck: 'false' });
+  [name, value].forEach((input) => input.addEventListener('input', () => keepFields(draft, { name: name.value, value: value.value })));
   const field = (text, input) => el('label', { class: 'field' }, el('span', {}, text), input);
   writeDialog('New key', [field('Key', name), field('Value', value)],
     el('button', { type: 'submit', class: 'primary', id: 'new-key-create' }, 'Create'), async () => {
@@ -234,6 +295,7 @@ export function createKey(client, prefix) {
       if (!(await compareAndSet(client, key, null, new TextEncoder().encode(value.value)))) {
         throw new Error(`${label(key)} already exists.`);
       }
+      dropDraft(draft);
       notice(`Created ${label(key)}`, 'good');
       location.hash = link(folderOf(key), key);
     });

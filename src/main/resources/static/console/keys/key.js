@@ -4,10 +4,11 @@ import { button, el, notice, since, span } from '../dom.js';
 import { download, size } from '../files.js';
 import { loadSides, sidesOf } from '../planned.js';
 import { purgeButton } from '../purge.js';
+import { redraw } from '../redraw.js';
 import { MASKED, maskedValue } from '../secrets.js';
 import { card } from '../table.js';
 import { looks, show } from '../value.js';
-import { KeyEditor, deleteKey, hasKeyDraft } from './editor.js';
+import { KeyEditor, deleteKey, hasKeyDraft, replaceKeyDraft } from './editor.js';
 import { folderOf, label, option } from './names.js';
 import { errorCard, readKey } from './requests.js';
 
@@ -28,7 +29,8 @@ export class KeyPane {
   #details = el('div', { id: 'key-facts' });
   #history = el('div', { id: 'key-history' });
   #heading;
-  #isEditing = false;
+  /** @type {KeyEditor | null} */
+  #editor = null;
   #mayWrite = false;
   #format = '';
   #requests = 0;
@@ -62,12 +64,12 @@ export class KeyPane {
       this.#details.replaceChildren(...(entry ? [detailsCard(entry)] : []));
       if (history) {
         this.#drawn = version;
-        this.#history.replaceChildren(this.#historyCard(history));
+        redraw(this.#history, () => this.#historyCard(history));
         this.#draw();
       }
     } catch (failure) {
       // Keep an open editor. It reports the error on save.
-      if (request === this.#requests && !this.#isEditing && failure.message !== this.#drawn) {
+      if (request === this.#requests && !this.#editor && failure.message !== this.#drawn) {
         this.#drawn = failure.message;
         this.element.replaceChildren(this.#heading, errorCard(failure, 'Sign in as a user with read permission.'));
       }
@@ -78,7 +80,7 @@ export class KeyPane {
     if (!this.#value.isConnected) {
       this.element.replaceChildren(this.#heading, this.#actions, this.#value, this.#details, this.#history);
     }
-    if (this.#isEditing) {
+    if (this.#editor) {
       return;
     }
     const entry = this.#shownEntry();
@@ -113,16 +115,21 @@ export class KeyPane {
       this.#reveal().then(() => this.#edit(), (failure) => notice(failure.message, 'bad'));
       return;
     }
-    this.#isEditing = true;
-    const editor = new KeyEditor(this.#client, this.#key, this.#shownEntry(), value, () => {
-      this.#isEditing = false;
+    this.#editor = new KeyEditor(this.#client, this.#key, this.#shownEntry(), value, () => {
+      this.#editor = null;
       this.#hide();
       this.#actions.firstElementChild.focus();
       this.#onWrite();
     });
     this.#actions.hidden = true;
-    this.#value.replaceChildren(editor.element);
-    editor.focus();
+    this.#value.replaceChildren(this.#editor.element);
+    this.#editor.focus();
+  }
+
+  /** @param {Uint8Array} value an old value */
+  #editFrom(value) {
+    this.#editor?.keep();
+    replaceKeyDraft(this.#key, () => this.#edit(value));
   }
 
   /** @param {Uint8Array} bytes */
@@ -146,13 +153,13 @@ export class KeyPane {
   #historyCard({ changes, more, oldestRevision }) {
     const end = more ? `Showing the latest ${MAX_CHANGES} changes.`
       : oldestRevision > 1 && `Revisions before ${oldestRevision} have been compacted.`;
-    const redraw = () => {
+    const reload = () => {
       this.#drawn = null;
       this.refresh();
     };
-    return card('History', this.#client.isOperator && changes.length > 0 && purgeButton(this.#client, option('key', this.#key), label(this.#key), redraw),
+    return card('History', this.#client.isOperator && changes.length > 0 && purgeButton(this.#client, option('key', this.#key), label(this.#key), reload),
       changes.length === 0 ? el('p', { class: 'quiet pad' }, 'No changes in the retained history.')
-        : el('ol', {}, changes.map((change) => el('li', { class: `change ${change.kind}` }, this.#change(change)))),
+        : el('ol', {}, changes.map((change) => el('li', { class: `change ${change.kind}`, data: { key: change.revision } }, this.#change(change)))),
       end && el('p', { class: 'more' }, end));
   }
 
@@ -172,7 +179,7 @@ export class KeyPane {
     };
     const render = ([before, after], titles) => ((after ?? before) === null ? el('p', { class: 'quiet pad' }, 'The value has been compacted or purged.')
       : el('div', {}, sidesOf([before, after], titles),
-        this.#mayWrite && el('p', { class: 'pad' }, button(after ? `Edit from revision ${revision}` : 'Edit from the deleted value', () => this.#edit(after ?? before), { class: 'small' }))));
+        this.#mayWrite && el('p', { class: 'pad' }, button(after ? `Edit from revision ${revision}` : 'Edit from the deleted value', () => this.#editFrom(after ?? before), { class: 'small' }))));
     line.addEventListener('toggle', async () => {
       if (!line.open) {
         return;

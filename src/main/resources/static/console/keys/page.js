@@ -4,6 +4,7 @@ import { denialText, deniedPanel } from '../denied.js';
 import { button, el } from '../dom.js';
 import { every } from '../every.js';
 import { size } from '../files.js';
+import { redraw } from '../redraw.js';
 import { card, table } from '../table.js';
 import { createKey } from './editor.js';
 import { KeyPane } from './key.js';
@@ -114,9 +115,7 @@ class Listing {
     const state = JSON.stringify([target, this.#selected, failure?.message, { ...listed, revision: 0 }]);
     if (request === this.#requests && state !== this.#drawn) {
       this.#drawn = state;
-      const focused = this.element.contains(document.activeElement) ? document.activeElement : null;
-      this.element.replaceChildren(failure ? errorCard(failure, 'Enter a prefix that you have permission to read, or sign in.') : this.#card(listed));
-      [...this.element.querySelectorAll('a, button')].find((each) => each.textContent === focused?.textContent)?.focus({ preventScroll: true });
+      redraw(this.element, () => (failure ? errorCard(failure, 'Enter a prefix that you have permission to read, or sign in.') : this.#card(listed)));
     }
   }
 
@@ -144,8 +143,8 @@ class Listing {
     return card(counted(count),
       (next || this.#pages.length > 0) && [
         el('span', { class: 'quiet' }, `page ${this.#pages.length + 1}`),
-        button('Previous', () => goToPage(this.#pages.slice(0, -1)), { id: 'keys-previous', class: 'small', disabled: this.#pages.length === 0 }),
-        button('Next', () => goToPage([...this.#pages, next]), { id: 'keys-next', class: 'small', disabled: !next })],
+        button('Previous', () => goToPage(this.#pages.slice(0, -1)), { id: 'keys-previous', 'data-repeatable': true, class: 'small', disabled: this.#pages.length === 0 }),
+        button('Next', () => goToPage([...this.#pages, next]), { id: 'keys-next', 'data-repeatable': true, class: 'small', disabled: !next })],
       rows.length === 0 ? el('p', { class: 'quiet pad' }, emptyText)
         : table(['name', { text: 'size', number: true }, { text: 'revision', number: true }], rows, { class: 'grid plain' }));
   }

@@ -3,6 +3,7 @@
 import { curl } from '../client.js';
 import { asCommands } from '../commands.js';
 import { button, dialog, el, notice, put } from '../dom.js';
+import { dropDraft, fieldsOf, keepFields } from '../drafts.js';
 import { attempt } from '../keys/editor.js';
 import { tidy } from '../paths.js';
 import { faultIn } from '../syntax.js';
@@ -52,7 +53,7 @@ function ruleFields(rule, onRemoved) {
         onRemoved();
       }, { class: 'small', 'aria-label': 'Remove this rule' })));
   element.read = () => ({
-    match: match.value.trim() || undefined,
+    match: (match.value === rule.match ? match.value : match.value.trim()) || undefined,
     format: format.value || undefined,
     schema: schema.value.trim() || undefined,
     secret: secret.checked,
@@ -83,7 +84,16 @@ export function editRules(client, existing, onSaved) {
     const rules = () => [...list.children].map((fields) => fields.read());
     const commands = asCommands(() => [curl(client, 'PUT', resourceOf(scope()),
       { headers: { 'Content-Type': 'application/json' }, body: new TextEncoder().encode(bodyOf(rules())) })], true);
+    // A draft outlasts Esc and a link in the report, but not a change of the rules that it is based on.
+    const draftName = `rules ${existing ? resourceOf(existing) : 'of a new scope'}`;
+    const stored = fieldsOf(draftName);
+    const draft = stored?.version === existing?.version ? stored : null;
+    const finish = () => {
+      dropDraft(draftName);
+      close();
+    };
     const onChange = () => {
+      keepFields(draftName, { version: existing?.version, kind: kind.value, name: name.value, rules: rules() });
       report.replaceChildren();
       commands.refresh();
     };
@@ -101,14 +111,19 @@ export function editRules(client, existing, onSaved) {
     };
     const checkButton = button('Check existing values', () => form.reportValidity() && attempt(checkButton, errorLine, async () =>
       report.replaceChildren(reportOf(await putRules(client, scope(), await wellFormedRules(), { dryRun: true })))), { id: 'rule-check' });
-    list.append(...(existing?.rules ?? [{}]).map((rule) => ruleFields(rule, onChange)));
+    if (draft) {
+      kind.value = draft.kind;
+      name.value = draft.name;
+    }
+    list.append(...(draft?.rules ?? existing?.rules ?? [{}]).map((rule) => ruleFields(rule, onChange)));
     put(form, [
       existing ? el('p', {}, el('bdi', { class: 'mono strong' }, nameOf(existing)))
         : el('div', { class: 'rule-row scope' }, field('Applies to', kind), field('Path or prefix', name)),
+      draft && el('p', { class: 'kept', id: 'rule-draft' }, 'This is your unsaved draft. Cancel discards it.'),
       list,
       el('p', {}, button('Add another rule', () => list.append(ruleFields({}, onChange)), { id: 'rule-more', class: 'small' })),
       report, errorLine, commands,
-      el('div', { class: 'dialog-foot' }, checkButton, el('span', { class: 'grow' }), button('Cancel', close), saveButton)]);
+      el('div', { class: 'dialog-foot' }, checkButton, el('span', { class: 'grow' }), button('Cancel', finish), saveButton)]);
     form.addEventListener('input', onChange);
     report.addEventListener('click', (event) => event.target.closest('a') && close());
     form.addEventListener('submit', (event) => {
@@ -116,7 +131,7 @@ export function editRules(client, existing, onSaved) {
       attempt(saveButton, errorLine, async () => {
         const [target, desired] = [scope(), await wellFormedRules()];
         const existingValues = await putRules(client, target, desired);
-        close();
+        finish();
         notice(`Saved the rules of ${nameOf(target)}`, 'good');
         onSaved(target, existingValues);
       });

@@ -297,6 +297,42 @@ final class Chromium implements AutoCloseable {
     run("document.querySelector(" + JSON.writeValueAsString(selector) + ").click();");
   }
 
+  /** Presses the mouse twice at the centre of an element, and awaits {@code between} in between. */
+  void doubleClick(String selector, String between) {
+    JsonNode box =
+        await(
+            "document.querySelector("
+                + JSON.writeValueAsString(selector)
+                + ").getBoundingClientRect().toJSON()");
+    double x = box.path("x").asDouble() + box.path("width").asDouble() / 2;
+    double y = box.path("y").asDouble() + box.path("height").asDouble() / 2;
+    // The events carry their own times, 200 ms apart, however busy the machine is.
+    double seconds = System.currentTimeMillis() / 1000.0;
+    clickAt(x, y, seconds);
+    await(between);
+    clickAt(x, y, seconds + 0.2);
+  }
+
+  private void clickAt(double x, double y, double seconds) {
+    for (String type : List.of("mousePressed", "mouseReleased")) {
+      call(
+          "Input.dispatchMouseEvent",
+          Map.of(
+              "type",
+              type,
+              "x",
+              x,
+              "y",
+              y,
+              "button",
+              "left",
+              "clickCount",
+              1,
+              "timestamp",
+              seconds));
+    }
+  }
+
   /** Types into the focused element. */
   void type(String text) {
     call("Input.insertText", Map.of("text", text));

@@ -125,6 +125,16 @@ abstract class ConsoleTestBase {
     browser.setViewport(1440, 900, false, false);
   }
 
+  /** All tests share one tab, whose drafts outlast a page load. */
+  @AfterEach
+  void dropDrafts() {
+    browser.run(
+        """
+        if (location.protocol.startsWith('http')) {
+          Object.keys(sessionStorage).filter((key) => key.startsWith('draft ')).forEach((key) => sessionStorage.removeItem(key));
+        }""");
+  }
+
   @AfterEach
   void assertNoBrowserErrors() {
     assertThat(browser.drainErrors()).isEmpty();
