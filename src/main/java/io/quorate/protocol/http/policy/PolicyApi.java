@@ -86,7 +86,8 @@ interface PolicyApi {
       name = "who",
       description =
           "The identity to check, as scheme:id. A bare name matches every identity with that name"
-              + " in the policy and the ACL that apply at the path. Default: the caller.",
+              + " in the policy and the ACL that apply at the path; digest:NAME matches"
+              + " those of that scheme. Default: the caller.",
       example = "group:payments")
   @Api.ConsistencyParams
   @Api.Returns(

@@ -165,12 +165,12 @@ class PolicyController implements PolicyApi {
           stateReader.state(request, target), caller, path, acls -> List.of(caller.identities()));
     }
     State state = stateReader.state(request, target);
-    if (subject.isEmpty() || subject.contains(":")) {
+    PrincipalName principalName = PrincipalName.parse(subject).orElse(null);
+    if (principalName == null) {
       List<Identity> identities = List.of(normalize(parseIdentity(subject)));
       authorizeExplain(state, path, identities, caller);
       return explain(state, caller, path, acls -> List.of(effectiveIdentities(identities)));
     }
-    var principalName = new PrincipalName(subject);
     authorizeExplain(state, path, List.of(), caller);
     return explain(state, caller, path, acls -> resolvePrincipals(principalName, acls));
   }

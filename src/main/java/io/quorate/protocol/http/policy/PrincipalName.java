@@ -7,18 +7,43 @@ import io.quorate.state.tree.Identity;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
-/** A bare user or group name, without an authentication scheme or password hash. */
-record PrincipalName(String name) {
+/**
+ * A user or group name without a password hash.
+ *
+ * @param scheme the only scheme that matches; null for any
+ */
+record PrincipalName(@Nullable String scheme, String name) {
+  /** A digest identity without its hash, or with the mask that replaces it in responses. */
+  private static final Pattern DIGEST_NAME = Pattern.compile("digest:([^:]+)(?::x)?");
+
   /**
    * Limit on matched identities, since each is checked against the full ACLs. Exceeds the number of
    * passwords that one person has.
    */
   static final int MAX_IDENTITIES = 20;
 
+  /** Returns empty if {@code text} is not a name, such as a complete identity. */
+  static Optional<PrincipalName> parse(String text) {
+    Matcher digest = DIGEST_NAME.matcher(text);
+    if (digest.matches()) {
+      return Optional.of(new PrincipalName("digest", digest.group(1)));
+    }
+    return text.isEmpty() || text.contains(":")
+        ? Optional.empty()
+        : Optional.of(new PrincipalName(null, text));
+  }
+
   /** Whether {@code identity} belongs to a principal with this name. */
   boolean matches(Identity identity) {
+    if (scheme != null && !scheme.equals(identity.scheme())) {
+      return false;
+    }
     String id = identity.id();
     return switch (identity.scheme()) {
       case "digest" -> id.startsWith(name + ":");
