@@ -72,6 +72,11 @@ interface AccessApi {
           List<String> keyPerms,
       @Schema(description = "The paths of existing rules that the caller may change.")
           List<String> editableRules,
+      @Schema(
+              description =
+                  "Changes whenever a rule that marks secrets does: discard the values that were"
+                      + " read before. Absent if the caller is not admitted.")
+          @Nullable String secretRulesTag,
       @Schema(description = "The services that the caller may read. Absent if it may list them.")
           @Nullable List<String> readableServices,
       @Schema(description = "With ?path=: the names of up to 10,000 children that it may write.")

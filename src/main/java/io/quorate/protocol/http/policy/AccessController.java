@@ -4,6 +4,7 @@ import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
 import io.quorate.protocol.http.connection.ApiRequest;
+import io.quorate.protocol.http.exchange.EtagHash;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.KeyOptions;
@@ -16,6 +17,7 @@ import io.quorate.state.KeyPermissions;
 import io.quorate.state.RulePermissions;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyRange;
+import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
 import io.quorate.state.tree.Acl;
@@ -75,16 +77,18 @@ class AccessController implements AccessApi {
     List<ZPath> roots = tree.readableRoots();
     KeyPermissions keys = KeyPermissions.forHttpRead(state, identities);
     Clearance clearance = isOperator ? Clearance.GRANTED : Clearance.of(state, identities);
+    boolean isAdmitted = clearance.includes(Clearance.PUBLIC_READ);
     return new CallerAccess(
         displayName(caller.presentedIdentities()),
         IdentityController.publishedIdentities(caller),
         isOperator,
-        clearance.includes(Clearance.PUBLIC_READ),
+        isAdmitted,
         clearance.includes(Clearance.GRANTED),
         roots.stream().map(ZPath::toString).toList(),
         Json.permissions(tree.permissionsAnywhere(roots)),
         Json.permissions(permissionsAnywhere(keys)),
         editableRules(state, identities),
+        isAdmitted ? secretRulesTag(state) : null,
         state.isAllowedAt(Acl.READ, identities, servicesPath) ? null : servicesAmong(roots),
         parent == null ? null : tree.writableChildren(parent),
         key.size() == 0 ? null : keys.mayWrite(KeyRange.of(key)));
@@ -127,6 +131,17 @@ class AccessController implements AccessApi {
       }
     }
     return paths;
+  }
+
+  /** Hashes only versions, which reveal nothing about the scopes that the caller may not see. */
+  private static String secretRulesTag(State state) {
+    var hash = new EtagHash();
+    for (RuleSet set : state.rules().all()) {
+      if (set.rules().stream().anyMatch(Rule::secret)) {
+        hash.add(set.version());
+      }
+    }
+    return hash.toString();
   }
 
   private List<String> servicesAmong(List<ZPath> roots) {
