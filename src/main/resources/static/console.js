@@ -4,11 +4,13 @@ import { Client } from './console/client.js';
 import { keepCluster } from './console/cluster.js';
 import { showKeys } from './console/dialogs.js';
 import { byId, keepTime, notice } from './console/dom.js';
+import { dropAllDrafts } from './console/drafts.js';
 import { every } from './console/every.js';
 import { Feed } from './console/feed.js';
+import { Freshness } from './console/freshness.js';
 import { NodePane } from './console/node.js';
 import { Pages } from './console/pages.js';
-import { ROOT, ofHash, parentOf, tidy, toHash } from './console/paths.js';
+import { ROOT, isWithin, ofHash, parentOf, toHash } from './console/paths.js';
 import { Search } from './console/search.js';
 import { signIn } from './console/signin.js';
 import * as sso from './console/sso.js';
@@ -19,6 +21,7 @@ const ACCESS_POLL_MS = 5_000;
 
 const signInFailure = await sso.complete().catch((failure) => failure);
 const client = await Client.begin();
+const freshness = new Freshness(client);
 const watch = new Watch(client);
 const tree = new Tree(client, watch, byId('tree'));
 const node = new NodePane(client, watch, byId('node'));
@@ -60,28 +63,31 @@ tree.addEventListener('choose', ({ detail: path }) => {
     }
   }, 70);
 });
-tree.addEventListener('enter', ({ detail: path }) => {
-  location.hash = toHash(path);
-  if (matchMedia('(max-width: 759px)').matches) {
-    showPane('node');
+
+/** Opens the address of a znode, also if it is the current one. A phone shows only `pane`. */
+function openZnode(hash, pane) {
+  if (hash !== location.hash) {
+    history.pushState(null, '', hash);
+  }
+  follow();
+  showPane(pane);
+}
+tree.addEventListener('enter', ({ detail: path }) => openZnode(toHash(path), 'node'));
+addEventListener('click', (event) => {
+  const link = event.target.closest('a[href^="#/"]');
+  if (link && !event.ctrlKey && !event.metaKey && !event.shiftKey) {
+    event.preventDefault();
+    openZnode(link.hash, link.dataset.page === 'tree' ? 'tree' : 'node');
   }
 });
 addEventListener('hashchange', () => {
   follow();
-  if (document.body.dataset.pane === 'feed') {
-    showPane('node');
-  }
+  showPane('node');
 });
 
 // What happens
 
-tree.addEventListener('event', ({ detail }) => {
-  feed.add(detail);
-  // The pane of the root does not watch its children.
-  if (node.path === ROOT) {
-    node.refreshChild(detail);
-  }
-});
+tree.addEventListener('event', ({ detail }) => feed.add(detail));
 node.addEventListener('event', ({ detail }) => {
   feed.add(detail);
   if (detail.event === 'created' || detail.event === 'deleted') {
@@ -96,6 +102,12 @@ function showConnection() {
     chip.dataset.state = 'lost';
     chip.textContent = 'not watching';
     chip.title = 'Your token was rejected, so live updates have stopped. Sign in again.';
+    return;
+  }
+  if (watch.state === 'live' && !freshness.isResponding) {
+    chip.dataset.state = 'lost';
+    chip.textContent = 'no response';
+    chip.title = 'This member is not responding, so there are no live updates.';
     return;
   }
   chip.dataset.state = watch.state;
@@ -119,9 +131,7 @@ watch.addEventListener('resumed', ({ detail }) => {
   node.retry();
 });
 watch.addEventListener('refused', ({ detail: { path, failure } }) => feed.remark(`cannot watch ${path}: ${failure.message}`));
-client.addEventListener('stale', ({ detail }) => {
-  byId('stale').hidden = !detail;
-});
+freshness.addEventListener('change', showConnection);
 
 // Who asks
 
@@ -130,28 +140,59 @@ function showUser() {
   showConnection();
 }
 client.addEventListener('user', showUser);
+
+// Loaded content is valid for one caller, its permissions and the secret rules.
+
+function clearAll() {
+  [tree, node, feed, search, pages].forEach((part) => part.clear());
+}
 function reloadAll() {
-  tree.start();
+  clearAll();
+  tree.start().then(() => tree.select(node.path ?? ROOT));
   node.reload();
-  pages.invalidate();
   follow();
 }
+/** Paths, events and forms stay. */
+function reloadValues() {
+  search.clear();
+  node.clear();
+  node.reload();
+  if (pages.showsValues) {
+    pages.clear();
+    follow();
+  }
+}
 client.addEventListener('access', ({ detail: previous }) => {
-  const hasChanged = (field) => String(previous[field]) !== String(client.access[field]);
+  const { access } = client;
+  const hasChanged = (field) => String(previous[field]) !== String(access[field]);
+  const hasLostRoot = previous.readableRoots.some((lost) => !access.readableRoots.some((root) => isWithin(lost, root)));
   showUser();
+  if (hasLostRoot || ['operator', 'admitted', 'clusterReadable'].some(hasChanged)) {
+    reloadAll();
+    return;
+  }
   if (hasChanged('readableRoots')) {
     tree.start().then(() => tree.select(node.path ?? ROOT));
   }
-  node.reload();
   // Pages apply other changes at their next poll, which keeps their forms.
-  if (['operator', 'admitted', 'clusterReadable'].some(hasChanged)) {
-    pages.invalidate();
-    follow();
+  if (hasChanged('secretRulesTag')) {
+    reloadValues();
+  } else {
+    node.reload();
   }
 });
-byId('credentials').addEventListener('click', () => signIn(client, reloadAll));
+const account = {
+  // At once, because the next caller's content needs a member that responds.
+  signingOut: () => {
+    node.discardEditor();
+    dropAllDrafts();
+    clearAll();
+  },
+  changed: reloadAll,
+};
+byId('credentials').addEventListener('click', () => signIn(client, account));
 if (signInFailure) {
-  signIn(client, reloadAll, signInFailure);
+  signIn(client, account, signInFailure);
 }
 client.addEventListener('session', () => {
   const chip = byId('session');
@@ -170,12 +211,12 @@ addEventListener('beforeunload', (event) => node.keep() || event.preventDefault(
 
 // Hands
 
-byId('goto').addEventListener('submit', (event) => {
+byId('goto').addEventListener('submit', async (event) => {
   event.preventDefault();
-  location.hash = search.first?.hash ?? toHash(tidy(byId('path').value));
-  byId('tree').focus();
-  if (matchMedia('(max-width: 759px)').matches) {
-    showPane('node');
+  const hash = await search.destination();
+  if (hash && document.body.dataset.page === 'tree') {
+    openZnode(hash, 'node');
+    byId('tree').focus();
   }
 });
 
@@ -227,7 +268,8 @@ showPane(ofHash(location.hash) && ofHash(location.hash) !== ROOT ? 'node' : 'tre
 keepTime();
 await client.resume();
 showUser();
-keepCluster(client);
+keepCluster(client, freshness);
 await tree.start();
 follow();
 every(ACCESS_POLL_MS, () => client.isRefused || client.refreshAccess());
+every(ACCESS_POLL_MS, () => client.isRefused || node.refreshPermissions());

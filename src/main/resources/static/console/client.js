@@ -16,7 +16,7 @@ const ACCESS_TIMEOUT_MS = 10_000;
 /**
  * @typedef {{name?: string, identities: string[], operator: boolean, admitted: boolean, clusterReadable: boolean,
  *   readableRoots: string[], znodePerms: string[], keyPerms: string[], editableRules: string[], readableServices?: string[],
- *   writableChildren?: string[], keyWritable?: boolean}} Access
+ *   writableChildren?: string[], keyWritable?: boolean, secretRulesTag?: string}} Access
  */
 
 /** @type {Access} Until the member has responded, reads are attempted and report their own errors. */
@@ -263,20 +263,25 @@ export class Client extends EventTarget {
    * Reads JSON. When no quorum answers, the member's own state is shown instead, and said to be so,
    * unless it is older than one that the page has seen.
    *
-   * @return `{document, headers}`
+   * @return `{document, headers, text}`
    */
-  async read(target, { signal } = {}) {
-    const readLocally = () => this.#ask('GET', `${target}${target.includes('?') ? '&' : '?'}consistency=session`,
-      { signal, headers: { 'Quorate-Min-Zxid': toHex(this.#seen.zxid) } });
+  read(target, { signal } = {}) {
+    return this.#askOrReadLocally('GET', target, { signal });
+  }
+
+  async #askOrReadLocally(method, target, request) {
+    const readLocally = () => this.#ask(method, `${target}${target.includes('?') ? '&' : '?'}consistency=session`,
+      { ...request, headers: { ...request.headers, 'Quorate-Min-Zxid': toHex(this.#seen.zxid) } });
     if (Date.now() < this.#staleUntil) {
       return readLocally();
     }
     try {
-      const answer = await this.#ask('GET', target, { signal });
+      const answer = await this.#ask(method, target, request);
       this.#say(false);
       return answer;
     } catch (failure) {
-      if (failure.status !== 503) {
+      // A query that exceeds its time limit also gets 503.
+      if (failure.status !== 503 || failure.code === 'TIMEOUT') {
         throw failure;
       }
       this.#staleUntil = Date.now() + STALE_FOR_MS;
@@ -332,8 +337,8 @@ export class Client extends EventTarget {
   }
 
   /** Asks in SQL; the body is JSON. */
-  ask(question, { reveal = false } = {}) {
-    return this.post(reveal ? 'query?reveal=true' : 'query', question);
+  async ask(question, { reveal = false } = {}) {
+    return (await this.#askOrReadLocally('POST', reveal ? 'query?reveal=true' : 'query', { ...question, repeatable: true })).document;
   }
 
   /** Sends a POST that changes nothing, and returns its JSON response. */
@@ -349,7 +354,7 @@ export class Client extends EventTarget {
   async #ask(method, target, request, quorate) {
     const answer = await this.#request(method, target, request, quorate);
     const text = answer.text();
-    return { document: text ? parse(text) : null, headers: answer.headers };
+    return { document: text ? parse(text) : null, headers: answer.headers, text };
   }
 
   async #request(method, target, { headers, ...request }, quorate = this.#quorate) {

@@ -23,28 +23,37 @@ export function readCluster(client) {
   return client.status('cluster?last-known=true');
 }
 
-export function keepCluster(client) {
+/** @param {import('./freshness.js').Freshness} freshness is told whether the member responds */
+export function keepCluster(client, freshness) {
   let timer = 0;
   let members = [];
+  let respondedAt = new Date();
+  const poll = async () => {
+    if (client.access.clusterReadable) {
+      ({ members } = await client.status('cluster', { timeout: TIMEOUT_MS }));
+    } else {
+      await client.status('access?consistency=local', { timeout: TIMEOUT_MS });
+      members = [];
+    }
+    draw(members);
+  };
+  const report = (failure) => {
+    byId('members').classList.toggle('unknown', failure !== null);
+    // A member that rejects the request is there. 502 to 504 come from a proxy in its place.
+    freshness.isResponding = !failure || (failure.status > 0 && failure.status < 502);
+    if (freshness.isResponding) {
+      respondedAt = new Date();
+      const isLeaderless = !failure && members.length > 0 && !members.some(({ role }) => role === 'leader');
+      offerOthers(members, isLeaderless ? 'This member has no leader.' : '', 'Try another member:');
+    } else {
+      const time = respondedAt.toLocaleTimeString([], { hour12: false });
+      offerOthers(members, `This member is not responding. Showing the last known state, from ${time}.`, 'Open the console on another member:');
+    }
+  };
   const look = async () => {
     clearTimeout(timer);
-    if (!client.access.clusterReadable) {
-      members = [];
-      draw(members);
-      offerOthers(members, '');
-    } else if (!document.hidden) {
-      try {
-        ({ members } = await client.status('cluster', { timeout: TIMEOUT_MS }));
-        draw(members);
-        const isLed = members.some(({ role }) => role === 'leader');
-        offerOthers(isLed ? [] : members, 'This member has no leader. Try another member:');
-      } catch (failure) {
-        byId('members').classList.add('unknown');
-        // A member that rejects the request is there. 502 to 504 come from a proxy in its place.
-        if (failure.name !== 'AbortError' && (!failure.status || failure.status >= 502)) {
-          offerOthers(members, 'This member is not responding. Open the console on another member:');
-        }
-      }
+    if (!document.hidden) {
+      await poll().then(() => report(null), (failure) => failure.name === 'AbortError' || report(failure));
     }
     clearTimeout(timer);
     timer = setTimeout(look, LOOK_EVERY_MS);
@@ -53,11 +62,12 @@ export function keepCluster(client) {
   return look();
 }
 
-/** Links to the same page on the other members, as they were last known; no banner without any. */
-function offerOthers(members, sentence) {
+/** Links to the same page on the other members, as they were last known; no banner without a `problem`. */
+function offerOthers(members, problem, offer) {
   const others = members.map(({ id, addresses }) => ({ id, url: consoleAt(addresses?.http) })).filter(({ url }) => url && !isHere(url));
+  const sentence = others.length > 0 ? `${problem} ${offer}` : problem;
   const banner = byId('other-members');
-  banner.hidden = others.length === 0;
+  banner.hidden = !problem;
   // An alert is read aloud each time that it is drawn.
   const shown = `${sentence} ${others.map(({ url }) => url).join(' ')}`;
   if (banner.dataset.shown !== shown) {
@@ -79,7 +89,6 @@ function consoleAt(address) {
 
 function draw(members) {
   const strip = byId('members');
-  strip.classList.remove('unknown');
   strip.replaceChildren(...members.map((member) =>
     el('li', { class: 'member', title: story(member), data: { role: member.role, health: member.health } },
       el('span', { class: 'dot', 'aria-hidden': 'true' }),

@@ -24,11 +24,15 @@ export class Feed {
       target.textContent = this.#paused ? 'Resume' : 'Pause';
       this.#draw();
     });
-    byId('feed-clear').addEventListener('click', () => {
-      this.#waiting = [];
-      this.#list.replaceChildren();
-      this.#say();
-    });
+    byId('feed-clear').addEventListener('click', () => this.clear());
+  }
+
+  clear() {
+    this.#waiting = [];
+    this.#total = 0;
+    this.#unseen = 0;
+    this.#list.replaceChildren();
+    this.#say();
   }
 
   /** An event of the tree. That children changed is told by their own events already. */

@@ -3,6 +3,7 @@
 import { toHex } from './client.js';
 import { button, el, since } from './dom.js';
 import { ROOT, join, target, toHash } from './paths.js';
+import { redraw } from './redraw.js';
 import { maskPreview, secretBadge } from './secrets.js';
 
 const ROWS = 100;
@@ -122,9 +123,8 @@ export class Folder {
     const columns = COLUMNS.filter(({ name, isOptional }, i) => (name === 'text' ? hasValues : !isOptional || rows.some((row) => row[i])));
     const shown = rows.slice(0, this.#limit);
     const hasMore = rows.length > shown.length;
-    const focused = this.#body.contains(document.activeElement) ? document.activeElement.id : null;
     this.#summary.textContent = hasMore ? `first ${shown.length}` : shown.length === 0 && !unreadable ? 'no matches' : '';
-    this.#body.replaceChildren(
+    redraw(this.#body, () => [
       el('div', { class: 'scroll', tabindex: '0', hidden: shown.length === 0 && unreadable !== null }, el('table', { class: 'grid' },
         el('thead', {}, el('tr', {}, columns.map((column) => this.#heading(column)))),
         el('tbody', {}, shown.map((row) => this.#row(row, columns))))),
@@ -132,10 +132,7 @@ export class Folder {
       ...(hasMore ? [el('p', { class: 'more' }, button('Show more', () => {
         this.#limit *= 4;
         this.#read();
-      }, { class: 'small', id: 'folder-more' }))] : []));
-    if (focused) {
-      document.getElementById(focused)?.focus();
-    }
+      }, { class: 'small', id: 'folder-more' }))] : [])]);
   }
 
   #heading({ heading, sort, isNumber }) {

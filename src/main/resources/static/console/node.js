@@ -13,6 +13,7 @@ import { Folder, isFolder } from './folder.js';
 import { ROOT, lineage, nameOf, parentOf, target, toHash } from './paths.js';
 import { PolicyCard, rightsAt } from './policies.js';
 import { Recipe } from './recipe.js';
+import { redraw } from './redraw.js';
 import { rollOut } from './rollout.js';
 import { isAboveRoots, rootsBelow } from './roots.js';
 import { maskedValue } from './secrets.js';
@@ -21,6 +22,8 @@ import { pathLink } from './table.js';
 import { Timeline } from './timeline.js';
 import { bytesOf, looks, show } from './value.js';
 
+/** The previous znode stays for at most this long, so that a fast response causes no flicker. */
+const LOADING_AFTER_MS = 500;
 const LOOK_NAMES = { picture: 'Image', json: 'JSON', text: 'Text', hex: 'Hex' };
 
 /** The pane of one znode at a time. Events: `event` with `detail` what the watch told. */
@@ -40,6 +43,9 @@ export class NodePane extends EventTarget {
   #subscription = null;
   #reading = null;
   #readAgain = false;
+  #loadingTimer = 0;
+  /** Counts reloads and resets, so that only the latest reload subscribes. */
+  #generation = 0;
   #look = null;
   #tool = 'curl';
   #editor = null;
@@ -79,13 +85,39 @@ export class NodePane extends EventTarget {
     this.#path = path;
     this.#look = null;
     this.#editor = null;
+    this.#reset();
+    this.#loadingTimer = setTimeout(() => redraw(this.#pane, () => this.#parts()), LOADING_AFTER_MS);
+    await this.reload();
+  }
+
+  /** Removes all that was loaded, until the next {@link reload}. An open editor stays. */
+  clear() {
+    if (this.#path) {
+      this.#reset();
+      redraw(this.#pane, () => this.#parts());
+    }
+  }
+
+  /** Closes the editor and discards its text. */
+  discardEditor() {
+    this.#editor = null;
+  }
+
+  #reset() {
+    const path = this.#path;
+    this.#generation++;
+    clearTimeout(this.#loadingTimer);
+    this.#reading?.abort();
+    this.#subscription?.close();
+    this.#subscription = null;
     this.#node = null;
+    this.#failure = null;
     this.#revealed = null;
+    this.#shown = null;
     this.#recipe = new Recipe(this.#client, path);
     this.#folder = new Folder(this.#client, path);
     this.#timeline = new Timeline(this.#client, path);
     this.#policy = new PolicyCard(this.#client, path, () => this.reload());
-    await this.reload();
   }
 
   /** Reads anew and watches from there. */
@@ -97,37 +129,67 @@ export class NodePane extends EventTarget {
     this.#subscription?.close();
     this.#subscription = null;
     const path = this.#path;
-    if (isAboveRoots(this.#client, path) || !this.#client.access.admitted) {
+    const generation = ++this.#generation;
+    const { admitted } = this.#client.access;
+    if (isAboveRoots(this.#client, path) || !admitted) {
       this.#reading?.abort();
       this.#node = null;
       this.#failure = { status: 403, message: 'Your credentials were rejected.' };
       this.#draw();
+      if (admitted && rootsBelow(this.#client, path).length > 0) {
+        this.#subscribe(null, () => {});
+      }
       return;
     }
     const zxid = await this.#read();
-    if (path !== this.#path || this.#subscription) {
-      return;
+    if (generation === this.#generation) {
+      this.#policy.refreshLookUp();
+      this.#subscribe(zxid, (event) => this.#apply(event));
     }
+  }
+
+  /** Watches the whole subtree, whose events are also for the list of events. */
+  #subscribe(since, apply) {
     this.#subscription = this.#watch.subscribe({
-      path,
-      // The events of everything below are for the list of events; the tree tells those of the root's children.
-      depth: path === ROOT ? '0' : '*',
-      since: zxid,
+      path: this.#path,
+      depth: '*',
+      since,
       heard: (event) => {
         this.dispatchEvent(new CustomEvent('event', { detail: event }));
-        if (event.path === path || (event.event !== 'changed' && parentOf(event.path) === path)) {
-          this.#changed();
-        }
-        this.refreshChild(event);
+        apply(event);
       },
       gone: () => this.reload(),
     });
   }
 
-  /** Updates the table of children if `event` changed the value of one of them. */
-  refreshChild({ event, path }) {
-    if (this.#node && event === 'changed' && path !== ROOT && parentOf(path) === this.#path) {
-      this.#folder.refresh(this.#node);
+  /** Updates the parts that show the znode of an event. */
+  #apply({ event, path }) {
+    const isChild = parentOf(path) === this.#path;
+    if (path === this.#path || (isChild && event !== 'changed')) {
+      this.#changed();
+    } else if (this.#node) {
+      this.#timeline.refreshSubtree();
+      if (isChild) {
+        this.#folder.refresh(this.#node);
+      }
+    }
+  }
+
+  /** Polls the permissions, because a change of a policy or an ACL is no event. */
+  async refreshPermissions() {
+    const policy = this.#policy;
+    if (!this.#node || !this.#pane.checkVisibility()) {
+      return;
+    }
+    const path = this.#path;
+    const shown = JSON.stringify([this.#rights, this.#acl]);
+    const current = await Promise.all([
+      rightsAt(this.#client, path),
+      this.#acl && this.#client.read(target(path, { view: 'acl' })).then(({ document }) => document),
+      policy.refreshLookUp(),
+    ]).catch((failure) => (isDenied(failure) ? [] : null));
+    if (current && policy === this.#policy && JSON.stringify(current.slice(0, 2)) !== shown) {
+      await this.#changed();
     }
   }
 
@@ -291,21 +353,25 @@ export class NodePane extends EventTarget {
   // Drawing
 
   #draw() {
-    const scroll = this.#pane.scrollTop;
+    clearTimeout(this.#loadingTimer);
     this.#pane.dataset.path = this.#path;
+    this.#editor?.newest(this.#node);
+    redraw(this.#pane, () => this.#parts());
+  }
+
+  #parts() {
+    const uses = [this.#recipe.element, this.#folder.element];
     if (this.#editor) {
-      this.#editor.newest(this.#node);
-      this.#show(this.#node
-        ? [this.#head(), this.#actions(), this.#editor.element, this.#recipe.element, this.#folder.element, ...this.#below()]
-        : [this.#crumbs(), this.#editor.element]);
-    } else if (this.#node) {
-      const uses = [this.#recipe.element, this.#folder.element];
-      const first = isFolder(this.#node) ? [...uses, this.#value()] : [this.#value(), ...uses];
-      this.#show([this.#head(), this.#actions(), ...this.#kept(), ...first, ...this.#below()]);
-    } else {
-      this.#show([this.#crumbs(), ...this.#kept(), this.#absent(), ...(this.#failure.status === 404 ? [this.#timeline.element] : [])]);
+      return this.#node ? [this.#head(), this.#actions(), this.#editor.element, ...uses, ...this.#below()] : [this.#crumbs(), this.#editor.element];
     }
-    this.#pane.scrollTop = scroll;
+    if (this.#node) {
+      const first = isFolder(this.#node) ? [...uses, this.#value()] : [this.#value(), ...uses];
+      return [this.#head(), this.#actions(), ...this.#kept(), ...first, ...this.#below()];
+    }
+    if (!this.#failure) {
+      return [this.#crumbs(), el('p', { class: 'absent quiet' }, 'Loading…')];
+    }
+    return [this.#crumbs(), ...this.#kept(), this.#absent(), ...(this.#failure.status === 404 ? [this.#timeline.element] : [])];
   }
 
   /** Says that something was typed here and not written. */
@@ -322,12 +388,6 @@ export class NodePane extends EventTarget {
         this.#draw();
       }, { id: 'throw-away' }));
     return [this.#keptLine];
-  }
-
-  /** Parts that are there already are not moved: their focus, selection and scroll stay, and a click that has begun. */
-  #show(parts) {
-    [...this.#pane.children].forEach((child) => parts.includes(child) || child.remove());
-    parts.forEach((part, i) => part === this.#pane.children[i] || this.#pane.insertBefore(part, this.#pane.children[i] ?? null));
   }
 
   #below() {

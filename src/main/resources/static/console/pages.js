@@ -19,6 +19,10 @@ const PAGES = {
 };
 
 const OPERATOR_PAGES = ['activity', 'sessions', 'migration'];
+/** The page that follows its own address, so that the selection of a key keeps the position in the listing. */
+const SELF_ROUTING_PAGE = 'etcd';
+/** These pages show no values, and have a form or a report that a new secret rule need not discard. */
+const PAGES_WITHOUT_VALUES = ['rules', 'migration', 'sessions'];
 
 /** One page at a time. A page is a function that fills an element and returns what ends it. */
 export class Pages {
@@ -31,7 +35,7 @@ export class Pages {
     this.#client = client;
   }
 
-  /** Draws the page that a location's hash names; false when it names none. */
+  /** Draws the page that a location's hash names anew; false when it names none. */
   open(hash) {
     const [, name, given] = hash.match(/^#(\w+)(?:\?(.*))?$/s) ?? [];
     const page = this.#permittedPage(name);
@@ -40,10 +44,8 @@ export class Pages {
       link.setAttribute('aria-current', link.dataset.page === (name === 'migration' ? 'cluster' : name in PAGES ? name : 'tree') ? 'page' : 'false'));
     this.#element.hidden = !page;
     byId('panes').hidden = Boolean(page);
-    if (name !== this.#name || !page) {
-      this.#end();
-      this.#end = () => {};
-      this.#element.replaceChildren();
+    if (name !== this.#name || name !== SELF_ROUTING_PAGE) {
+      this.clear();
       this.#name = page ? name : null;
       if (page) {
         this.#element.scrollTop = 0;
@@ -63,8 +65,16 @@ export class Pages {
     return OPERATOR_PAGES.includes(name) && !operator && identities.length > 0 ? operatorRequiredPage : PAGES[name];
   }
 
-  /** Makes the next {@link open} draw its page again, for another caller or other permissions. */
-  invalidate() {
+  /** Whether the open page may show values of znodes or keys. */
+  get showsValues() {
+    return this.#name !== null && !PAGES_WITHOUT_VALUES.includes(this.#name);
+  }
+
+  /** Stops the page and removes its content. */
+  clear() {
+    this.#end();
+    this.#end = () => {};
+    this.#element.replaceChildren();
     this.#name = null;
   }
 }

@@ -21,6 +21,7 @@ export class PolicyCard {
   #client;
   #path;
   #changed;
+  #lookUp;
   #body = el('div', { class: 'pad' });
   #button = button('Policy', () => this.#edit(), { id: 'policy', class: 'small', hidden: true });
   element = el('section', { class: 'card', id: 'policy-card', 'aria-label': 'Permissions' },
@@ -34,7 +35,13 @@ export class PolicyCard {
     this.#client = client;
     this.#path = path;
     this.#changed = changed;
-    this.element.append(lookUp(client, path));
+    this.#lookUp = lookUp(client, path);
+    this.element.append(this.#lookUp.element);
+  }
+
+  /** Repeats the last check of another identity's permissions. */
+  refreshLookUp() {
+    return this.#lookUp.refresh();
   }
 
   /** @param rights what {@link rightsAt} gives, or what it threw */

@@ -11,6 +11,12 @@ const CLICK_POLL_MS = 50;
 /** @type {WeakMap<Element, number>} the timers of the redraws that wait for the end of a click */
 const postponed = new WeakMap();
 
+/** `:active` alone is not enough: after a tap, it outlasts the click. */
+let isPointerDown = false;
+['pointerdown', 'pointerup', 'pointercancel'].forEach((type) => addEventListener(type, () => {
+  isPointerDown = type === 'pointerdown';
+}, { capture: true }));
+
 /**
  * Replaces the children of `container`, and keeps the focus, the scroll positions and the state of `details` elements.
  *
@@ -23,7 +29,7 @@ const postponed = new WeakMap();
 export function redraw(container, render) {
   clearTimeout(postponed.get(container));
   // A click is lost if its target is replaced between the press and the release.
-  if (container.querySelector(':is(a, button, summary):active:hover')) {
+  if (isPointerDown && container.querySelector(':is(a, button, summary):active')) {
     postponed.set(container, setTimeout(() => redraw(container, render), CLICK_POLL_MS));
     return;
   }

@@ -1,6 +1,8 @@
 /** Finding znodes anywhere in the tree, by their paths and by what is in them. */
 
 import { byId, el } from './dom.js';
+import { tidy, toHash } from './paths.js';
+import { redraw } from './redraw.js';
 import { maskPreview } from './secrets.js';
 import { pathLink } from './table.js';
 
@@ -18,6 +20,8 @@ export class Search {
   #timer = 0;
   /** One search at a time: the next begins when this one is answered. */
   #running = null;
+  /** Counts calls of {@link clear}, which discards the search that is in flight. */
+  #generation = 0;
 
   constructor(client) {
     this.#client = client;
@@ -55,12 +59,36 @@ export class Search {
   /** What is looked for; empty when a path is typed. */
   get #wanted() {
     const typed = this.#input.value.trim();
-    return typed.startsWith('/') || typed.length < 2 ? '' : typed;
+    return typed.startsWith('/') ? '' : typed;
   }
 
-  /** The first thing found, or null. */
-  get first() {
-    return this.#wanted === this.#list.dataset.wanted ? this.#list.querySelector('a') : null;
+  /**
+   * Returns the hash that Enter leads to: the typed path, or the first result, for which it waits.
+   *
+   * @return {Promise<string | null>} null if the search failed, or if the text has changed meanwhile
+   */
+  async destination() {
+    const typed = this.#input.value;
+    const wanted = this.#wanted;
+    if (!wanted) {
+      return toHash(tidy(typed));
+    }
+    const firstResult = () => wanted === this.#list.dataset.wanted && this.#list.querySelector('a')?.hash;
+    if (!firstResult()) {
+      clearTimeout(this.#timer);
+      await this.#look();
+      await this.#running;
+    }
+    const isAnswered = typed === this.#input.value && wanted === this.#list.dataset.wanted;
+    return isAnswered ? firstResult() || toHash(tidy(typed)) : null;
+  }
+
+  /** Discards the results. */
+  clear() {
+    this.#generation++;
+    delete this.#list.dataset.wanted;
+    this.#list.replaceChildren();
+    this.close();
   }
 
   close() {
@@ -87,19 +115,22 @@ export class Search {
     const ask = async (sql) => (await this.#client.ask({
       headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ sql, parameters: [pattern] }),
     })).rows;
+    const generation = this.#generation;
+    const show = (render) => generation === this.#generation && redraw(this.#list, render);
     try {
       const paths = await ask(BY_PATH);
-      this.#show(wanted, paths, null);
-      this.#show(wanted, paths, await ask(BY_VALUE));
+      show(() => this.#results(wanted, paths, null));
+      const values = await ask(BY_VALUE);
+      show(() => this.#results(wanted, paths, values));
     } catch (failure) {
       delete this.#list.dataset.wanted;
-      this.#list.replaceChildren(el('p', { class: 'problem' }, failure.message));
+      show(() => el('p', { class: 'problem' }, failure.message));
     }
   }
 
-  #show(wanted, paths, values) {
+  #results(wanted, paths, values) {
     const more = (rows) => rows.length === MOST && el('p', { class: 'quiet' }, `Showing the first ${MOST}.`);
-    this.#list.replaceChildren(
+    return [
       el('h2', {}, 'Path matches'),
       paths.length === 0 ? el('p', { class: 'quiet' }, 'No matches.') : el('ul', {}, paths.map(([path]) => el('li', {}, pathLink(path)))),
       more(paths) || '',
@@ -107,7 +138,7 @@ export class Search {
       values === null ? el('p', { class: 'quiet' }, 'Searching…')
         : values.length === 0 ? el('p', { class: 'quiet' }, 'No matches.')
           : el('ul', {}, values.map(([path, text]) => el('li', {}, pathLink(path), el('small', {}, around(maskPreview(path, text), wanted))))),
-      (values && more(values)) || '');
+      (values && more(values)) || ''];
   }
 }
 

@@ -4,6 +4,7 @@ import { denialText } from './denied.js';
 import { button, dialog, el, lasting, notice } from './dom.js';
 import { every } from './every.js';
 import { toHash } from './paths.js';
+import { redraw } from './redraw.js';
 import { card, pathLink, table } from './table.js';
 
 const POLL_INTERVAL_MS = 2_000;
@@ -35,7 +36,7 @@ export function servicesPage(client, page, selected) {
   let rendered = '';
   let latestRequest = 0;
 
-  const renderList = () => list.replaceChildren(...(client.access.readableServices?.length === 0
+  const renderList = () => redraw(list, () => (client.access.readableServices?.length === 0
     ? [el('p', { class: 'quiet pad' }, denialText(client, 'read any service'))] : summaries(services, filter.value.trim().toLowerCase(), selected, select)));
 
   /** @param {string} name */
@@ -95,10 +96,8 @@ export function servicesPage(client, page, selected) {
       if (request === latestRequest && content !== rendered) {
         rendered = content;
         services = listed;
-        const focused = document.activeElement?.dataset.focusKey;
         renderList();
-        details.replaceChildren(service && instancesCard(service, new Set(writable), toggle));
-        [...page.querySelectorAll('[data-focus-key]')].find(({ dataset }) => dataset.focusKey === focused)?.focus({ preventScroll: true });
+        redraw(details, () => service && instancesCard(service, new Set(writable), toggle));
       }
     } catch (failure) {
       problem.hidden = false;
@@ -210,7 +209,7 @@ function summaries(services, filter, selected, select) {
   return limitedTable(['service', ...['passing', 'failing', 'drained', 'unreadable'].map((text) => ({ text, number: true }))],
     services.filter(({ name }) => name.toLowerCase().includes(filter)), 'No services match the filter.',
     ({ name, passing, failing, drained, unreadable }) => [
-      button(name, () => select(name), { class: 'small', 'aria-current': String(name === selected), data: { focusKey: name } }),
+      button(name, () => select(name), { class: 'small', 'aria-current': String(name === selected) }),
       ...[passing, failing, drained, unreadable].map(String)]);
 }
 
@@ -233,7 +232,7 @@ function instancesCard(service, writable, toggle) {
           output !== undefined && el('pre', { class: 'check-output', tabindex: 0, 'aria-label': `Check output of ${id}` }, output || 'The check has no output that you may read.')),
         absent ? 'absent' : lasting(registeredMs),
         el('div', { class: 'badges' }, Object.entries(metadata).map(([name, value]) => el('bdi', { class: 'badge' }, `${name}=${value}`))),
-        writable.has(id) && button(action, () => toggle(service, instance), { class: 'small', 'aria-label': `${action} ${id}`, data: { focusKey: path } })];
+        writable.has(id) && button(action, () => toggle(service, instance), { class: 'small', 'aria-label': `${action} ${id}` })];
     }),
     service.unreadable > 0 && el('p', { class: 'more' }, `Child znodes that are malformed, denied or secret: ${service.unreadable}.`));
 }

@@ -1,7 +1,6 @@
 /** Who asks: the name and password of an etcd user or a digest identity, or a token of the cluster's login service. */
 
 import { button, byId, dialog, el, notice, put } from './dom.js';
-import { dropAllDrafts } from './drafts.js';
 import * as sso from './sso.js';
 
 /** For a page that shows more to those who have signed in. */
@@ -11,9 +10,10 @@ export function signInButton() {
 
 /**
  * @param changed called when the caller has become somebody else
+ * @param signingOut called first if the user signs out
  * @param earlierFailure the error of a sign-in with the provider, to show
  */
-export function signIn(client, changed, earlierFailure) {
+export function signIn(client, { changed, signingOut }, earlierFailure) {
   dialog(client.name && !client.isRefused ? 'Account' : 'Sign in', (form, close) => {
     const user = el('input', { id: 'user', type: 'text', value: client.hasToken ? '' : client.user ?? '', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' });
     const password = el('input', { id: 'password', type: 'password', autocomplete: 'off' });
@@ -49,7 +49,7 @@ export function signIn(client, changed, earlierFailure) {
       line,
       el('div', { class: 'dialog-foot' },
         client.user && button('Sign out', async () => {
-          dropAllDrafts();
+          signingOut();
           await client.signOut();
           left();
         }, { id: 'sign-out' }),

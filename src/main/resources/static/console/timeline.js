@@ -6,6 +6,7 @@ import { isFolder } from './folder.js';
 import { ROOT, target } from './paths.js';
 import { loadSides } from './planned.js';
 import { purgeButton } from './purge.js';
+import { redraw } from './redraw.js';
 import { BEYOND, before, goBack, valueAt } from './restore.js';
 import { pathLink } from './table.js';
 
@@ -29,6 +30,11 @@ export class Timeline {
   #asked = 0;
   #timer = 0;
   #restUntilMs = 0;
+  #isReading = false;
+  /** Whether a change has happened since the last read began. */
+  #isOutdated = false;
+  /** The open diffs by the key of their line: `{element, etag}`, with the znode's ETag if one side is its current value. */
+  #diffs = new Map();
   #choice = el('div', { class: 'segments', role: 'group', 'aria-label': 'History scope' });
   #moment = el('input', { type: 'datetime-local', step: '1', id: 'moment', 'aria-label': 'Point in time' });
   #list = el('div', {});
@@ -63,9 +69,24 @@ export class Timeline {
     // The state at a time comes from the dry run of a restore.
     this.#moment.parentElement.hidden = !mayWrite;
     this.#purge.hidden = !this.#client.isOperator;
-    clearTimeout(this.#timer);
-    if (this.element.open) {
-      this.#timer = setTimeout(() => this.#read(), Math.max(0, this.#restUntilMs - Date.now()));
+    this.#scheduleRead();
+  }
+
+  /** A descendant has changed. */
+  refreshSubtree() {
+    if (this.#showsSubtree()) {
+      this.#scheduleRead();
+    }
+  }
+
+  #showsSubtree() {
+    return this.#isBelow ?? (this.#node !== null && isFolder(this.#node));
+  }
+
+  #scheduleRead() {
+    this.#isOutdated = true;
+    if (this.element.open && !this.#isReading) {
+      this.#timer ||= setTimeout(() => this.#read(), Math.max(0, this.#restUntilMs - Date.now()));
     }
   }
 
@@ -79,26 +100,34 @@ export class Timeline {
   }
 
   async #read() {
-    const isBelow = this.#isBelow ?? (this.#node !== null && isFolder(this.#node));
+    clearTimeout(this.#timer);
+    this.#timer = 0;
+    this.#isReading = true;
+    this.#isOutdated = false;
+    const isBelow = this.#showsSubtree();
     const asked = ++this.#asked;
     const beganMs = Date.now();
     this.#choose(isBelow);
-    let shown;
+    let render;
     try {
       const changes = isBelow ? await this.#changesBelow()
         : (await this.#client.read(target(this.#path, { view: 'history', limit: this.#most + 1 }))).document;
-      shown = changes.length === 0 ? [this.#nothing()]
+      render = () => (changes.length === 0 ? [this.#nothing()]
         : [el('ol', { class: 'changes' }, changes.slice(0, this.#most).map((change) => this.#line(change, isBelow))),
           changes.length > this.#most && el('p', { class: 'more' }, button('Show more', () => {
             this.#most *= 4;
             this.#read();
-          }, { class: 'small', id: 'history-more' }))];
+          }, { class: 'small', id: 'history-more' }))]);
     } catch (failure) {
-      shown = [el('p', { class: 'problem' }, failure.message)];
+      render = () => el('p', { class: 'problem' }, failure.message);
     }
     this.#restUntilMs = Date.now() + Math.max(REST_MS, REST_OF_READING * (Date.now() - beganMs));
     if (asked === this.#asked) {
-      this.#list.replaceChildren(...shown.filter(Boolean));
+      this.#isReading = false;
+      redraw(this.#list, render);
+      if (this.#isOutdated) {
+        this.#scheduleRead();
+      }
     }
   }
 
@@ -132,14 +161,24 @@ export class Timeline {
 
   #line(change, isBelow) {
     const { zxid, kind, version, size, by, path = this.#path } = change;
-    const place = el('div', {});
+    const key = `${isBelow} ${zxid} ${kind} ${path}`;
+    const diff = this.#diffs.get(key) ?? { element: el('div', {}) };
+    if (diff.etag !== undefined && diff.etag !== (this.#node?.etag ?? null)) {
+      this.#loadDiff(diff, change, path, isBelow);
+    }
     // Of a deletion, what it took away.
     const at = kind === 'deleted' || isBelow ? before(zxid) : zxid;
     const look = button(kind === 'deleted' ? 'Show value' : isBelow ? 'Diff' : 'Compare', async () => {
-      place.replaceChildren(...(place.hasChildNodes() ? [] : [await this.#compared(change, path, isBelow)]));
-      look.setAttribute('aria-expanded', String(place.hasChildNodes()));
-    }, { class: 'small', 'aria-expanded': 'false' });
-    return el('li', { class: `change ${kind}` },
+      const wasOpen = this.#diffs.delete(key);
+      look.setAttribute('aria-expanded', String(!wasOpen));
+      diff.element.hidden = wasOpen;
+      if (!wasOpen) {
+        this.#diffs.set(key, diff);
+        diff.element.replaceChildren();
+        await this.#loadDiff(diff, change, path, isBelow);
+      }
+    }, { class: 'small', 'aria-expanded': String(this.#diffs.has(key)) });
+    return el('li', { class: `change ${kind}`, data: { key } },
       el('div', { class: 'change-line' },
         el('span', { class: 'sign', 'aria-hidden': 'true' }, SIGNS[kind] ?? '·'),
         isBelow && pathLink(path),
@@ -153,22 +192,32 @@ export class Timeline {
           (kind !== 'acl' || !isBelow) && look,
           this.#mayWrite && button(isBelow ? 'Roll back…' : 'Restore…', () => goBack(this.#client, this.#path, at),
             { class: 'small', title: isBelow ? `Restore ${this.#path} and its descendants to their state before this change` : 'Restore this znode and its descendants to this point in the history' }))),
-      place);
+      diff.element);
+  }
+
+  async #loadDiff(diff, change, path, isBelow) {
+    // What the newest change wrote is what is there now.
+    const isNewest = change.kind === 'changed' && change.zxid === this.#node?.etag;
+    const showsCurrent = !isBelow && !isNewest && change.kind !== 'deleted';
+    const etag = showsCurrent ? this.#node?.etag ?? null : undefined;
+    diff.etag = etag;
+    const compared = await this.#compared(change, path, showsCurrent);
+    if (etag === diff.etag) {
+      redraw(diff.element, () => compared);
+    }
   }
 
   /** What a change did; of a znode's own, what it was then beside what it is now. */
-  async #compared({ zxid, kind }, path, isBelow) {
+  async #compared({ zxid, kind }, path, showsCurrent) {
     // A side is a zxid, undefined for the current value, or null for none.
     const compare = (sides, titles) => loadSides((reveal) => Promise.all(sides.map((at) => (at === null ? null : valueAt(this.#client, path, at, reveal)))), titles);
     try {
       if (kind === 'deleted') {
         return await compare([before(zxid), null], [`Before ${zxid}`, '']);
       }
-      // What the newest change wrote is what is there now.
-      const isNewest = kind === 'changed' && zxid === this.#node?.etag;
-      return await (isBelow || isNewest
-        ? compare([kind === 'created' ? null : before(zxid), zxid], ['Before', 'After'])
-        : compare([zxid, this.#node ? undefined : null], [`At ${zxid}`, 'Current']));
+      return await (showsCurrent
+        ? compare([zxid, this.#node ? undefined : null], [`At ${zxid}`, 'Current'])
+        : compare([kind === 'created' ? null : before(zxid), zxid], ['Before', 'After']));
     } catch (failure) {
       return el('p', { class: 'problem' }, failure.message);
     }

@@ -55,12 +55,13 @@ export class Tree extends EventTarget {
   #rootStat = null;
   #selected = ROOT;
   #opening = new Map();
+  #wasOpen = [];
   #flashes = new Map();
   #typed = '';
   #typedAtMs = 0;
   #following = 0;
   #touched = 0;
-  /** Counts calls of {@link start}, which discards the listings that are in flight. */
+  /** Counts calls of {@link clear}, which discards the listings that are in flight. */
   #generation = 0;
 
   constructor(client, watch, box) {
@@ -81,17 +82,24 @@ export class Tree extends EventTarget {
 
   /** Begins anew: at the start, and when the caller or its readable roots have changed. */
   async start() {
-    const open = this.#root ? this.#openPaths() : [];
-    if (this.#root) {
-      this.#shut(this.#root);
-      this.#root = null;
-    }
-    this.#generation++;
+    this.clear();
+    const open = this.#wasOpen;
     const towardsRoots = new Set(this.#client.access.readableRoots.flatMap((root) => lineage(parentOf(root))));
     for (const path of [ROOT, ...[...towardsRoots].filter((step) => isAboveRoots(this.#client, step)), ...open]) {
       await this.#expand(path);
     }
     this.#resize();
+  }
+
+  /** Removes all rows and closes their watches. The next {@link start} opens the same paths. */
+  clear() {
+    if (this.#root) {
+      this.#wasOpen = this.#openPaths();
+      this.#shut(this.#root);
+      this.#root = null;
+    }
+    this.#generation++;
+    this.#list.refresh();
   }
 
   /** Shows `path` as selected, opening what is above it. */

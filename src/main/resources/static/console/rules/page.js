@@ -5,6 +5,7 @@ import { every } from '../every.js';
 import { writeDialog } from '../keys/editor.js';
 import { bytesIn, link } from '../keys/names.js';
 import { toHash } from '../paths.js';
+import { redraw } from '../redraw.js';
 import { secretBadge } from '../secrets.js';
 import { refusal, table } from '../table.js';
 import { editRules } from './editor.js';
@@ -41,7 +42,7 @@ class RuleSetList {
   element = el('div', { id: 'rule-sets' });
   #client;
   #requests = 0;
-  /** The rendered state. An unchanged list is not redrawn, which would lose the focus and the reports. */
+  /** The rendered state. An unchanged list is not redrawn, which would lose the reports. */
   #drawn = '';
 
   /** @param {Client} client */
@@ -57,11 +58,11 @@ class RuleSetList {
       (name, value) => (name === 'usedBytes' || name === 'usedCount' ? undefined : value));
     if (request === this.#requests && state !== this.#drawn) {
       this.#drawn = state;
-      this.element.replaceChildren(...(!Array.isArray(sets) ? [refusal(sets)]
+      redraw(this.element, () => (!Array.isArray(sets) ? [refusal(sets)]
         : sets.length === 0 ? [el('p', { class: 'quiet' }, 'No rules.')] : sets.map((set) => this.#card(set))));
     }
     if (request === this.#requests && Array.isArray(sets)) {
-      this.element.querySelectorAll('.rule-quota').forEach((element, i) => element.replaceChildren(...quotaLines(sets[i])));
+      sets.forEach((set) => this.#cardOf(set)?.querySelector('.rule-quota').replaceChildren(...quotaLines(set)));
     }
   }
 
@@ -80,7 +81,12 @@ class RuleSetList {
    * @param {import('./requests.js').Report} report
    */
   #showReport(scope, report) {
-    [...this.element.children].find((card) => card.dataset.resource === resourceOf(scope))?.lastElementChild.replaceChildren(reportOf(report));
+    this.#cardOf(scope)?.lastElementChild.replaceChildren(reportOf(report));
+  }
+
+  /** @param {import('./requests.js').Scope} scope */
+  #cardOf(scope) {
+    return [...this.element.children].find((card) => card.dataset.resource === resourceOf(scope));
   }
 
   /** @param {RuleSet} set */
@@ -94,7 +100,7 @@ class RuleSetList {
     const isSubtree = set.path !== undefined;
     const check = () => putRules(this.#client, set, set.rules, { dryRun: true })
       .then((report) => this.#showReport(set, report), (failure) => notice(failure.message, 'bad'));
-    return el('section', { class: 'card rule-set', 'aria-label': `${isSubtree ? 'Subtree' : 'Key prefix'} ${nameOf(set)}`, data: { resource: resourceOf(set) } },
+    return el('section', { class: 'card rule-set', 'aria-label': `${isSubtree ? 'Subtree' : 'Key prefix'} ${nameOf(set)}`, data: { resource: resourceOf(set), key: resourceOf(set) } },
       el('div', { class: 'card-head' },
         el('h2', {}, isSubtree ? 'Subtree ' : 'Key prefix ',
           el('a', { class: 'path', href: isSubtree ? toHash(set.path) : link(bytesIn(set, 'prefix')) }, el('bdi', {}, nameOf(set)))),

@@ -37,7 +37,7 @@ export function nameOf(scope) {
  * @return {Promise<RuleSet[]>}
  */
 export async function readRuleSets(client) {
-  const text = await (await client.file('rules')).blob.text();
+  const { text } = await client.read('rules');
   const { rules: sets } = JSON.parse(text, (name, value, context) =>
     (typeof value === 'number' && context && String(value) !== context.source ? JSON.rawJSON(context.source) : value));
   return sets.map((set) => ({
