@@ -6,6 +6,7 @@ import { healthLabel, readCluster } from './cluster.js';
 import { quorate } from './commands.js';
 import { button, el, notice } from './dom.js';
 import { every } from './every.js';
+import { redraw } from './redraw.js';
 import { settingsCard } from './settings.js';
 import { card, refusal, table } from './table.js';
 
@@ -28,19 +29,21 @@ export function membersPage(client, page) {
   const numbers = el('div', { id: 'numbers' });
   const settings = el('div', { id: 'settings' });
   let before = null;
-  page.append(el('h1', {}, 'Cluster'), members, el('div', { class: 'halves' }, el('div', {}, writes, numbers), settings));
-  const showSettings = () => client.status('cluster/settings')
-    .then((shared) => settings.replaceChildren(settingsCard(client, shared, showSettings), ...(client.isOperator ? [backupCard(client), zooKeeperCard()] : [])),
-      () => {});
-  showSettings();
-  return every(LOOK_EVERY_MS, async () => {
+  let shownSettings = '';
+  page.append(el('h1', {}, 'Cluster'), members, el('div', { class: 'halves' }, el('div', {}, writes, numbers),
+    el('div', {}, settings, client.isOperator && [backupCard(client), zooKeeperCard()])));
+  const showSettings = async () => {
+    const { document: shared, text, failure } = await client.read('cluster/settings').catch((thrown) => ({ failure: thrown }));
+    if ((text ?? failure.message) !== shownSettings) {
+      shownSettings = text ?? failure.message;
+      redraw(settings, () => (failure ? card('Cluster settings', null, el('p', { class: 'problem' }, failure.message)) : settingsCard(client, shared, showSettings)));
+    }
+  };
+  const stopSettings = every(LOOK_EVERY_MS, showSettings);
+  const stopMembers = every(LOOK_EVERY_MS, async () => {
     try {
       const cluster = await readCluster(client);
-      const focused = members.contains(document.activeElement) && document.activeElement.id;
-      members.replaceChildren(memberCard(client, cluster));
-      if (focused) {
-        document.getElementById(focused)?.focus();
-      }
+      redraw(members, () => memberCard(client, cluster));
       const text = await client.metrics();
       if (text === '') {
         writes.replaceChildren(card('Metrics', null, el('p', { class: 'quiet pad' },
@@ -50,7 +53,7 @@ export function membersPage(client, page) {
       }
       const metrics = new Metrics(text, before);
       before = metrics;
-      writes.replaceChildren(writesCard(metrics, cluster));
+      redraw(writes, () => writesCard(metrics, cluster));
       numbers.replaceChildren(card('This member', null, el('table', { class: 'stat' }, el('tbody', {},
         METRICS.map(([name, value]) => [name, value(metrics)]).filter(([, value]) => value !== null).map(([name, value]) =>
           el('tr', {}, el('th', { scope: 'row' }, name), el('td', { class: 'number' }, value)))))));
@@ -60,6 +63,10 @@ export function membersPage(client, page) {
       }
     }
   });
+  return () => {
+    stopSettings();
+    stopMembers();
+  };
 }
 
 function memberCard(client, { clusterId, formatLevel, members }) {

@@ -43,7 +43,7 @@ class ConsoleBrowsingIT extends ConsoleTestBase {
         field.dispatchEvent(new Event('input'));
         field.form.requestSubmit();""");
 
-    assertThat(browser.text("location.hash")).isEqualTo("#/team");
+    browser.await("location.hash === '#/team'");
   }
 
   @ParameterizedTest

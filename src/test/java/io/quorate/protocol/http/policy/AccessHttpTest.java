@@ -80,6 +80,18 @@ class AccessHttpTest {
   }
 
   @Test
+  void secretRulesTagChangesOnlyWithSecretRules() {
+    String before = access("reader:pw", "").required("secretRulesTag").asString();
+
+    put("/rules?path=/tagged", "{'keepVersions':1}");
+    String afterPlainRule = access("reader:pw", "").required("secretRulesTag").asString();
+    put("/rules?path=/tagged", "{'secret':true}");
+
+    assertThat(afterPlainRule).isEqualTo(before);
+    assertThat(access("reader:pw", "").required("secretRulesTag").asString()).isNotEqualTo(before);
+  }
+
+  @Test
   void readerOfTheRootMayReadButNotWriteKeys() {
     JsonNode access = access("reader:pw", "?key=a");
 

@@ -127,6 +127,18 @@ class PolicyHttpTest extends WebServerTestBase {
   }
 
   @Test
+  void permissionsAreExplainedForDigestWithoutItsHash() {
+    server.http().put("/znodes/printed", "");
+    json().put("/policies?path=/printed", TEAM_POLICY);
+    String target = "/policies?path=/printed&who=";
+
+    assertThat(server.http().get(target + "digest:billing").json().path("perms")).hasSize(5);
+    assertThat(server.http().get(target + "digest:billing:x").json().path("perms")).hasSize(5);
+    assertThat(server.http().get(target + "digest:billing:AAAA").json().path("perms")).hasSize(1);
+    assertThat(server.http().get(target + "jwt:billing").json().path("perms")).hasSize(1);
+  }
+
+  @Test
   void permissionsOfTwoPasswordsAreNotCombined() {
     server.http().put("/znodes/twice", "");
     json().put("/policies?path=/twice&allow-lockout=true", TEAM_POLICY);

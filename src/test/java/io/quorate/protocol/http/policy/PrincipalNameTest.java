@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class PrincipalNameTest {
-  private static final PrincipalName ALICE = new PrincipalName("alice");
+  private static final PrincipalName ALICE = new PrincipalName(null, "alice");
 
   @ParameterizedTest
   @CsvSource(
